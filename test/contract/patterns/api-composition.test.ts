@@ -1,4 +1,4 @@
-/** The cases that a composition of several owners' answers has to handle, each on the pattern and on twins that do not. */
+/** Tests API composition. Each case must pass with the pattern and fail with its mutants. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
@@ -12,7 +12,7 @@ interface Stock {
   readonly quantity: number;
 }
 
-/** What an owner knows, and the requests that it was sent. */
+/** A fake service that owns the stock data and records the requests it receives. */
 class Owner {
   readonly requests: (readonly unknown[])[] = [];
   readonly #answer: (ids: readonly unknown[], nth: number) => Promise<Stock[]>;
@@ -27,122 +27,122 @@ class Owner {
   };
 }
 
-/** It knows of all but the fourth, and answers the last first. */
-const knows = (ids: readonly unknown[]): Stock[] =>
+/** Returns the stock for every ID except 4, in reverse order. */
+const findStock = (ids: readonly unknown[]): Stock[] =>
   ids
     .map(Number)
     .filter((id) => id !== 4)
     .map((id) => ({ id, quantity: id * 10 }))
     .reverse();
 
-const answering = (): Owner => new Owner(async (ids) => knows(ids));
+const healthyOwner = (): Owner => new Owner(async (ids) => findStock(ids));
 const quantity = (stock: Stock | undefined): number => stock?.quantity ?? 0;
 const limit = 50;
 
 interface Case {
   readonly name: string;
   check(pattern: Pattern): Promise<void>;
-  readonly twins: Readonly<Record<string, Bug>>;
+  readonly mutants: Readonly<Record<string, Bug>>;
 }
 
 const cases: readonly Case[] = [
   {
-    name: 'asks once for all, and for each of them once',
+    name: 'sends a single batch request without duplicate IDs',
     async check({ lookUp }) {
-      const owner = answering();
+      const owner = healthyOwner();
       await lookUp([1, 2, 1, 3, 2], owner.ask, { limit });
       assert.deepEqual(owner.requests, [[1, 2, 3]]);
     },
-    twins: {
-      'that asks for each by itself': ['most = Number.POSITIVE_INFINITY', 'most = 1'],
-      'that asks for some twice': ['[...new Set(ids)]', '[...ids]'],
+    mutants: {
+      'that sends one request per ID': ['most = Number.POSITIVE_INFINITY', 'most = 1'],
+      'that sends duplicate IDs': ['[...new Set(ids)]', '[...ids]'],
     },
   },
   {
-    name: 'asks nobody about nothing',
+    name: 'sends no request for an empty list of IDs',
     async check({ lookUp }) {
-      const owner = answering();
+      const owner = healthyOwner();
       const { failures } = await lookUp([], owner.ask, { limit });
       assert.deepEqual([owner.requests, failures], [[], []]);
     },
-    twins: {
-      'that always asks': [
+    mutants: {
+      'that always sends a request': [
         'for (let from = 0; from < ids.length; from += most) parts.push(ids.slice(from, from + most));',
         'let from = 0; do { parts.push(ids.slice(from, from + most)); from += most; } while (from < ids.length);',
       ],
     },
   },
   {
-    name: 'goes by the ids of the answers, not by their places',
+    name: 'matches results by ID instead of by position',
     async check({ lookUp }) {
-      const answers = await lookUp<Stock>([1, 2, 3], answering().ask, { limit });
+      const answers = await lookUp<Stock>([1, 2, 3], healthyOwner().ask, { limit });
       assert.deepEqual(
         [1, 2, 3].map((id) => answers.tell(id, quantity)),
         [10, 20, 30],
       );
     },
-    twins: {
-      'that zips them': [
+    mutants: {
+      'that matches by position': [
         'for (const answer of answers) found.set(String(answer.id), answer);',
         'answers.forEach((answer, i) => found.set(String(some[i] ?? 0), answer));',
       ],
     },
   },
   {
-    name: 'keeps apart what an owner does not know and what it has not said',
+    name: 'distinguishes "not found" from "no response"',
     async check({ lookUp }) {
-      const known = await lookUp<Stock>([1, 4], answering().ask, { limit });
+      const known = await lookUp<Stock>([1, 4], healthyOwner().ask, { limit });
       assert.equal(known.tell(4, quantity), 0);
       assert.deepEqual(known.failures, []);
-      const failure = new Error('it is down');
+      const failure = new Error('service unavailable');
       const unknown = await lookUp<Stock>([1, 4], new Owner(() => Promise.reject(failure)).ask, { limit });
       assert.equal(unknown.tell(4, quantity), null);
       assert.deepEqual(unknown.failures, [failure]);
     },
-    twins: {
-      'for which silence is nothing': [
+    mutants: {
+      'that treats "no response" as "not found"': [
         'silent.has(String(id)) ? null : told(found.get(String(id)))',
         'told(found.get(String(id)))',
       ],
-      'for which nothing is silence': [
+      'that treats "not found" as "no response"': [
         'silent.has(String(id)) ? null : told(found.get(String(id)))',
         'found.has(String(id)) ? told(found.get(String(id))) : null',
       ],
-      'that keeps the reason to itself': ['failures.push(error);', ''],
+      'that swallows the error': ['failures.push(error);', ''],
     },
   },
   {
-    name: 'does not fail with an owner that fails',
+    name: 'does not throw when a service fails',
     async check({ lookUp }) {
       const throws = new Owner(() => {
-        throw new Error('not even a promise');
+        throw new Error('synchronous failure');
       });
       const answers = await lookUp<Stock>([1], throws.ask, { limit });
       assert.equal(answers.tell(1, quantity), null);
     },
-    twins: { 'that does': ['failures.push(error);', 'throw error;'] },
+    mutants: { 'that rethrows': ['failures.push(error);', 'throw error;'] },
   },
   {
-    name: 'does not wait longer than it may',
+    name: 'stops waiting at the time limit',
     async check({ lookUp }) {
       const never = new Owner(() => new Promise(() => {}));
       const answers = lookUp<Stock>([1], never.ask, { limit });
-      const { promise: patience, resolve } = Promise.withResolvers<undefined>();
+      const { promise: timeout, resolve } = Promise.withResolvers<undefined>();
       const timer = setTimeout(() => resolve(undefined), 40 * limit);
-      const ended = await Promise.race([answers, patience]).finally(() => clearTimeout(timer));
+      const ended = await Promise.race([answers, timeout]).finally(() => clearTimeout(timer));
       assert.equal(ended?.tell(1, quantity), null);
     },
-    twins: { 'that does': ['within(limit, ask(some))', 'ask(some)'] },
+    mutants: { 'that has no time limit': ['within(limit, ask(some))', 'ask(some)'] },
   },
   {
-    name: 'asks for many in parts, side by side, and loses only the part that fails',
+    name: 'sends batches in parallel and loses only the batch that fails',
     async check({ lookUp }) {
       const all = Promise.withResolvers<void>();
       const owner = new Owner(async (ids, nth) => {
         if (nth === 3) all.resolve();
         await all.promise;
-        if (nth === 2) throw new Error('it is down');
-        return knows(ids);
+        if (nth === 2) throw new Error('service unavailable');
+        return findStock(ids);
       });
       const answers = await lookUp<Stock>([1, 2, 3, 5, 6], owner.ask, { limit: 40 * limit, most: 2 });
       assert.deepEqual(owner.requests, [[1, 2], [3, 5], [6]]);
@@ -152,22 +152,22 @@ const cases: readonly Case[] = [
       );
       assert.equal(answers.failures.length, 1);
     },
-    twins: {
-      'that loses all': [
+    mutants: {
+      'that loses every batch': [
         'for (const id of some) silent.add(String(id));',
         'for (const id of ids) silent.add(String(id));',
       ],
-      'that does not wait for them': ['await Promise.all(requests);', ''],
+      'that does not wait for the batches': ['await Promise.all(requests);', ''],
     },
   },
 ];
 
-describe('a composition of what several owners know', function () {
+describe('API composition', function () {
   this.timeout(20_000);
-  for (const { name, check, twins } of cases) {
+  for (const { name, check, mutants } of cases) {
     it(name, async () => check((await import('../../../src/patterns/api-composition.ts')) as Pattern));
-    for (const [twin, bug] of Object.entries(twins)) {
-      itOnMutant(`${name}: a twin ${twin} is caught`, async () => {
+    for (const [mutant, bug] of Object.entries(mutants)) {
+      itOnMutant(`${name} (detects a mutant ${mutant})`, async () => {
         const pattern = await mutantOf<Pattern>(file, [bug]);
         await assert.rejects(check(pattern));
       });

@@ -1,4 +1,4 @@
-/** The cases that best-effort notification has to handle, over HTTP on the loopback, each on the pattern and on twins that do not. */
+/** Tests best-effort notification over loopback HTTP. Each case must pass with the pattern and fail with its mutant. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -21,13 +21,13 @@ const file = join(import.meta.dirname, '../../../src/patterns/best-effort-notifi
 const place = processesRuntime();
 
 let node: ServerNode;
-/** The test's own sessions at the payments, which tell, and at the orders, which are told. */
+/** The test's own connections to the payments database (the sender) and the orders database (the receiver). */
 let payments: TestDatabase;
 let orders: TestDatabase;
 let opened: TestDatabase[] = [];
 let server: Server;
 let url: string;
-/** What each request told. */
+/** The notification from each request that the receiver got. */
 let requests: Notice[] = [];
 
 interface Case {
@@ -46,7 +46,7 @@ function status(code: number): Answer {
   return (response) => void response.writeHead(code, { location: url }).end();
 }
 
-/** The receiver answers with these in turn, and then with the last for ever. */
+/** Starts a receiver that sends the given responses in order, and then keeps repeating the last response. */
 async function listen(...answers: readonly Answer[]): Promise<void> {
   let turn = 0;
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -62,12 +62,12 @@ async function listen(...answers: readonly Answer[]): Promise<void> {
   url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/paid`;
 }
 
-async function deaf(): Promise<void> {
+async function stopListening(): Promise<void> {
   server.closeAllConnections();
   if (server.listening) await new Promise((resolve) => server.close(resolve));
 }
 
-/** The receiver's change; each effect is counted. */
+/** Applies the receiver's change and counts how often it takes effect. */
 async function apply(session: Session, { key, body }: Notice): Promise<void> {
   await session.query(
     `INSERT INTO orders AS o (id, status, effects) VALUES ($1, $2, 1)
@@ -76,7 +76,7 @@ async function apply(session: Session, { key, body }: Notice): Promise<void> {
   );
 }
 
-function takesIn({ receive }: Pattern): Answer {
+function processAndAcknowledge({ receive }: Pattern): Answer {
   return async (response, notice) => {
     await receive(orders, notice, apply);
     response.end();
@@ -95,12 +95,15 @@ async function states(): Promise<string[]> {
   return rows.map(({ state }) => state);
 }
 
-/** Sends until none is pending. @throws AssertionError after 4 s */
+/**
+ * Sends notifications until none are pending.
+ * @throws AssertionError if that takes more than 4 seconds.
+ */
 async function sendAll({ sendDue }: Pattern, delivery: Delivery): Promise<void> {
   for (const limit = performance.now() + 4000; ; ) {
     const next = await Promise.race([sendDue(payments, delivery), pause(4000, 'hangs' as const, { ref: false })]);
     if (next === undefined) return;
-    if (next === 'hangs' || performance.now() > limit) assert.fail('it does not come to an end');
+    if (next === 'hangs' || performance.now() > limit) assert.fail('the sender did not finish');
     await pause(next);
   }
 }
@@ -112,7 +115,7 @@ const onlyNewer = ' WHERE received.version < EXCLUDED.version';
 
 const cases: readonly Case[] = [
   {
-    name: 'tells at growing intervals, and gives up after the last',
+    name: 'retries at increasing intervals and gives up after the last attempt',
     bug: [['[tries + 1]', '[1]']],
     async run(pattern) {
       await listen(status(500));
@@ -120,8 +123,8 @@ const cases: readonly Case[] = [
       const intervals = [60_000, 180_000, 600_000];
       const limit = 5000;
       const pauses: (number | undefined)[] = [];
-      for (const _ of [...intervals, 'the last']) {
-        // The time of a transaction stands still, so the database's pause does not depend on how long a try takes.
+      for (const _ of [...intervals, 'last attempt']) {
+        // now() is constant within a transaction, so the computed delay does not depend on how long an attempt takes.
         const next = await payments.transaction((session) => {
           const database: Database = { ...session, transaction: (work) => work(session) };
           return pattern.sendDue(database, { send: pattern.postTo(url), limit, intervals });
@@ -139,7 +142,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'tells a bounded number of times',
+    name: 'limits the number of attempts',
     bug: [
       [' AND tries <= cardinality($2::float8[])', ''],
       ['tries > intervals.length', 'false'],
@@ -153,7 +156,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'spreads the tries of notices that were sent at once',
+    name: 'adds jitter to the retries of notifications that were sent together',
     bug: [[' * (0.9 + 0.2 * random())', '']],
     async run(pattern) {
       await listen(status(500));
@@ -168,7 +171,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'stops at the acknowledgement',
+    name: 'stops retrying once the notification is acknowledged',
     bug: [['if (problem === undefined) return acknowledged(database, key, version);', '']],
     async run(pattern) {
       await listen(status(500), status(204));
@@ -179,7 +182,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'takes nothing but a 2xx for an acknowledgement',
+    name: 'accepts only a 2xx status as an acknowledgment',
     bug: [['status >= 200 && status < 300', 'status < 500']],
     async run(pattern) {
       const reset: Answer = (response) => void response.socket?.destroy();
@@ -191,7 +194,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does not follow a redirect to a page that says OK',
+    name: 'does not follow a redirect to a page that returns 200',
     bug: [["redirect: 'manual',", '']],
     async run(pattern) {
       const elsewhere: Answer = (response) => void response.writeHead(307, { location: `${url}/sorry` }).end();
@@ -203,7 +206,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'tries again when there is no answer within the time limit',
+    name: 'retries when a request times out',
     bug: [['Promise.race([send(notice, signal), late])', 'send(notice, new AbortController().signal)']],
     async run(pattern) {
       await listen(() => {}, status(200));
@@ -214,12 +217,12 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'tells in the end, wherever the sender is killed',
+    name: 'eventually delivers after the sender crashes at any point',
     bug: [['SET tries = tries + 1,', "SET state = 'acknowledged', tries = tries + 1,"]],
     run: senderAtEveryBoundary,
   },
   {
-    name: 'leaves nothing pending when the sender dies over the last try',
+    name: 'leaves nothing pending when the sender crashes during the last attempt',
     bug: [["UPDATE notification SET state = 'given up', problem", 'UPDATE notification SET problem']],
     async run(pattern) {
       await listen(status(200));
@@ -238,14 +241,14 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is sent by one of two senders that come at once',
+    name: 'sends a notification only once when two senders run concurrently',
     bug: [[' FOR UPDATE SKIP LOCKED', '']],
     async run(pattern) {
       await listen(status(200));
       await pattern.notify(payments, paid);
       const delivery = { send: pattern.postTo(url), limit: 5000, intervals: [1000] };
       const both = await payments.transaction(async (session) => {
-        // Neither comes first, since a third one has the row.
+        // A third session locks the row, so that neither sender gets a head start.
         await session.query('SELECT FROM notification FOR UPDATE');
         const sending = Promise.all([pattern.sendDue(payments, delivery), pattern.sendDue(payments, delivery)]);
         await Promise.race([sending, untilWaiting(payments, 2)]);
@@ -257,7 +260,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'stays acknowledged when an earlier try is known to have failed only then',
+    name: 'keeps a notification acknowledged when an earlier attempt fails afterward',
     bug: [[` AND state = 'pending'\`,\n    [key, version, last`, '`,\n    [key, version, last']],
     async run(pattern) {
       await listen(status(200));
@@ -279,11 +282,14 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'has one effect when it comes again because its answer was lost',
+    name: 'applies a notification once when it is resent after a lost response',
     bug: [[onlyNewer, '']],
     async run(pattern) {
-      // The receiver has taken it in, and its answer is lost.
-      await listen(async (_, notice) => void (await pattern.receive(orders, notice, apply)), takesIn(pattern));
+      // The receiver processes the first request, but its response is lost.
+      await listen(
+        async (_, notice) => void (await pattern.receive(orders, notice, apply)),
+        processAndAcknowledge(pattern),
+      );
       await pattern.notify(payments, paid);
       await sendAll(pattern, { send: pattern.postTo(url), ...quick });
       assert.equal(requests.length, 2);
@@ -291,41 +297,41 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'has one effect when it comes twenty times at once',
+    name: 'applies a notification once when twenty copies arrive concurrently',
     bug: [[onlyNewer, '']],
     async run({ receive }) {
-      const news = await Promise.all(Array.from({ length: 20 }, () => receive(orders, paid, apply)));
-      assert.equal(news.filter((isNews) => isNews).length, 1);
+      const results = await Promise.all(Array.from({ length: 20 }, () => receive(orders, paid, apply)));
+      assert.equal(results.filter((isNew) => isNew).length, 1);
       assert.deepEqual(await received(), ['order-1: paid (1)']);
     },
   },
   {
-    name: 'does not undo a newer state when it comes late',
+    name: 'does not let a late notification overwrite a newer state',
     bug: [[onlyNewer, ' WHERE received.version <> EXCLUDED.version']],
     async run(pattern) {
-      // The first notice is refused once, and so overtaken by the second.
-      await listen(status(503), takesIn(pattern));
+      // The first notification is rejected once, so the second overtakes it.
+      await listen(status(503), processAndAcknowledge(pattern));
       await pattern.notify(payments, paid);
       await pattern.sendDue(payments, { send: pattern.postTo(url), ...quick });
       await pattern.notify(payments, refunded);
       await pattern.sendDue(payments, { send: pattern.postTo(url), limit: 5000, intervals: [1000] });
       await sendAll(pattern, { send: pattern.postTo(url), ...quick });
       const order = requests.map(({ version }) => version).filter((version, i, all) => version !== all[i - 1]);
-      assert.equal(order.at(-1), 1, 'the first notice did not come last');
+      assert.equal(order.at(-1), 1, 'the first notification did not arrive last');
       assert.deepEqual(await received(), ['order-1: refunded (1)']);
     },
   },
   {
-    name: 'has its effect with its version or not at all, wherever the receiver is killed',
+    name: 'commits the change and its version atomically when the receiver crashes at any point',
     bug: [['await apply(session, notice);', 'await apply(database, notice);']],
     run: receiverAtEveryBoundary,
   },
   {
-    name: 'is healed by a query when the receiver was down for the whole schedule',
+    name: 'catches up by querying the sender when the receiver missed every attempt',
     bug: [['ORDER BY version DESC', 'ORDER BY version']],
     async run(pattern) {
-      await listen(takesIn(pattern));
-      await deaf();
+      await listen(processAndAcknowledge(pattern));
+      await stopListening();
       await pattern.notify(payments, paid);
       await pattern.notify(payments, refunded);
       await sendAll(pattern, { send: pattern.postTo(url), limit: 50, intervals: [10, 20] });
@@ -335,31 +341,31 @@ const cases: readonly Case[] = [
       const learned = await pattern.reconcile(orders, ['order-1', 'order-2'], ask, apply);
       assert.deepEqual(learned, { healed: ['order-1'], unknown: [] });
       assert.deepEqual(await received(), ['order-1: refunded (1)']);
-      // What is known already is no news.
+      // Reconciling a second time changes nothing.
       assert.deepEqual(await pattern.reconcile(orders, ['order-1'], ask, apply), { healed: [], unknown: [] });
       assert.deepEqual(await received(), ['order-1: refunded (1)']);
     },
   },
   {
-    name: 'is healed for all others when one cannot be asked for',
+    name: 'reconciles the remaining keys when the query for one key fails',
     bug: [['unknown.push(key);', 'return { healed, unknown: [...unknown, key] };']],
     async run(pattern) {
       for (const key of ['order-1', 'order-2']) await pattern.notify(payments, { ...paid, key });
       const ask = (key: string): Promise<Notice | undefined> =>
-        key === 'order-1' ? Promise.reject(new Error('no answer')) : pattern.latestNotice(payments, key);
+        key === 'order-1' ? Promise.reject(new Error('no response')) : pattern.latestNotice(payments, key);
       const learned = await pattern.reconcile(orders, ['order-1', 'order-2'], ask, apply);
       assert.deepEqual(learned, { healed: ['order-2'], unknown: ['order-1'] });
       assert.deepEqual(await received(), ['order-2: paid (1)']);
     },
   },
   {
-    name: 'is found by a sender that had nothing to do, until that is told to stop',
+    name: 'polls for new notifications while idle, until the sender is stopped',
     bug: [['Math.min(next ?? look, look)', 'next ?? 60_000']],
     async run(pattern) {
-      const heard = Promise.withResolvers<void>();
+      const delivered = Promise.withResolvers<void>();
       await listen((response) => {
         response.end();
-        heard.resolve();
+        delivered.resolve();
       });
       const over = new AbortController();
       const idle = Promise.withResolvers<void>();
@@ -372,14 +378,14 @@ const cases: readonly Case[] = [
       const sending = pattern.sendUntil(over.signal, watched, { send: pattern.postTo(url), ...quick }, 20);
       await idle.promise;
       await pattern.notify(payments, paid);
-      const found = await Promise.race([heard.promise.then(() => true), pause(3000, false, { ref: false })]);
+      const found = await Promise.race([delivered.promise.then(() => true), pause(3000, false, { ref: false })]);
       over.abort();
       await sending;
       assert.equal(found, true);
     },
   },
   {
-    name: 'is sent though the database has failed before',
+    name: 'keeps sending after a database error',
     bug: [['if (!signal.aborted) report(failed, error);', 'throw error;']],
     async run(pattern) {
       const over = new AbortController();
@@ -405,20 +411,20 @@ const cases: readonly Case[] = [
   },
 ];
 
-/** Kills the sender at its first boundary, its second, and so on; another one comes after it. */
+/** Kills the sender at each command boundary in turn, and lets a second sender take over. */
 async function senderAtEveryBoundary(pattern: Pattern): Promise<void> {
-  await listen(takesIn(pattern));
+  await listen(processAndAcknowledge(pattern));
   for (let boundary = 1; ; boundary += 1) {
     await fill();
     await pattern.notify(payments, paid);
     const commands = new Commands();
-    const mortal = open('payments', commands.around);
-    const died = commands.dieAt(boundary, () => mortal.sever());
+    const crashable = open('payments', commands.around);
+    const died = commands.dieAt(boundary, () => crashable.sever());
     const send: Delivery['send'] = (notice, signal) =>
       commands.around('send', () => pattern.postTo(url)(notice, signal));
-    await Promise.race([pattern.sendDue(mortal, { send, ...quick, limit: 2000 }), died]);
+    await Promise.race([pattern.sendDue(crashable, { send, ...quick, limit: 2000 }), died]);
     const { passed } = commands;
-    // The successor need not wait for the time limit of a dead sender.
+    // Skip the wait for the crashed sender's attempt to time out.
     await payments.query("UPDATE notification SET next_try = now() WHERE state = 'pending'");
     await sendAll(pattern, { send: pattern.postTo(url), ...quick });
     assert.deepEqual(await states(), ['acknowledged'], `killed at boundary ${boundary}`);
@@ -431,9 +437,9 @@ async function receiverAtEveryBoundary(pattern: Pattern): Promise<void> {
   for (let boundary = 1; ; boundary += 1) {
     await fill();
     const commands = new Commands();
-    const mortal = open('orders', commands.around);
-    const died = commands.dieAt(boundary, () => mortal.sever());
-    await Promise.race([pattern.receive(mortal, paid, apply), died]);
+    const crashable = open('orders', commands.around);
+    const died = commands.dieAt(boundary, () => crashable.sever());
+    await Promise.race([pattern.receive(crashable, paid, apply), died]);
     await pattern.receive(orders, paid, apply);
     assert.deepEqual(await received(), ['order-1: paid (1)'], `killed at boundary ${boundary}`);
     if (commands.passed < boundary) return assert.ok(boundary > 8);
@@ -471,16 +477,16 @@ describe('best-effort notification', function () {
     await fill();
   });
   afterEach(async () => {
-    await deaf();
+    await stopListening();
     await Promise.all(opened.map((database) => database.close()));
     opened = [];
   });
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/best-effort-notification.ts')));
-    itOnMutant(`${name}: its twin does not`, async () => {
-      const twin = await mutantOf<Pattern>(file, bug);
-      await assert.rejects(run(twin), assert.AssertionError);
+    itOnMutant(`${name} (detects the mutant)`, async () => {
+      const mutant = await mutantOf<Pattern>(file, bug);
+      await assert.rejects(run(mutant), assert.AssertionError);
     });
   }
 });

@@ -1,42 +1,44 @@
-/** What came of playing each pattern with each client, as a table in Markdown; and what is not played, with the reason. */
+/**
+ * Builds a Markdown table of each pattern's results with each client, and lists the untested combinations with reasons.
+ */
 import { globSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Fault } from './faulty-clients.ts';
 
-/** Clients that people choose between. */
+/** Groups of clients that are alternatives to each other. */
 const kinds: readonly (readonly string[])[] = [
   ['new Redis()', 'Redis Cluster'],
   ['pg.Pool', 'pg.Client'],
   ['node-zookeeper-client', 'zookeeper'],
 ];
 
-/** Why a pattern is not played at all, or not with one of the clients. */
+/** The reason why a pattern, or a combination of a pattern and a client, is not tested. */
 const reasons: Readonly<Record<string, string>> = {
-  'api-composition': 'It speaks to no server: it asks by functions that its caller hands in.',
-  postgres: 'It is how all others are handed `pg.Pool` and `pg.Client`.',
-  'redlock · Redis Cluster': 'Its masters must know nothing of one another; a cluster is one Redis to it.',
+  'api-composition': 'It uses no server directly. Requests go through functions that the caller provides.',
+  postgres: 'It is the adapter through which the other patterns use `pg.Pool` and `pg.Client`.',
+  'redlock · Redis Cluster': 'Redlock needs independent masters, and a cluster counts as a single Redis server.',
 };
 
 const columns: Readonly<Record<Fault, string>> = {
-  none: 'undisturbed',
-  lost: 'the reply of a command lost',
-  silent: 'silence from a command on',
+  none: 'no fault',
+  lost: 'one response lost',
+  silent: 'server stops responding',
 };
 
-/** What became of a pattern with a client under each fault. */
+/** The result of running one pattern with one client under each fault. */
 export type Row = Record<Fault, string>;
 
 export class Table {
   readonly #rows: { readonly patterns: readonly string[]; readonly client: string; readonly row: Row }[] = [];
 
-  /** A row whose cells are to be filled in by what runs. */
+  /** Adds a row and returns it for the tests to fill in. */
   row(patterns: readonly string[], client: string): Row {
     const row = { none: '✗', lost: '✗', silent: '✗' };
     this.#rows.push({ patterns, client, row });
     return row;
   }
 
-  /** What has neither a row nor a reason. */
+  /** The patterns and combinations that have neither a row nor a reason for being untested. */
   get gaps(): string[] {
     const files = globSync('*.ts', { cwd: join(import.meta.dirname, '../../../src/patterns') });
     return files
@@ -60,6 +62,6 @@ export class Table {
     );
     const head = ['pattern', 'client', ...Object.values(columns)];
     const left = Object.entries(reasons).map(([what, why]) => `- \`${what}\`: ${why}`);
-    return [line(head), line(head.map(() => '---')), ...rows, '', 'Not played:', '', ...left, ''].join('\n');
+    return [line(head), line(head.map(() => '---')), ...rows, '', 'Not tested:', '', ...left, ''].join('\n');
   }
 }

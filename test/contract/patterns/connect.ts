@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { Redis } from 'ioredis';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
 
-/** A connection as a client of a pattern has it: it never sends a command twice, and reconnects at once. */
+/** Connects a Redis client that never resends a command and reconnects almost immediately. */
 export async function patternRedis({ host, port, password }: Endpoint, link?: number): Promise<Redis> {
   const client = new Redis({
     host: link === undefined ? host : '127.0.0.1',
@@ -19,7 +19,7 @@ export async function patternRedis({ host, port, password }: Endpoint, link?: nu
   return client;
 }
 
-/** A connection as people make it: `new Redis()` with its defaults, which sends again what was not answered. */
+/** Connects a Redis client with the ioredis defaults, so it resends commands that received no response. */
 export async function plainRedis({ host, port, password }: Endpoint, link?: number): Promise<Redis> {
   const client = new Redis({ host: link === undefined ? host : '127.0.0.1', port: link ?? port, password });
   client.on('error', () => {});

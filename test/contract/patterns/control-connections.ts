@@ -1,4 +1,4 @@
-/** What a test has beside its callers: connections of its own, which nothing befalls. */
+/** A test's own connections, which are separate from the clients under test and unaffected by faults. */
 import assert from 'node:assert/strict';
 import { Cluster, type Redis } from 'ioredis';
 import pg from 'pg';
@@ -13,7 +13,7 @@ export class Beside<Client extends AnyRedis = AnyRedis> {
   #redis: Promise<Client> | undefined;
   #pool: pg.Pool | undefined;
 
-  /** Both are connected to when they are needed. */
+  /** Both connections are opened on first use. */
   constructor(connect: () => Promise<Client>, postgres: () => Endpoint) {
     this.#connect = connect;
     this.#postgres = postgres;
@@ -29,20 +29,20 @@ export class Beside<Client extends AnyRedis = AnyRedis> {
     return databaseOfPool(this.#pool);
   }
 
-  /** What was done, in its order. */
+  /** Returns the recorded effects in order. */
   async effects(): Promise<string[]> {
     const { rows } = await this.database.query<{ what: string }>('SELECT what FROM effect ORDER BY id');
     return rows.map(({ what }) => what);
   }
 
-  /** As if nobody had been there; the order `id` is new. */
+  /** Deletes all data in Redis and Postgres, and then creates a new order with the given ID. */
   async clear(id: string): Promise<void> {
     const redis = await this.redis;
     await Promise.all(
       redis instanceof Cluster ? redis.nodes('master').map((node) => node.flushall()) : [redis.flushall()],
     );
     const { database } = this;
-    // What a caller has prepared and never ended keeps its locks.
+    // A prepared transaction that a client left unfinished still holds its locks.
     const prepared = await database.query<{ gid: string }>('SELECT gid FROM pg_prepared_xacts');
     for (const { gid } of prepared.rows) await database.query(`ROLLBACK PREPARED '${gid}'`);
     const { rows } = await database.query<{ name: string }>(
@@ -58,14 +58,14 @@ export class Beside<Client extends AnyRedis = AnyRedis> {
   }
 }
 
-/** Leaves a row that says what was done. */
+/** Records an effect by inserting a row that describes it. */
 export async function effect(session: Session, what: string): Promise<void> {
   await session.query('INSERT INTO effect (what) VALUES ($1)', [what]);
 }
 
-/** Whatever a client says of its lease, Redis says as much. */
+/** Asserts that the key's TTL in Redis covers the remaining lease that the client reports. */
 export async function vouchesFor(redis: AnyRedis, key: string, validUntil: number): Promise<void> {
   const left = await redis.pttl(key);
-  const said = validUntil - performance.now();
-  assert.ok(said <= left + 1, `it says ${said} ms, and Redis ${left}`);
+  const reported = validUntil - performance.now();
+  assert.ok(reported <= left + 1, `the client reports ${reported} ms remaining, but Redis reports ${left} ms`);
 }

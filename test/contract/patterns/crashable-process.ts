@@ -1,4 +1,4 @@
-/** A process of a service as a pattern's test has it: it can die, or stand still, at every boundary of a command. */
+/** A simulated service process for pattern tests. It can crash or freeze at any command boundary. */
 import type { Redis } from 'ioredis';
 import pg from 'pg';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
@@ -16,22 +16,25 @@ export interface Database extends Session {
   transaction<T>(work: (session: Session) => Promise<T>): Promise<T>;
 }
 
-/** Before a command is sent, or after its reply has come and before the code gets it: 'before COMMIT', 'after xadd'. */
+/**
+ * A command boundary, such as 'before COMMIT' or 'after xadd'. "Before" is just before the command is sent. "After" is
+ * when the response has arrived but has not been returned to the caller.
+ */
 export type Place = `${'before' | 'after'} ${string}`;
 
 export interface Fate {
-  /** The process ends at this boundary, counted from 1. */
+  /** The boundary at which the process crashes, counting from 1. */
   readonly diesAt?: number;
-  /** Called at each boundary; the code stands still there until what it returns resolves. */
+  /** Called at each boundary. If it returns a promise, the command pauses until that promise resolves. */
   readonly at?: (place: Place) => Promise<unknown> | undefined;
 }
 
 export class Mortal {
-  /** How many boundaries it has come to. */
+  /** The number of boundaries reached so far. */
   boundaries = 0;
   readonly database: Database;
   readonly redis: Redis;
-  /** Resolves when it has died. */
+  /** Resolves when the process has crashed. */
   readonly died: Promise<void>;
   readonly #die: () => void;
   readonly #fate: Fate;
@@ -49,7 +52,7 @@ export class Mortal {
     const died = Promise.withResolvers<void>();
     this.died = died.promise;
     this.#die = died.resolve;
-    // Timers of idle sessions would keep the process of the test alive for ten seconds.
+    // Idle connection timers would keep the test process alive for ten seconds.
     this.#pool = new pg.Pool({ ...postgres, max: 20, idleTimeoutMillis: 0 });
     this.#pool.on('connect', (client: pg.Client) => {
       client.on('error', () => {});
@@ -72,15 +75,15 @@ export class Mortal {
     };
   }
 
-  /** Listens on a channel of Postgres. */
-  readonly listen = async (channel: string, heard: () => void): Promise<() => void> => {
+  /** Listens on a Postgres notification channel. */
+  readonly listen = async (channel: string, onNotification: () => void): Promise<() => void> => {
     const client = await this.#pool.connect();
-    client.on('notification', heard);
+    client.on('notification', onNotification);
     await client.query(`LISTEN ${channel}`);
     return () => client.release(true);
   };
 
-  /** Ends it at once, as a SIGKILL does: its sessions end, and nothing that it had asked for resolves any more. */
+  /** Simulates SIGKILL. The process's connections close, and its pending commands never settle. */
   die(): void {
     if (this.#dead) return;
     this.#dead = true;
@@ -99,11 +102,11 @@ export class Mortal {
           const { command, rows, rowCount } = await client
             .query(statement, [...values])
             .catch((error: Error & { code?: string }) => {
-              // A session that the server has ended, or that has lost it, is not used again.
+              // Do not reuse a connection that was lost or that the server terminated.
               broken ||= !error.code || /^(57|E)/.test(error.code);
               throw error;
             });
-          // Postgres does not call it an error when there is nothing left to commit.
+          // In an aborted transaction, COMMIT returns ROLLBACK instead of an error.
           if (statement === 'COMMIT' && command === 'ROLLBACK') throw new Error('The transaction was rolled back.');
           return { rows: rows as Row[], rowCount: rowCount ?? 0 };
         }),
@@ -127,7 +130,10 @@ export class Mortal {
     );
   }
 
-  /** Undefined: it goes on at once, so that commands which are sent together are. */
+  /**
+   * Passes a boundary. Returns undefined if there is nothing to wait for, so that commands issued together are still
+   * sent together.
+   */
   #boundary(place: Place): Promise<unknown> | undefined {
     if (this.#dead) return never();
     this.boundaries += 1;

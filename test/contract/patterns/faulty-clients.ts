@@ -1,4 +1,4 @@
-/** Clients as people make them, whose commands are counted, and one of which meets with a fault of the network. */
+/** Creates clients with default settings, counts their commands, and injects a network fault at one chosen command. */
 import type { EventEmitter } from 'node:events';
 import { type Cluster, Redis } from 'ioredis';
 import pg from 'pg';
@@ -9,14 +9,17 @@ import type { Library } from '../../../src/servers/zookeeper/connector/driver.ts
 import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open-session.ts';
 import type { RedisCluster } from '../support/redis-cluster.ts';
 
-/** What befalls one of the commands: nothing; its reply is lost with the connection; nothing is answered from then on. */
+/**
+ * The fault to inject. With 'lost', the connection is reset and the command's response is lost. With 'silent', no
+ * responses arrive from that command onward.
+ */
 export type Fault = 'none' | 'lost' | 'silent';
 
-/** The way from one caller to all his servers. */
+/** The network path from one caller to all of its servers. */
 export class Way {
-  /** Commands that were sent. */
+  /** The number of commands sent so far. */
   sent = 0;
-  /** Resolves once a reply is held that will not come. */
+  /** Resolves once the 'silent' fault has blocked a response. */
   readonly silent: Promise<void>;
   readonly #fault: Fault;
   readonly #nth: number;
@@ -32,14 +35,14 @@ export class Way {
     this.#beSilent = resolve;
   }
 
-  /** `new Redis()` with its defaults. */
+  /** Connects an ioredis client with default settings. */
   async redis(endpoint: Endpoint): Promise<Redis> {
     const { port } = await this.#link(endpoint);
     const redis = new Redis({ host: '127.0.0.1', port, password: endpoint.password });
     return this.#ready(redis);
   }
 
-  /** A client of a Redis Cluster with its defaults. */
+  /** Connects a Redis Cluster client with default settings. */
   async cluster(cluster: RedisCluster): Promise<Cluster> {
     const links: Link[] = [];
     for (const port of cluster.ports) links.push(await this.#link({ host: '127.0.0.1', port }));
@@ -63,24 +66,24 @@ export class Way {
     return client;
   }
 
-  /** A session at ZooKeeper by one of the published libraries. */
+  /** Opens a ZooKeeper session with one of the third-party client libraries. */
   async zookeeper(endpoint: Endpoint, library: Library): Promise<ZooKeeper> {
     const { port } = await this.#link(endpoint);
     const client = await openZooKeeper(`127.0.0.1:${port}`, 10_000, library);
     for (const name of ['create', 'delete', 'exists', 'get', 'children', 'sync'] as const) this.#count(client, name);
-    // The native client stands still until the server has answered its farewell: that is asked for when the link has gone.
+    // The native client blocks until the server responds to its close request, so close it only after the link is gone.
     this.#ends.push(() => client.close());
     return client;
   }
 
-  /** The network is well again. */
+  /** Heals the network. */
   flow(): void {
     for (const link of this.#links) link.flow();
   }
 
   async close(): Promise<void> {
     this.flow();
-    // What still waits for an answer ends with its connection.
+    // Closing the connections also ends any commands that are still waiting for a response.
     await Promise.all(this.#links.map((link) => link.close()));
     for (const end of this.#ends) void end();
   }
@@ -100,19 +103,19 @@ export class Way {
     return client;
   }
 
-  /** Counts the calls of a client's method, by which all its commands go. */
+  /** Counts calls to a method through which the client sends commands, and injects the fault at the nth command. */
   #count<Name extends string>(client: Readonly<Record<Name, unknown>>, name: Name): void {
     const send = client[name] as (...args: unknown[]) => unknown;
     const counted = (...args: unknown[]): unknown => {
       this.sent += 1;
-      if (this.sent === this.#nth && this.#fault !== 'none') void this.#strike();
+      if (this.sent === this.#nth && this.#fault !== 'none') void this.#injectFault();
       return send.apply(client, args);
     };
     Object.defineProperty(client, name, { value: counted });
   }
 
-  /** The server carries out what comes now, and its answer does not arrive. */
-  async #strike(): Promise<void> {
+  /** Lets the server execute the next command, but prevents its response from arriving. */
+  async #injectFault(): Promise<void> {
     for (const link of this.#links) link.hold('replies');
     await Promise.race(this.#links.map((link) => link.held('replies')));
     if (this.#fault === 'silent') return this.#beSilent();

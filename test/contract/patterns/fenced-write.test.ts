@@ -1,4 +1,4 @@
-/** The cases that a fenced write has to handle, each on the pattern and on twins that do not. */
+/** Tests fenced writes. Each case must pass with the pattern and fail with its mutant. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import pg from 'pg';
@@ -29,7 +29,7 @@ async function status(): Promise<string> {
 
 const cases: readonly Case[] = [
   {
-    name: 'refuses who had the lock before',
+    name: 'rejects a write from an earlier lock holder',
     bug: [[' AND fence <= $3', '']],
     async run({ writeFenced }) {
       assert.equal(await writeFenced(one, orderId, 'by B', 34), true);
@@ -38,7 +38,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'takes all that one holder writes',
+    name: 'accepts repeated writes from the same holder',
     bug: [['fence <= $3', 'fence < $3']],
     async run({ writeFenced }) {
       assert.equal(await writeFenced(one, orderId, 'packed', 34), true);
@@ -47,7 +47,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'keeps the token in the row',
+    name: 'stores the fencing token in the row',
     bug: [[', fence = $3', '']],
     async run({ writeFenced }) {
       await writeFenced(one, orderId, 'by B', 34);
@@ -55,12 +55,12 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'compares with what is there when it writes, not when it was sent',
+    name: "compares against the row's latest token after waiting for a concurrent write",
     bug: [['WHERE id = $1 AND fence <= $3', 'WHERE id = $1 AND (SELECT fence FROM orders WHERE id = $1) <= $3']],
     async run({ writeFenced }) {
       await one.query('BEGIN');
       await writeFenced(one, orderId, 'by B', 34);
-      // It waits for the row, which is another when it gets it.
+      // This write waits for the row lock. By the time it proceeds, the row has changed.
       const late = writeFenced(other, orderId, 'by A', 33);
       await waiting();
       await one.query('COMMIT');
@@ -70,13 +70,13 @@ const cases: readonly Case[] = [
   },
 ];
 
-/** Resolves when somebody waits for a lock of Postgres. */
+/** Resolves once a session is waiting for a Postgres lock. */
 async function waiting(): Promise<void> {
-  const asks = async () => (await one.query('SELECT FROM pg_locks WHERE NOT granted')).rowCount === 0;
-  while (await asks());
+  const hasNoWaiters = async () => (await one.query('SELECT FROM pg_locks WHERE NOT granted')).rowCount === 0;
+  while (await hasNoWaiters());
 }
 
-describe('a fenced write', function () {
+describe('fenced write', function () {
   this.timeout(20_000);
 
   before(async () => {
@@ -98,9 +98,9 @@ describe('a fenced write', function () {
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/fenced-write.ts')));
-    itOnMutant(`${name}: its twin does not`, async () => {
-      const twin = await mutantOf<Pattern>(file, bug);
-      await assert.rejects(run(twin), assert.AssertionError);
+    itOnMutant(`${name} (detects the mutant)`, async () => {
+      const mutant = await mutantOf<Pattern>(file, bug);
+      await assert.rejects(run(mutant), assert.AssertionError);
     });
   }
 });

@@ -1,4 +1,7 @@
-/** What idempotency keys in a Redis handle, each on the pattern and on twins that do not; and what they lose. */
+/**
+ * Tests idempotency keys in Redis, including their known limits. Each case must pass with the pattern and fail with its
+ * mutants.
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -23,12 +26,12 @@ interface Payment {
 const file = join(import.meta.dirname, '../../../src/patterns/idempotency-key-redis.ts');
 const place = processesRuntime();
 const payment: Payment = { customer: 'ann', amount: 25 };
-/** Longest wait for what must not take long, ms. */
-const soon = 5000;
+/** Timeout in milliseconds for operations that should finish quickly. */
+const timeoutMs = 5000;
 
 let servers: { postgres: ServerNode; redis: ServerNode };
 let started: Mortal[] = [];
-/** The test's own process, which nothing befalls. */
+/** The test's own process, which no fault affects. */
 let own: Mortal;
 
 async function start(fate?: Fate): Promise<Mortal> {
@@ -56,19 +59,22 @@ async function charges(): Promise<number> {
   return (await own.database.query('SELECT FROM charge')).rowCount;
 }
 
-/** The first answer that is not 'in progress', and when it came, ms from now. @throws AssertionError when there is none soon */
-async function insist(keys: RedisIdempotencyKeys<Payment>): Promise<{ answer: Answer; after: number }> {
+/**
+ * Retries until the response is no longer "in progress". Returns that response and the elapsed time in milliseconds.
+ * @throws AssertionError if the request is still in progress after the timeout.
+ */
+async function retryUntilDone(keys: RedisIdempotencyKeys<Payment>): Promise<{ answer: Answer; after: number }> {
   const began = performance.now();
   for (;;) {
     const answer = await keys.answer('k', payment);
     const after = performance.now() - began;
     if (answer.status !== 409) return { answer, after };
-    if (after > soon) assert.fail(`still in progress after ${soon} ms`);
+    if (after > timeoutMs) assert.fail(`still in progress after ${timeoutMs} ms`);
     await pause(5);
   }
 }
 
-/** Has a process ask that is killed at a place. */
+/** Handles a request in a new process, and kills that process at the given boundary. */
 async function killedAt(pattern: Pattern, where: string, options: RedisIdempotencyKeyOptions): Promise<void> {
   const mortal = await start({
     at(at) {
@@ -83,18 +89,18 @@ async function killedAt(pattern: Pattern, where: string, options: RedisIdempoten
 
 interface Case {
   readonly name: string;
-  /** Each a twin. */
+  /** One list of bugs per mutant. */
   readonly bugs: readonly (readonly Bug[])[];
   run(pattern: Pattern): Promise<void>;
 }
 
 const claiming = "if ((await this.#redis.set(name, claim, 'PX', this.#lease, 'NX')) === 'OK') return claim;";
-/** What a key of a request is named in Redis. */
+/** The Redis key that stores the idempotency key 'k'. */
 const inRedis = 'idempotency:["","k"]';
 
 const cases: readonly Case[] = [
   {
-    name: 'does once what 50 ask for at once at five instances; the others are told that it is in progress, or the answer',
+    name: 'runs the effect once for 50 concurrent requests on five instances, and returns 409 or the same response',
     bugs: [
       [
         [
@@ -117,7 +123,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'refuses another request with the same key, and only another',
+    name: 'rejects a different request with the same key, but ignores field order',
     bugs: [
       [['(entry) => entry.fingerprint === fingerprint', '() => true']],
       [['.sort(([a], [b]) => (a < b ? -1 : 1))', '']],
@@ -131,7 +137,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'refuses a request without a key, or with one that is too long',
+    name: 'rejects a request whose key is missing or too long',
     bugs: [[["typeof key !== 'string' || ", '']], [["key === '' || ", '']], [[' || key.length > longest', '']]],
     async run(pattern) {
       const keys = keysOf(pattern, own);
@@ -143,7 +149,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'takes over from one that was killed before the effect when its lease is over, and no sooner',
+    name: 'takes over from an instance that crashed before the effect, but only after its lease expires',
     bugs: [
       [["'PX', this.#lease, 'NX'", "'PX', 86_400_000, 'NX'"]],
       [['?? inProgress', "?? { status: 500, body: 'it failed' }"]],
@@ -152,15 +158,15 @@ const cases: readonly Case[] = [
       const lease = 300;
       await killedAt(pattern, 'before INSERT INTO charge', { lease });
       const left = await own.redis.pttl(inRedis);
-      const { answer, after } = await insist(keysOf(pattern, own, { lease }));
+      const { answer, after } = await retryUntilDone(keysOf(pattern, own, { lease }));
       assert.equal(answer.status, 201);
-      // Redis counts in its own milliseconds.
-      assert.ok(after >= left - 2, `${after} ms, and ${left} ms were left`);
+      // Allow for rounding, because Redis measures whole milliseconds on its own clock.
+      assert.ok(after >= left - 2, `took over after ${after} ms, but the lease had ${left} ms left`);
       assert.equal(await charges(), 1);
     },
   },
   {
-    name: 'does not put its answer in the place of another claim when its lease is over',
+    name: "does not overwrite another instance's entry after its own lease has expired",
     bugs: [[['value == ARGV[1]', 'true']]],
     async run(pattern) {
       const [there, go] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
@@ -176,14 +182,14 @@ const cases: readonly Case[] = [
       });
       const late = keysOf(pattern, slow, { lease: 100 }).answer('k', payment);
       await there.promise;
-      const { answer } = await insist(keysOf(pattern, own, { lease: soon }));
+      const { answer } = await retryUntilDone(keysOf(pattern, own, { lease: timeoutMs }));
       go.resolve();
       await assert.rejects(late, pattern.ClaimLost);
       assert.deepEqual(await keysOf(pattern, own).answer('k', payment), answer);
     },
   },
   {
-    name: 'does not read or write what is not its own, whatever a request calls its key',
+    name: 'does not touch an unrelated Redis key with the same name as the idempotency key',
     bugs: [[['this.#answer(name,', 'this.#answer(key,']]],
     async run(pattern) {
       await own.redis.set('k', JSON.stringify({ fingerprint: 'a secret' }));
@@ -192,7 +198,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'gives nobody the answer of another account',
+    name: "never returns another account's response",
     bugs: [[['JSON.stringify([account, key])', 'key']]],
     async run(pattern) {
       const keys = keysOf(pattern, own);
@@ -203,7 +209,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'keeps the answer for longer than the claim',
+    name: 'keeps the response for longer than the claim',
     bugs: [[['entry, this.#keep', 'entry, this.#lease']]],
     async run(pattern) {
       await keysOf(pattern, own, { lease: 1000, keep: 60_000 }).answer('k', payment);
@@ -213,7 +219,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-describe('idempotency keys in a Redis', function () {
+describe('idempotency keys in Redis', function () {
   this.timeout(60_000);
 
   before(async () => {
@@ -240,18 +246,18 @@ describe('idempotency keys in a Redis', function () {
   for (const { name, bugs, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/idempotency-key-redis.ts')));
     for (const [i, bug] of bugs.entries()) {
-      itOnMutant(`${name}: its twin ${bugs.length > 1 ? `${i + 1} ` : ''}does not`, async () => {
+      itOnMutant(`${name} (detects ${bugs.length > 1 ? `mutant ${i + 1}` : 'the mutant'})`, async () => {
         await assert.rejects(run(await mutantOf<Pattern>(file, bug)), assert.AssertionError);
       });
     }
   }
 
-  // What it says of itself that it does not promise is so, or nobody would need the other pattern.
-  it('has the effect twice when an instance is killed after it, and when Redis loses the key', async () => {
+  // Confirms the pattern's documented limits, which are the reason to store keys in Postgres instead.
+  it('repeats the effect when an instance crashes after applying it, or when Redis loses the key', async () => {
     const pattern = await import('../../../src/patterns/idempotency-key-redis.ts');
     const lease = 200;
     await killedAt(pattern, 'after INSERT INTO charge', { lease });
-    const { answer } = await insist(keysOf(pattern, own, { lease }));
+    const { answer } = await retryUntilDone(keysOf(pattern, own, { lease }));
     assert.equal(answer.status, 201);
     assert.equal(await charges(), 2);
     await own.redis.flushall();

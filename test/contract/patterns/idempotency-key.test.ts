@@ -1,4 +1,4 @@
-/** The cases that idempotency keys in a Postgres have to handle, each on the pattern and on twins that do not. */
+/** Tests idempotency keys in Postgres. Each case must pass with the pattern and fail with its mutants. */
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -28,12 +28,12 @@ interface Payment {
 const file = join(import.meta.dirname, '../../../src/patterns/idempotency-key.ts');
 const place = processesRuntime();
 const payment: Payment = { customer: 'ann', amount: 25 };
-/** Longest wait for what must not take long, ms. */
-const soon = 5000;
+/** Timeout in milliseconds for operations that should finish quickly. */
+const timeoutMs = 5000;
 
 let servers: { postgres: ServerNode; redis: ServerNode };
 let started: Mortal[] = [];
-/** The test's own process, which nothing befalls. */
+/** The test's own process, which no fault affects. */
 let own: Mortal;
 
 async function start(fate?: Fate): Promise<Mortal> {
@@ -42,7 +42,7 @@ async function start(fate?: Fate): Promise<Mortal> {
   return mortal;
 }
 
-/** What a payment does. Its answer's fields are in no order that a database would choose. */
+/** Charges a payment. The response's fields are deliberately in an order that `jsonb` would not preserve. */
 const charge: Effect<Payment> = async (session, { customer, amount }) => {
   const { rows } = await session.query<{ id: string }>(
     'INSERT INTO charge (customer, amount) VALUES ($1, $2) RETURNING id',
@@ -64,10 +64,15 @@ async function charges(): Promise<number> {
   return (await own.database.query('SELECT FROM charge')).rowCount;
 }
 
-/** An answer that must come, and soon. @throws AssertionError otherwise */
+/**
+ * Waits for a response.
+ * @throws AssertionError if the request fails or times out.
+ */
 async function answered(answer: Promise<Answer>): Promise<Answer> {
   const late = new AbortController();
-  const limit = pause(soon, undefined, { signal: late.signal }).then(() => assert.fail(`no answer within ${soon} ms`));
+  const limit = pause(timeoutMs, undefined, { signal: late.signal }).then(() =>
+    assert.fail(`no response within ${timeoutMs} ms`),
+  );
   try {
     return await Promise.race([answer.catch((error: Error) => assert.fail(error.message)), limit]);
   } finally {
@@ -76,8 +81,8 @@ async function answered(answer: Promise<Answer>): Promise<Answer> {
   }
 }
 
-/** A process that stands still at a place until it is let go. */
-async function standing(where: string): Promise<{ mortal: Mortal; there: Promise<void>; letGo(): void }> {
+/** Starts a process that pauses at the given boundary until `letGo` is called. */
+async function pausedAt(where: string): Promise<{ mortal: Mortal; there: Promise<void>; letGo(): void }> {
   const [there, go] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const mortal = await start({
     at(at) {
@@ -91,7 +96,7 @@ async function standing(where: string): Promise<{ mortal: Mortal; there: Promise
 
 interface Case {
   readonly name: string;
-  /** Each a twin. */
+  /** One list of bugs per mutant. */
   readonly bugs: readonly (readonly Bug[])[];
   run(pattern: Pattern): Promise<void>;
 }
@@ -102,7 +107,7 @@ const noLimit = (name: string, number: string): string =>
 
 const cases: readonly Case[] = [
   {
-    name: 'does once, by its row, what five instances are asked for at once, and answers the same when the money is spent',
+    name: 'runs the effect once on five instances with `answerByRow`, and replays the response after the money is spent',
     bugs: [[['(await before().catch(() => undefined)) ?? ', '']], [['answer.status < 400', 'true']]],
     async run({ answerByRow }) {
       const instances = await Promise.all([1, 2, 3, 4, 5].map(() => start()));
@@ -120,7 +125,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does once what 50 ask for at once at five instances; all get the one answer',
+    name: 'runs the effect once for 50 concurrent requests on five instances, and returns the same response to all',
     bugs: [
       [['ON CONFLICT (key) DO NOTHING', 'ON CONFLICT (key) DO UPDATE SET fingerprint = EXCLUDED.fingerprint']],
       [['if (rowCount === 0) return (await replay(session, name, fingerprint)) ?? inProgress();', '']],
@@ -129,7 +134,9 @@ const cases: readonly Case[] = [
       const instances = await Promise.all([1, 2, 3, 4, 5].map(() => start()));
       const all = await Promise.all(
         instances.flatMap((instance) =>
-          Array.from({ length: 10 }, () => answered(keysOf(pattern, instance, { wait: soon }).answer('k', payment))),
+          Array.from({ length: 10 }, () =>
+            answered(keysOf(pattern, instance, { wait: timeoutMs }).answer('k', payment)),
+          ),
         ),
       );
       assert.equal(await charges(), 1);
@@ -138,7 +145,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'gives the first answer again on a session that is a client of pg itself',
+    name: 'replays the first response when the session is a plain pg.Client',
     bugs: [
       [
         [
@@ -170,7 +177,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'gives nobody the answer of another account',
+    name: "never returns another account's response",
     bugs: [[['JSON.stringify([account, key])', 'key']]],
     async run(pattern) {
       const keys = keysOf(pattern, own);
@@ -180,7 +187,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'gives the first answer again to the letter',
+    name: 'replays the first response byte for byte',
     bugs: [[['answer json', 'answer jsonb']]],
     async run(pattern) {
       const keys = keysOf(pattern, own);
@@ -189,18 +196,18 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'gives a refusal again, too',
+    name: 'replays an error response',
     bugs: [[['[name, JSON.stringify(answer)]', '[name, answer.status < 300 ? JSON.stringify(answer) : null]']]],
     async run(pattern) {
-      const poor = async (): Promise<Answer> => ({ status: 402, body: { error: 'not enough money' } });
-      assert.equal((await keysOf(pattern, own, {}, poor).answer('k', payment)).status, 402);
-      // By now there would be enough.
+      const decline = async (): Promise<Answer> => ({ status: 402, body: { error: 'not enough money' } });
+      assert.equal((await keysOf(pattern, own, {}, decline).answer('k', payment)).status, 402);
+      // This payment would succeed if it ran.
       assert.equal((await answered(keysOf(pattern, own).answer('k', payment)))?.status, 402);
       assert.equal(await charges(), 0);
     },
   },
   {
-    name: 'refuses another request with the same key, and only another',
+    name: 'rejects a different request with the same key, but ignores field order',
     bugs: [
       [['if (first.fingerprint !== fingerprint)', 'if (first.fingerprint === undefined)']],
       [['.sort(([a], [b]) => (a < b ? -1 : 1))', '']],
@@ -214,7 +221,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'refuses a request without a key, or with one that is too long',
+    name: 'rejects a request whose key is missing or too long',
     bugs: [[["typeof key !== 'string' || ", '']], [["key === '' || ", '']], [[' || key.length > longest', '']]],
     async run(pattern) {
       const keys = keysOf(pattern, own);
@@ -225,37 +232,37 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'killed at any boundary: who asks again has one effect, and its answer',
+    name: 'applies the effect once and returns its response when retried after a crash at any point',
     bugs: [
-      // The claim, the effect, the answer in a transaction of its own.
+      // Each mutant moves one write into a separate transaction: the claim, the effect or the response.
       [['await session.query(claim,', 'await this.#database.query(claim,']],
       [['this.#effect(session, request)', 'this.#effect(this.#database, request)']],
       [["await session.query('UPDATE", "await this.#database.query('UPDATE"]],
     ],
     async run(pattern) {
-      let places = Number.POSITIVE_INFINITY;
-      for (let n = 1; n <= places; n += 1) {
+      let boundaries = Number.POSITIVE_INFINITY;
+      for (let n = 1; n <= boundaries; n += 1) {
         const mortal = await start({ diesAt: n });
         const asked = keysOf(pattern, mortal).answer(`k-${n}`, payment);
         const over = await Promise.race([asked, mortal.died]);
-        if (over) places = mortal.boundaries;
+        if (over) boundaries = mortal.boundaries;
         const again = await answered(keysOf(pattern, own).answer(`k-${n}`, payment));
         assert.equal(again?.status, 201, `killed at boundary ${n}`);
         assert.equal(await charges(), n, `killed at boundary ${n}`);
       }
-      assert.ok(places >= 10 && places < 20, `${places} boundaries`);
+      assert.ok(boundaries >= 10 && boundaries < 20, `${boundaries} boundaries`);
     },
   },
   {
-    name: 'takes over from one that stands still when its lease is over, and that one cannot commit',
+    name: "takes over when a frozen instance's lease expires, and prevents that instance from committing",
     bugs: [
       [[limit('idle_in_transaction_session_timeout', '$4'), noLimit('idle_in_transaction_session_timeout', '$4')]],
     ],
     async run(pattern) {
-      const one = await standing('after INSERT INTO charge');
+      const one = await pausedAt('after INSERT INTO charge');
       const frozen = keysOf(pattern, one.mortal, { lease: 200 }).answer('k', payment);
       await one.there;
-      const other = await answered(keysOf(pattern, own, { wait: soon - 1000 }).answer('k', payment));
+      const other = await answered(keysOf(pattern, own, { wait: timeoutMs - 1000 }).answer('k', payment));
       one.letGo();
       assert.equal(other.status, 201);
       await assert.rejects(frozen);
@@ -263,13 +270,13 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is told that it is in progress when another is at work on the key for long, and the answer later',
+    name: 'returns 409 while a slow request holds the key, and the stored response afterward',
     bugs: [
       [[limit('lock_timeout', '$3'), noLimit('lock_timeout', '$3')]],
       [['return inProgress();\n      throw', 'throw error;\n      throw']],
     ],
     async run(pattern) {
-      const one = await standing('before INSERT INTO charge');
+      const one = await pausedAt('before INSERT INTO charge');
       const first = keysOf(pattern, one.mortal).answer('k', payment);
       await one.there;
       const keys = keysOf(pattern, own, { wait: 100 });
@@ -280,7 +287,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does not say that it is in progress where the effect waits in vain',
+    name: 'does not return 409 when the effect itself hits a lock timeout',
     bugs: [[['!claimed && ', '']]],
     async run(pattern) {
       const locks: Effect<Payment> = async (session, request) => {
@@ -302,7 +309,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'keeps nothing of an effect that throws: who asks again has it',
+    name: 'stores nothing when the effect throws, so a retry can succeed',
     bugs: [
       [
         [
@@ -321,7 +328,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'leaves its limits to no other transaction of the session',
+    name: "does not leak its timeouts into the session's other transactions",
     bugs: [[['$3, true', '$3, false']], [['$4, true', '$4, false']]],
     async run(pattern) {
       await own.database.session(async (session) => {
@@ -343,7 +350,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'forgets keys that are old, and no others',
+    name: 'deletes only keys that are older than the given age',
     bugs: [[['created < clock_timestamp()', 'created IS NOT NULL OR created < clock_timestamp()']]],
     async run(pattern) {
       const keys = keysOf(pattern, own);
@@ -358,7 +365,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-describe('idempotency keys in a Postgres', function () {
+describe('idempotency keys in Postgres', function () {
   this.timeout(60_000);
 
   before(async () => {
@@ -391,10 +398,10 @@ describe('idempotency keys in a Postgres', function () {
       await run(pattern);
     });
     for (const [i, bug] of bugs.entries()) {
-      itOnMutant(`${name}: its twin ${bugs.length > 1 ? `${i + 1} ` : ''}does not`, async () => {
-        const twin = await mutantOf<Pattern>(file, bug);
-        await fill(twin);
-        await assert.rejects(run(twin), assert.AssertionError);
+      itOnMutant(`${name} (detects ${bugs.length > 1 ? `mutant ${i + 1}` : 'the mutant'})`, async () => {
+        const mutant = await mutantOf<Pattern>(file, bug);
+        await fill(mutant);
+        await assert.rejects(run(mutant), assert.AssertionError);
       });
     }
   }

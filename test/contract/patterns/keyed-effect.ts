@@ -1,6 +1,6 @@
 import type { Answered, Effect, KeyedTable } from '../../../src/patterns/idempotency-key.ts';
 
-/** An effect that writes a row with a unique key; `idempotency_key` has the columns for it. */
+/** Wraps an effect so that it also writes a row with a unique key. The `idempotency_key` table has suitable columns. */
 export function keyed<Request>(effect: Effect<Request>): KeyedTable<Request> {
   return {
     async write(session, request, key, fingerprint) {

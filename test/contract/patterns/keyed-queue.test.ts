@@ -1,4 +1,4 @@
-/** The cases that a queue for each key has to handle, each on the pattern and on twins that do not. */
+/** Tests the keyed queue. Each case must pass with the pattern and fail with its mutant. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -14,14 +14,14 @@ type Pattern = typeof import('../../../src/patterns/keyed-queue.ts');
 
 const file = join(import.meta.dirname, '../../../src/patterns/keyed-queue.ts');
 const place = processesRuntime();
-/** Where the order of keys does not matter there is one partition. */
+/** The default queue. One partition is enough for tests that do not depend on partitioning. */
 const queue = { stream: 'queue', partitions: 1 } as const;
-/** What does not come to pass within this, ms, does not. */
+/** How long to wait for an expected result, in milliseconds. */
 const limit = 10_000;
 
 let servers: { postgres: ServerNode; redis: ServerNode };
 let started: Mortal[] = [];
-/** The test's own process, which nothing befalls. */
+/** The test's own process, which no fault affects. */
 let own: Mortal;
 
 interface Case {
@@ -36,7 +36,7 @@ async function start(fate?: Fate): Promise<Mortal> {
   return mortal;
 }
 
-/** Sends messages by name: 'a/1'. */
+/** Sends messages with names of the form `key/number`, such as 'a/1'. */
 async function send({ send }: Pattern, ...names: string[]): Promise<void> {
   for (const name of names) {
     const [key = '', number = ''] = name.split('/');
@@ -44,7 +44,7 @@ async function send({ send }: Pattern, ...names: string[]): Promise<void> {
   }
 }
 
-/** The effect of a message is a row; the database numbers them in the order in which they were made. */
+/** Handles a message by inserting a row. The rows' IDs record the processing order. */
 const effect: Handle = (session, { payload }) => session.query('INSERT INTO effect (message) VALUES ($1)', [payload]);
 
 async function effects(): Promise<string[]> {
@@ -75,24 +75,27 @@ async function worker(
   return made;
 }
 
-/** Turns until there are so many effects. @throws AssertionError when it does not come to that */
+/**
+ * Calls the worker's `turn` until there are at least `count` effects.
+ * @throws AssertionError if the time limit is reached first.
+ */
 async function turns(turning: Turning, count: number, signal?: AbortSignal): Promise<void> {
   const until = performance.now() + limit;
   while ((await effects()).length < count) {
     const left = until - performance.now();
     const over = pause(Math.max(0, left), true, { ref: false });
     if (left <= 0 || (await Promise.race([turning.turn(20, signal).then(() => false), over])))
-      assert.fail(`${await effects()} after ${limit} ms`);
+      assert.fail(`only [${await effects()}] applied after ${limit} ms`);
   }
 }
 
-/** As if its owner had not been heard of for a lease. */
+/** Expires every partition's lease, as if its owner had stopped renewing it. */
 async function endLeases(): Promise<void> {
   await own.database.query("UPDATE queue_partition SET until = '-infinity'");
 }
 
-/** A process that stands still when it first comes to a boundary, until it is let go. */
-async function standing(place: string): Promise<{ mortal: Mortal; stands: Promise<void>; letGo: () => void }> {
+/** Starts a process that freezes when it first reaches the given boundary, until `letGo` is called. */
+async function pausedAt(place: string): Promise<{ mortal: Mortal; stands: Promise<void>; letGo: () => void }> {
   const [stands, go] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   let frozen = false;
   const mortal = await start({
@@ -109,10 +112,10 @@ async function standing(place: string): Promise<{ mortal: Mortal; stands: Promis
 
 const cases: readonly Case[] = [
   {
-    name: 'picks the same partition for a key everywhere',
+    name: 'maps keys to partitions with a stable hash',
     bug: [['0x01000193', '0x01000195']],
     async run({ partitionOf }) {
-      // The test vectors of FNV-1a.
+      // These are FNV-1a test vectors.
       const all = 2 ** 32;
       assert.deepEqual(
         ['', 'a', 'foobar'].map((key) => partitionOf(key, all)),
@@ -123,7 +126,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does the messages of a key in order, and each once, however often and in whichever order they come',
+    name: "applies each key's messages once and in order, despite duplicates and reordering",
     bug: [['message.number !== number + 1', 'message.number <= number']],
     async run(pattern) {
       await send(pattern, 'a/2', 'a/1', 'a/1', 'b/1', 'a/4');
@@ -140,7 +143,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does keys side by side: one that takes long does not keep the others waiting',
+    name: 'processes keys in parallel, so a slow key does not block other keys',
     bug: [['this.#running.set(task, cancel);', 'await task;']],
     async run(pattern) {
       await send(pattern, 'a/1', 'b/1');
@@ -161,14 +164,14 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'refuses, by its epoch, a paused worker that returns after its partition has moved',
+    name: 'uses the epoch to fence off a paused worker that resumes after a takeover',
     bug: [
       ['WHERE partition = $3 AND epoch = $4', 'WHERE partition = $3 AND $4::bigint > 0'],
       ['queue_key.number = $5', '$5::bigint >= 0'],
     ],
     async run(pattern) {
       await send(pattern, 'a/1', 'a/2');
-      const { mortal, stands, letGo } = await standing('before INSERT INTO effect');
+      const { mortal, stands, letGo } = await pausedAt('before INSERT INTO effect');
       const turning = (await worker(pattern, mortal, { name: 'paused' })).turn(20);
       await stands;
       await endLeases();
@@ -179,11 +182,11 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'knows, when it has been refused, that the partition is not its own any more',
+    name: 'gives up a partition after being fenced off',
     bug: [['if (error instanceof Moved) this.#lose(owned);', '']],
     async run(pattern) {
       await send(pattern, 'a/1');
-      const { mortal, stands, letGo } = await standing('before INSERT INTO effect');
+      const { mortal, stands, letGo } = await pausedAt('before INSERT INTO effect');
       const paused = await worker(pattern, mortal, { name: 'paused' });
       const turning = paused.turn(20);
       await stands;
@@ -195,11 +198,11 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is not kept out for ever by a worker that freezes in its transaction',
+    name: 'takes over from a worker that freezes inside its transaction',
     bug: [["set_config('idle_in_transaction_session_timeout', $2, true)", "set_config('application_name', $2, true)"]],
     async run(pattern) {
       await send(pattern, 'a/1', 'a/2');
-      const { mortal, stands, letGo } = await standing('before COMMIT');
+      const { mortal, stands, letGo } = await pausedAt('before COMMIT');
       const turning = (await worker(pattern, mortal, { name: 'frozen', lease: 300 })).turn(20);
       await stands;
       await turns(await worker(pattern, await start(), { name: 'other', lease: 300 }), 2);
@@ -209,7 +212,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'has each effect once and in order, whichever boundary a worker dies at',
+    name: 'applies each message once and in order when a worker crashes at any point',
     bug: [
       [
         'await this.#handle(session, message);',
@@ -228,9 +231,9 @@ const cases: readonly Case[] = [
         const survived = await Promise.race([first.died.then(() => false), living.then(() => true)]);
         // The simulated crash closes the worker's connections, but not its timers.
         stopped.abort();
-        // It has the same name, as a process that is started again.
+        // The new worker has the same name, as a restarted process would.
         if (!survived) await turns(await worker(pattern, await start()), expected.length);
-        assert.deepEqual(await effects(), expected, `died at boundary ${diesAt}`);
+        assert.deepEqual(await effects(), expected, `crashed at boundary ${diesAt}`);
         if (!survived) continue;
         assert.ok(diesAt > 16, `${diesAt} boundaries`);
         return;
@@ -238,7 +241,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'keeps what is early for whoever works after it',
+    name: 'keeps an out-of-order message for the next worker',
     bug: [['return earliest([cursor, ...open]);', 'return cursor;']],
     async run(pattern) {
       await send(pattern, 'a/2');
@@ -250,7 +253,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'tries a message again that failed; its key waits, and others go on',
+    name: "retries a failed message and blocks only that message's key",
     bug: [['lane.due = performance.now() + retry;', 'lane.entries = [];']],
     async run(pattern) {
       await send(pattern, 'a/1', 'a/2', 'b/1');
@@ -264,7 +267,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does all that a key has waited for, though it was more than there is place for, and keeps no other waiting',
+    name: "applies a blocked key's backlog that overflowed the buffer, without blocking other keys",
     bug: [['owned.cursor = earliest([owned.cursor, lane.missed.after]);', '']],
     async run(pattern) {
       const numbers = Array.from({ length: 250 }, (_, i) => i + 2);
@@ -281,7 +284,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'stops with its signal while Redis is silent',
+    name: 'stops on abort while Redis is unresponsive',
     bug: [['unlessAborted(signal, this.#receive(ms, signal))', 'this.#receive(ms, signal)']],
     async run(pattern) {
       const over = new AbortController();
@@ -298,7 +301,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'leaves a partition to the worker whose home it is',
+    name: 'initially claims only its home partitions',
     bug: [['now < this.#standIn ? home', 'now < 0 ? home']],
     async run(pattern) {
       const options = { partitions: 2, name: 'B', home: [1] };
@@ -308,7 +311,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'takes the partitions of a worker that is gone',
+    name: "takes over a crashed worker's partitions",
     bug: [['now < this.#standIn ? home', 'now < Number.POSITIVE_INFINITY ? home']],
     async run(pattern) {
       const options = { partitions: 2, lease: 200 };
@@ -323,13 +326,13 @@ const cases: readonly Case[] = [
       const other = await worker(pattern, await start(), { ...options, name: 'other', home: [1] });
       const until = performance.now() + limit;
       while (other.owned.length < 2) {
-        if (performance.now() > until) assert.fail(`it has ${other.owned}`);
+        if (performance.now() > until) assert.fail(`the worker owns only partitions [${other.owned}]`);
         await other.turn(20);
       }
     },
   },
   {
-    name: 'ends 1,000 messages of 20 keys, shuffled, doubled and delayed, in the state of the serial run',
+    name: 'matches a serial run after 1,000 messages for 20 keys are shuffled, duplicated and delayed',
     bug: [['message.number !== number + 1', 'message.number <= number']],
     async run(pattern) {
       const { sent, delivered } = deliveries(3);
@@ -356,7 +359,7 @@ const cases: readonly Case[] = [
         return Number(rows[0]?.done);
       };
       while ((await done()) < sent.length) {
-        if (performance.now() > until) assert.fail(`${await done()} of ${sent.length} are done`);
+        if (performance.now() > until) assert.fail(`only ${await done()} of ${sent.length} messages were applied`);
         await Promise.all(workers.map((one) => one.turn(20)));
       }
       const { rows } = await own.database.query<{ key: string; value: unknown }>(
@@ -367,7 +370,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-describe('a queue for each key', function () {
+describe('keyed queue', function () {
   this.timeout(120_000);
 
   before(async () => {
@@ -400,10 +403,10 @@ CREATE TABLE final (key text PRIMARY KEY, value jsonb);`;
       await fill(pattern);
       await run(pattern);
     });
-    itOnMutant(`${name}: its twin does not`, async () => {
-      const twin = await mutantOf<Pattern>(file, bug);
-      await fill(twin);
-      await assert.rejects(run(twin), assert.AssertionError);
+    itOnMutant(`${name} (detects the mutant)`, async () => {
+      const mutant = await mutantOf<Pattern>(file, bug);
+      await fill(mutant);
+      await assert.rejects(run(mutant), assert.AssertionError);
     });
   }
 });

@@ -1,4 +1,4 @@
-/** The cases that an outbox and its relay have to handle, each on the pattern and on twins that do not. */
+/** Tests the transactional outbox and its relay. Each case must pass with the pattern and fail with its mutant. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -14,13 +14,13 @@ type Pattern = typeof import('../../../src/patterns/local-message-table.ts');
 const file = join(import.meta.dirname, '../../../src/patterns/local-message-table.ts');
 const place = processesRuntime();
 const stream = 'messages';
-/** So long that a relay which needs its next look comes too late. */
+/** A polling interval so long that a relay fails the test if it waits for its next poll. */
 const never = 60_000;
 
 let servers: { postgres: ServerNode; redis: ServerNode };
 let started: Mortal[] = [];
 let ends = new AbortController();
-/** The test's own process, which nothing befalls. */
+/** The test's own process, which no fault affects. */
 let own: Mortal;
 
 async function start(fate?: Fate): Promise<Mortal> {
@@ -29,24 +29,28 @@ async function start(fate?: Fate): Promise<Mortal> {
   return mortal;
 }
 
-/** What the stream has, as 'key/number'. */
+/** Returns the messages in the stream, each as 'key/number'. */
 async function published(): Promise<string[]> {
   const entries = await own.redis.xrange(stream, '-', '+');
   return entries.map(([, fields]) => `${fields[1]}/${fields[3]}`);
 }
 
-/** Resolves when the stream has so many different messages. @throws AssertionError when it does not come to that */
+/**
+ * Waits until the stream contains the given number of distinct messages.
+ * @throws AssertionError if the time limit is reached first.
+ */
 async function untilPublished(messages: number, limit = 5000): Promise<void> {
   const until = performance.now() + limit;
   for (;;) {
-    const there = new Set(await published()).size;
-    if (there >= messages) return;
-    if (performance.now() > until) assert.fail(`${there} of ${messages} messages after ${limit} ms`);
+    const count = new Set(await published()).size;
+    if (count >= messages) return;
+    if (performance.now() > until)
+      assert.fail(`only ${count} of ${messages} messages were published after ${limit} ms`);
     await pause(5);
   }
 }
 
-/** The first appearances of a key's messages, in the order of the stream. */
+/** Returns a key's sequence numbers in stream order, without duplicates. */
 async function firstOf(key: string): Promise<number[]> {
   const all = [...new Set(await published())].filter((name) => name.startsWith(`${key}/`));
   return all.map((name) => Number(name.slice(key.length + 1)));
@@ -60,15 +64,15 @@ async function send({ enqueue, announcer }: Pattern, key: string, payload = ''):
   return number;
 }
 
-/** Begins a relay in a process of its own. */
+/** Starts a relay in the given process. */
 function begin({ relay }: Pattern, { database, redis, listen }: Mortal, options: object = {}): Promise<void> {
   return relay(database, redis, { stream, look: never, listen, signal: ends.signal, ...options });
 }
 
-/** Resolves when a session waits for a lock of Postgres. */
+/** Resolves once a session is waiting for a Postgres lock. */
 async function waiting(): Promise<void> {
-  const asks = async () => (await own.database.query('SELECT FROM pg_locks WHERE NOT granted')).rowCount === 0;
-  while (await asks());
+  const hasNoWaiters = async () => (await own.database.query('SELECT FROM pg_locks WHERE NOT granted')).rowCount === 0;
+  while (await hasNoWaiters());
 }
 
 interface Case {
@@ -84,7 +88,7 @@ const markFirst =
 
 const cases: readonly Case[] = [
   {
-    name: 'publishes what is committed, whichever boundary a relay dies at',
+    name: 'publishes every committed message when a relay crashes at any point',
     bug: [[selectUnsent, markFirst]],
     async run(pattern) {
       let messages = 0;
@@ -96,14 +100,14 @@ const cases: readonly Case[] = [
         const survived = await Promise.race([first.died.then(() => false), went.then(() => true)]);
         const second = await start();
         await pattern.publishUnsent({ query: second.database.query }, second.redis, { stream });
-        assert.equal(new Set(await published()).size, messages, `died at boundary ${diesAt}`);
-        // Two statements and a script have six.
+        assert.equal(new Set(await published()).size, messages, `crashed at boundary ${diesAt}`);
+        // Two statements and one script have six boundaries in total.
         if (survived) return assert.equal(diesAt, 7);
       }
     },
   },
   {
-    name: 'publishes twice when it died between publishing and marking, and says which message it is',
+    name: 'republishes a message with the same number after a crash between publishing it and marking it as sent',
     bug: [["'number', ARGV[i + 1]", "'number', redis.call('time')[2]"]],
     async run(pattern) {
       await send(pattern, 'a');
@@ -119,7 +123,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'never publishes what was rolled back',
+    name: 'never publishes a message that was rolled back',
     bug: [
       [
         '  return Number(rows[0]?.number);',
@@ -138,7 +142,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does not skip a row that has the lower id and commits later',
+    name: 'does not skip a row that has a lower ID but commits later',
     bug: [
       [
         'WHERE sent_at IS NULL AND',
@@ -157,7 +161,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'numbers the messages of a key in the order of their commits',
+    name: "numbers a key's messages in commit order",
     bug: [
       ['FROM outbox_number($1) AS number', 'FROM (SELECT 1 + count(*) AS number FROM outbox WHERE key = $1) AS count'],
     ],
@@ -167,7 +171,7 @@ const cases: readonly Case[] = [
       await own.database.transaction(async (session) => {
         await pattern.enqueue(session, 'a', '');
         second = send(pattern, 'a').then(publish);
-        // It waits for us; a twin that does not is published before us.
+        // The second transaction waits for this one. With the mutant, it does not wait and is published first.
         await Promise.race([waiting(), second]);
       });
       await second;
@@ -176,7 +180,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'gives the ids of a key in the order of their numbers',
+    name: "assigns a key's row IDs in sequence order",
     bug: [['SELECT $1, number, $2 FROM outbox_number($1) AS number', 'VALUES ($1, outbox_number($1), $2)']],
     async run(pattern) {
       let second: Promise<unknown> = Promise.resolve();
@@ -192,7 +196,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'of two relays one publishes, and in order',
+    name: 'publishes each message once and in order with two relays',
     bug: [
       ['pg_try_advisory_xact_lock($2)', '$2::bigint > 0'],
       ['LIMIT $3 FOR UPDATE', 'LIMIT $3'],
@@ -210,7 +214,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'goes on by another relay when one dies',
+    name: 'fails over to a second relay when the first crashes',
     bug: [
       [
         'SELECT pg_try_advisory_xact_lock($2) AS claimed',
@@ -222,7 +226,7 @@ const cases: readonly Case[] = [
       void begin(pattern, first);
       await send(pattern, 'a');
       await until(
-        'the mark is committed',
+        'the row is marked as sent',
         async () => (await own.database.query(selectUnsent, [1, []])).rowCount === 0,
       );
       void begin(pattern, await start(), { look: 100 });
@@ -233,7 +237,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'takes the claim from a relay that freezes, which then publishes nothing out of order',
+    name: 'preserves message order when a frozen relay loses its claim and then resumes',
     bug: [['ORDER BY id', 'ORDER BY id DESC']],
     run: frozenRelay,
   },
@@ -243,14 +247,14 @@ const cases: readonly Case[] = [
     run: frozenRelay,
   },
   {
-    name: 'is woken by an announcement',
+    name: 'wakes the relay with NOTIFY',
     bug: [['query(`NOTIFY ', 'query(`UNLISTEN ']],
     async run(pattern) {
-      let looks = 0;
+      let polls = 0;
       const idle = Promise.withResolvers<void>();
       const process = await start({
         at: (at) => {
-          if (at.startsWith('after SELECT id, key') && looks++ === 0) idle.resolve();
+          if (at.startsWith('after SELECT id, key') && polls++ === 0) idle.resolve();
           return undefined;
         },
       });
@@ -261,18 +265,18 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'announces what is committed while it announces',
+    name: 'sends one more NOTIFY for commits that happen during a NOTIFY',
     bug: [['again = lately;', 'again = false;']],
     async run({ announcer }) {
       const stopped = Promise.withResolvers<void>();
-      const goOn = Promise.withResolvers<void>();
+      const resume = Promise.withResolvers<void>();
       let announced = 0;
       const process = await start({
         at: (at) => {
           if (at === 'before NOTIFY outbox') announced += 1;
           if (at !== 'after NOTIFY outbox') return undefined;
           stopped.resolve();
-          return goOn.promise;
+          return resume.promise;
         },
       });
       const announce = announcer(process.database);
@@ -280,42 +284,42 @@ const cases: readonly Case[] = [
       await stopped.promise;
       for (const _ of upTo(5)) announce();
       assert.equal(announced, 1);
-      goOn.resolve();
+      resume.resolve();
       const until = performance.now() + 1000;
       while (announced < 2 && performance.now() < until) await pause(5);
       assert.equal(announced, 2);
     },
   },
   {
-    name: 'does not oversleep what commits between its look and its wait',
+    name: 'does not miss a commit that happens between polling and waiting',
     bug: [['this.#rung = true;', '']],
     async run(pattern) {
-      const looked = Promise.withResolvers<void>();
-      const goOn = Promise.withResolvers<void>();
-      let looks = 0;
+      const polled = Promise.withResolvers<void>();
+      const resume = Promise.withResolvers<void>();
+      let polls = 0;
       const process = await start({
         at: (at) => {
-          if (!at.startsWith('after SELECT id, key') || looks++ > 0) return undefined;
-          looked.resolve();
-          return goOn.promise;
+          if (!at.startsWith('after SELECT id, key') || polls++ > 0) return undefined;
+          polled.resolve();
+          return resume.promise;
         },
       });
-      const heard = Promise.withResolvers<void>();
+      const notified = Promise.withResolvers<void>();
       const listen: Mortal['listen'] = (channel, ring) =>
         process.listen(channel, () => {
           ring();
-          heard.resolve();
+          notified.resolve();
         });
       void begin(pattern, process, { listen });
-      await looked.promise;
+      await polled.promise;
       await send(pattern, 'a');
-      await Promise.race([heard.promise, pause(2000)]);
-      goOn.resolve();
+      await Promise.race([notified.promise, pause(2000)]);
+      resume.resolve();
       await untilPublished(1, 2000);
     },
   },
   {
-    name: 'finds at its next look what nobody has told it of',
+    name: 'finds a message at the next poll without a notification',
     bug: [['const limit = setTimeout(resolve, ms);', 'const limit = setTimeout(() => {}, ms);']],
     async run(pattern) {
       void begin(pattern, await start(), { listen: undefined, look: 50 });
@@ -325,7 +329,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'asks once in each look while nothing happens',
+    name: 'sends one query per polling interval while idle',
     bug: [['await bell.rings(look)', 'await bell.rings(look / 10)']],
     async run(pattern) {
       const process = await start();
@@ -333,12 +337,12 @@ const cases: readonly Case[] = [
       while (process.boundaries < 6) await pause(1);
       const { boundaries } = process;
       await pause(1000);
-      const asked = (process.boundaries - boundaries) / 2;
-      assert.ok(asked <= 5.5, `${asked} queries in 5 looks`);
+      const queries = (process.boundaries - boundaries) / 2;
+      assert.ok(queries <= 5.5, `${queries} queries in 5 polling intervals`);
     },
   },
   {
-    name: 'publishes all that has piled up without a pause',
+    name: 'drains a backlog without pausing between batches',
     bug: [['rows.length < batch ||', 'rows.length <= batch ||']],
     async run(pattern) {
       for (const _ of upTo(10)) await send(pattern, 'a');
@@ -348,12 +352,12 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'has published a batch before it sends the next',
+    name: 'finishes publishing one batch before it sends the next',
     bug: [['[publish(streams, stream, rows), around]', '[void publish(streams, stream, rows), around]']],
     async run(pattern) {
       for (const _ of upTo(4)) await send(pattern, 'a');
       const read = Promise.withResolvers<void>();
-      const goOn = Promise.withResolvers<void>();
+      const resume = Promise.withResolvers<void>();
       let [sent, reads] = [0, 0];
       const process = await start({
         at: (at) => {
@@ -361,21 +365,21 @@ const cases: readonly Case[] = [
           if (reads === 2) read.resolve();
           if (at !== 'before eval') return undefined;
           sent += 1;
-          return goOn.promise;
+          return resume.promise;
         },
       });
       const publishing = pattern.publishUnsent({ query: process.database.query }, process.redis, { stream, batch: 2 });
       await read.promise;
-      // Whoever does not wait sends at once.
+      // A relay that did not wait would send the next batch during this round trip.
       await own.database.query('SELECT 1');
       assert.equal(sent, 1);
-      goOn.resolve();
+      resume.resolve();
       assert.equal(await publishing, 4);
       assert.deepEqual(await published(), ['a/1', 'a/2', 'a/3', 'a/4']);
     },
   },
   {
-    name: 'outlives an error of Redis',
+    name: 'keeps running after a Redis error',
     bug: [['report(failed, error);', 'throw error;']],
     async run(pattern) {
       const process = await start();
@@ -395,7 +399,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-/** The relay freezes before it publishes; another takes over, and the first goes on. */
+/** Freezes a relay just before it publishes, lets a second relay take over, and then resumes the first. */
 async function frozenRelay(pattern: Pattern): Promise<void> {
   const frozen = Promise.withResolvers<void>();
   const thaw = Promise.withResolvers<void>();
@@ -414,16 +418,16 @@ async function frozenRelay(pattern: Pattern): Promise<void> {
   void begin(pattern, await start(), { look: 100 });
   const until = performance.now() + 3000;
   while (!(await published()).includes('a/2')) {
-    if (performance.now() > until) assert.fail('nobody has taken over');
+    if (performance.now() > until) assert.fail('the second relay did not take over');
     await pause(5);
   }
   thaw.resolve();
-  // Its session is gone.
+  // The first relay reports an error, because Postgres has terminated its session.
   await failed.promise;
   assert.deepEqual(await firstOf('a'), [1, 2]);
 }
 
-describe('a local message table', function () {
+describe('transactional outbox (local message table)', function () {
   this.timeout(20_000);
 
   before(async () => {
@@ -450,9 +454,9 @@ describe('a local message table', function () {
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/local-message-table.ts')));
-    itOnMutant(`${name}: its twin does not`, async () => {
-      const twin = await mutantOf<Pattern>(file, bug);
-      await assert.rejects(run(twin), assert.AssertionError);
+    itOnMutant(`${name} (detects the mutant)`, async () => {
+      const mutant = await mutantOf<Pattern>(file, bug);
+      await assert.rejects(run(mutant), assert.AssertionError);
     });
   }
 });

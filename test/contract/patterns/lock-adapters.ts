@@ -1,4 +1,7 @@
-/** One interface to the Redis locks of every version. Without a signal, it makes only calls that 70e1d91 accepted. */
+/**
+ * A common interface to every version of the Redis locks. Without a signal, it makes only calls that release 70e1d91
+ * supports.
+ */
 import type * as Fenced from '../../../src/patterns/redis-fenced-lock.ts';
 import type * as Simple from '../../../src/patterns/redis-lock.ts';
 import type * as Queue from '../../../src/patterns/redis-queue-lock.ts';
@@ -64,7 +67,7 @@ export async function lockOf(
     case 'redis-queue-lock': {
       const subscriber = connect();
       const locks = new pattern.QueueLocks(redis, subscriber);
-      // The reply follows that of the constructor's SUBSCRIBE.
+      // Responses arrive in order, so this also waits for the constructor's SUBSCRIBE.
       await subscriber.subscribe('ready');
       return async (key, options) => {
         const lock = await locks.acquire(key, { ttl, ...options });

@@ -1,4 +1,7 @@
-/** The cases that an inbox and the consumer before it have to handle, each on the patterns and on twins that do not. */
+/**
+ * Tests the inbox and the stream consumer that feeds it. Each case must pass with the patterns and fail with its
+ * mutant.
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';
@@ -21,9 +24,9 @@ const group = 'accounts';
 
 let servers: { postgres: ServerNode; redis: ServerNode };
 let started: Mortal[] = [];
-/** The test's own process, which nothing befalls. */
+/** The test's own process, which no fault affects. */
 let own: Mortal;
-/** What `handle` was called with, in the process of the test. */
+/** The messages passed to the handler. This list is in memory, so it includes attempts that were rolled back. */
 let handled: string[] = [];
 
 async function start(fate?: Fate): Promise<Mortal> {
@@ -39,13 +42,13 @@ async function publish(...names: string[]): Promise<void> {
   }
 }
 
-/** The effect of a message is a row; the database numbers them in the order in which they were made. */
+/** Handles a message by inserting a row. The rows' IDs record the processing order. */
 async function effect(session: Session, { key, number }: { key: string; number: number }): Promise<void> {
   handled.push(`${key}/${number}`);
   await session.query('INSERT INTO effect (message) VALUES ($1)', [`${key}/${number}`]);
 }
 
-/** As 'effect', but for these it throws. */
+/** Returns a handler that calls `effect`, and then throws if the message is one of the named messages. */
 const failing =
   (...bad: string[]) =>
   async (session: Session, message: { key: string; number: number }): Promise<void> => {
@@ -80,7 +83,7 @@ interface Options {
   readonly parallel?: number;
 }
 
-/** A consumer in a process of its own. It takes what others have left at once. */
+/** Opens a consumer in the given process. By default, it claims other consumers' pending messages immediately. */
 async function consumer({ Inbox, StreamConsumer }: Pattern, { database, redis }: Mortal, options: Options = {}) {
   const { handle = effect, tries = 5, ...rest } = options;
   const { take } = new Inbox(database, handle, { tries });
@@ -89,18 +92,21 @@ async function consumer({ Inbox, StreamConsumer }: Pattern, { database, redis }:
   return consumer;
 }
 
-/** Turns until so many messages are done. @throws AssertionError when it does not come to that */
+/**
+ * Calls the consumer's `turn` until the given number of messages are done.
+ * @throws AssertionError if that takes more than 3 seconds.
+ */
 async function turn({ turn }: { turn: (wait: number) => Promise<number> }, messages: number): Promise<void> {
   const until = performance.now() + 3000;
   for (let done = 0; done < messages; ) {
     done += await turn(20);
-    if (performance.now() > until) assert.fail(`${done} of ${messages} messages are done`);
+    if (performance.now() > until) assert.fail(`only ${done} of ${messages} messages were processed`);
   }
 }
 
 interface Case {
   readonly name: string;
-  /** The file and what is wrong in its twin. */
+  /** The pattern to mutate, followed by the mutant's bugs. */
   readonly bug: readonly ['message-inbox' | 'stream-consumer', ...Bug[]];
   run(pattern: Pattern): Promise<void>;
 }
@@ -120,12 +126,13 @@ const everyBoundary = async (pattern: Pattern): Promise<void> => {
     const second = await consumer(pattern, await start(), { name: 'lives' });
     const until = performance.now() + 3000;
     while ((await effects()).length < expected.length || (await pending()) > 0) {
-      if (performance.now() > until) assert.fail(`${await pending()} pending after a death at boundary ${diesAt}`);
+      if (performance.now() > until)
+        assert.fail(`${await pending()} still pending after a crash at boundary ${diesAt}`);
       await second.turn(1);
     }
     const done = await effects();
-    assert.deepEqual([...done].sort(), [...expected].sort(), `died at boundary ${diesAt}`);
-    assert.ok(done.indexOf(`k${key}/1`) < done.indexOf(`k${key}/2`), `died at boundary ${diesAt}`);
+    assert.deepEqual([...done].sort(), [...expected].sort(), `crashed at boundary ${diesAt}`);
+    assert.ok(done.indexOf(`k${key}/1`) < done.indexOf(`k${key}/2`), `crashed at boundary ${diesAt}`);
     if (survived) {
       assert.ok(diesAt > 24, `${diesAt} boundaries`);
       return;
@@ -145,7 +152,7 @@ const poison = async (pattern: Pattern): Promise<void> => {
 
 const cases: readonly Case[] = [
   {
-    name: 'has one effect of a message that is delivered twice',
+    name: 'applies a message once when it is delivered twice',
     bug: ['message-inbox', ["return 'handled';", "await session.query('DELETE FROM inbox');\n      return 'handled';"]],
     async run({ handleOnce }) {
       const message = { key: 'a', number: 1, payload: '' };
@@ -155,7 +162,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'has one effect of a message that is handled ten times at once',
+    name: 'applies a message once when ten transactions handle it concurrently',
     bug: [
       'message-inbox',
       [
@@ -166,7 +173,7 @@ const cases: readonly Case[] = [
     ],
     async run({ handleOnce }) {
       const message = { key: 'a', number: 1, payload: '' };
-      // Each goes on when all have come so far, or wait for who has.
+      // A handler continues once all ten have reached this point, or the other nine are waiting for a lock.
       let here = 0;
       const together: typeof effect = async (session, what) => {
         here += 1;
@@ -182,7 +189,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'has the effect and the row in the inbox or neither, whichever boundary a consumer dies at',
+    name: 'commits the effect and the inbox row atomically when a consumer crashes at any point',
     bug: [
       'message-inbox',
       [
@@ -193,7 +200,7 @@ const cases: readonly Case[] = [
     run: everyBoundary,
   },
   {
-    name: 'acknowledges only what is done',
+    name: 'acknowledges a message only after processing it',
     bug: [
       'stream-consumer',
       [
@@ -204,12 +211,12 @@ const cases: readonly Case[] = [
     run: everyBoundary,
   },
   {
-    name: 'takes what a dead consumer has left',
+    name: "claims a crashed consumer's pending messages",
     bug: ['stream-consumer', ['performance.now() >= this.#claimDue ?', 'false ?']],
     run: everyBoundary,
   },
   {
-    name: 'takes what it had itself before it began anew',
+    name: 'rereads its own pending messages after a restart',
     bug: ['stream-consumer', ["this.#from = '0-0';\n    await", "this.#from = '>';\n    await"]],
     async run(pattern) {
       await publish('a/1', 'b/1');
@@ -226,7 +233,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'has one effect when it takes a message from a consumer that was only slow',
+    name: 'applies a message once when claiming it from a slow consumer that is still running',
     bug: [
       'message-inbox',
       [
@@ -237,35 +244,35 @@ const cases: readonly Case[] = [
     async run(pattern) {
       await publish('a/1');
       const slow = Promise.withResolvers<void>();
-      const goOn = Promise.withResolvers<void>();
+      const resume = Promise.withResolvers<void>();
       const first = await start({
         at: (at) => {
           if (at !== 'before COMMIT') return undefined;
           slow.resolve();
-          return goOn.promise;
+          return resume.promise;
         },
       });
       const taking = turns(await consumer(pattern, first, { name: 'slow', idle: 60_000 }), 1);
       await slow.promise;
       const second = turns(await consumer(pattern, await start(), { name: 'other' }), 1);
       await waiting();
-      goOn.resolve();
+      resume.resolve();
       await Promise.all([taking, second]);
       assert.deepEqual(await effects(), ['a/1']);
     },
   },
   {
-    name: 'keeps the order of a key when two consumers have its messages',
+    name: "preserves a key's order when its messages go to two consumers",
     bug: ['message-inbox', ['(of_number = 1 OR EXISTS', '(of_number > 0 OR EXISTS']],
     async run(pattern) {
       await publish('a/1', 'a/2');
       const [first, second] = [await start(), await start()];
       const one = await consumer(pattern, first, { name: 'one', idle: 60_000, most: 1 });
       const began = Promise.withResolvers<void>();
-      const goOn = Promise.withResolvers<void>();
+      const resume = Promise.withResolvers<void>();
       const slowly = async (session: Session, message: { key: string; number: number }): Promise<void> => {
         began.resolve();
-        await goOn.promise;
+        await resume.promise;
         await effect(session, message);
       };
       const slow = await consumer(pattern, first, { name: 'slow', idle: 60_000, most: 1, handle: slowly });
@@ -273,7 +280,7 @@ const cases: readonly Case[] = [
       await began.promise;
       const other = await consumer(pattern, second, { name: 'other', idle: 60_000 });
       assert.equal(await other.turn(20), 0);
-      goOn.resolve();
+      resume.resolve();
       assert.equal(await taking, 1);
       await turns(other, 1);
       assert.equal(await one.turn(1), 0);
@@ -281,7 +288,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'handles a key in the order of its numbers, however they stand in the stream',
+    name: "handles a key's messages in sequence order, regardless of stream order",
     bug: ['stream-consumer', ['entry.message.number > number', 'false']],
     async run(pattern) {
       await publish('a/3', 'a/1', 'a/2');
@@ -291,12 +298,12 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'tries a poison message five times and parks it; the same key waits, others go on',
+    name: "parks a poison message after five attempts, and blocks only that message's key",
     bug: ['message-inbox', ['>= this.#tries &&', '>= 10 &&']],
     run: poison,
   },
   {
-    name: 'goes on with other keys while a message is tried',
+    name: 'processes other keys while a message is waiting for a retry',
     bug: ['message-inbox', ['waiting.has(key)', 'waiting.size > 0']],
     async run(pattern) {
       await publish('a/1', 'b/1');
@@ -306,7 +313,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'tries a message again when its pause is over, and not before',
+    name: 'does not retry a message before the retry delay has passed',
     bug: ['stream-consumer', ['lane.due <= now', 'true']],
     async run(pattern) {
       await publish('a/1', 'b/1');
@@ -317,7 +324,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'parks the later messages of the key behind it, in the database and not in the stream',
+    name: "parks a key's later messages in the database instead of leaving them pending in the stream",
     bug: [
       'message-inbox',
       ['(await session.query(parkBehind, [encode(key), number, encode(payload)])).rowCount === 1', 'false'],
@@ -325,12 +332,12 @@ const cases: readonly Case[] = [
     run: poison,
   },
   {
-    name: 'does not let a later message of the key pass a parked one',
+    name: 'keeps a parked message parked when it is redelivered',
     bug: ['message-inbox', ['number <= of_number AND parked', 'number < of_number AND parked']],
     async run(pattern) {
       await publish('a/1');
       await turns(await consumer(pattern, await start(), { handle: failing('a/1') }), 1);
-      // Delivered once more, for its acknowledgement was lost: it has had its tries.
+      // Redeliver the message, as if its acknowledgment had been lost. It has no attempts left.
       await publish('a/1');
       await turns(await consumer(pattern, await start()), 1);
       assert.deepEqual(await effects(), []);
@@ -338,21 +345,21 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'parks a message that ends every consumer which tries it',
+    name: 'parks a message that crashes every consumer that handles it',
     bug: ['message-inbox', ["if (delivery?.tried !== 'perhaps') return false;", 'return false;']],
     async run(pattern) {
       await publish('a/1', 'b/1');
       let tried = 0;
-      for (let deaths = 0; deaths < 7; deaths += 1) {
+      for (let crashes = 0; crashes < 7; crashes += 1) {
         const mortal = await start();
         const handle: typeof effect = async (session, message) => {
           if (message.key === 'b') return effect(session, message);
           tried += 1;
-          // What is beside it is done by then: one that dies along as often would be parked, too.
+          // Wait for the other key's message to commit. If every crash interrupted it, it would be parked too.
           while ((await effects()).length === 0);
           mortal.die();
         };
-        const taking = consumer(pattern, mortal, { name: `consumer ${deaths}`, handle }).then((c) => c.turn(20));
+        const taking = consumer(pattern, mortal, { name: `consumer ${crashes}`, handle }).then((c) => c.turn(20));
         await Promise.race([taking, mortal.died]);
       }
       assert.deepEqual(await parked(), ['a/1']);
@@ -363,7 +370,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'handles what was parked, in order, once its cause is gone',
+    name: 'resumes parked messages in order once the cause is fixed',
     bug: ['message-inbox', ['AND parked ORDER BY number FOR UPDATE', 'AND parked ORDER BY number DESC FOR UPDATE']],
     async run(pattern) {
       await publish('a/1', 'a/2', 'a/3');
@@ -377,7 +384,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'goes on after a parked message that was given up, and gives up no other',
+    name: 'skips only the first parked message, and then resumes with the next',
     bug: [
       'message-inbox',
       [
@@ -395,7 +402,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does not leave a message behind when its key is resumed at that moment',
+    name: 'does not strand a message that arrives while its key is being resumed',
     bug: ['message-inbox', ['ORDER BY number LIMIT 1 FOR UPDATE', 'ORDER BY number LIMIT 1']],
     async run(pattern) {
       await publish('a/1');
@@ -406,7 +413,7 @@ const cases: readonly Case[] = [
       await pattern.resumeParked(own.database, 'a', async (session, message) => {
         await effect(session, message);
         taking = turns(one, 1);
-        // It waits for us; a twin that does not has parked the next.
+        // The consumer waits for this transaction. The mutant does not wait, and parks the next message.
         await Promise.race([waiting(), taking]);
       });
       await taking;
@@ -414,7 +421,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does not count a try that failed for no fault of the message',
+    name: 'does not count an attempt that failed with a transient error',
     bug: ['message-inbox', ["'40P01'", "'never'"]],
     async run(pattern) {
       await publish('a/1');
@@ -429,13 +436,13 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'holds nothing against a message whose handler has never begun, since the pool had no session for it',
+    name: 'does not count an attempt when the pool is exhausted and the handler never starts',
     bug: ['message-inbox', ['if (!tried || ', "tried ??= { errors: [], state: 'threw' };\n  if ("]],
     async run(pattern) {
       const pool = new pg.Pool({ ...servers.postgres.endpoint, max: 1, connectionTimeoutMillis: 1000 });
       const only = await pool.connect();
       try {
-        // The pool is exhausted when the message comes, and no more when its failure would be noted.
+        // Only `transaction` uses the exhausted pool, so the inbox would still be able to record a failure.
         const { transaction } = databaseOfPool(pool);
         const { take } = new pattern.Inbox({ ...own.database, transaction }, effect, { tries: 1 });
         const delivery = { message: { key: 'a', number: 1, payload: '' }, tried: 'here' } as const;
@@ -448,7 +455,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'holds nothing against a message whose connection broke under its handler',
+    name: 'does not count an attempt when the connection breaks during the handler',
     bug: ['message-inbox', [' || !tried.errors.every(isStatementError)', '']],
     async run(pattern) {
       const pool = new pg.Pool({ ...servers.postgres.endpoint });
@@ -457,8 +464,8 @@ const cases: readonly Case[] = [
         const handle: typeof effect = async (session, message) => {
           tries += 1;
           const { rows } = await session.query<{ pid: number }>('SELECT pg_backend_pid() AS pid');
-          // The socket ends without a word from the server, as with a broken network.
-          if (tries <= 5) broken(pool, rows[0]?.pid);
+          // Close the socket without an error from the server, as a network failure would.
+          if (tries <= 5) breakConnection(pool, rows[0]?.pid);
           await effect(session, message);
         };
         const { take } = new pattern.Inbox(databaseOfPool(pool), handle);
@@ -472,7 +479,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'goes on where Redis 6.2 has nothing to say of a pending message that was deleted',
+    name: 'tolerates the null entry that Redis 6.2 returns for a deleted pending message',
     bug: ['stream-consumer', ['claimed.filter((entry) => entry !== null)', 'claimed as RawEntry[]']],
     async run(pattern) {
       await publish('a/1');
@@ -491,7 +498,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'forgets the tries of a message that succeeds at last',
+    name: 'clears the attempt count when a message finally succeeds',
     bug: ['message-inbox', ['if (noted) await', 'if (!noted) await']],
     async run(pattern) {
       await publish('a/1');
@@ -509,23 +516,23 @@ const cases: readonly Case[] = [
   },
 ];
 
-/** Breaks the connection of a session, which the server has by this number. */
-function broken(pool: pg.Pool, pid: number | undefined): void {
+/** Breaks the pooled connection that has the given backend process ID. */
+function breakConnection(pool: pg.Pool, pid: number | undefined): void {
   const clients = (pool as unknown as { readonly _clients: (pg.Client & { readonly processID: number })[] })._clients;
   clients.find(({ processID }) => processID === pid)?.connection.stream.destroy();
 }
 
-/** How many sessions wait for a lock of Postgres. */
+/** Counts the sessions that are waiting for a Postgres lock. */
 async function waiters(): Promise<number> {
   return (await own.database.query('SELECT FROM pg_locks WHERE NOT granted')).rowCount;
 }
 
-/** Resolves when one does. */
+/** Resolves once a session is waiting for a Postgres lock. */
 async function waiting(): Promise<void> {
   while ((await waiters()) === 0);
 }
 
-describe('a message inbox', function () {
+describe('message inbox', function () {
   this.timeout(30_000);
 
   before(async () => {
@@ -547,7 +554,7 @@ describe('a message inbox', function () {
     await adminOf('redis').reset(servers.redis.endpoint);
   });
 
-  /** The receiver's database, as the pattern would have it. */
+  /** Creates the receiver's tables, using the schema from the given pattern or mutant. */
   const fill = ({ inboxTables }: Pattern): Promise<void> | undefined => {
     const effectTable = 'CREATE TABLE effect (id bigint GENERATED ALWAYS AS IDENTITY, message text NOT NULL);';
     return adminOf('postgres').fill?.(servers.postgres.endpoint, inboxTables + effectTable);
@@ -563,7 +570,7 @@ describe('a message inbox', function () {
       await fill(pattern);
       await run(pattern);
     });
-    itOnMutant(`${name}: its twin does not`, async () => {
+    itOnMutant(`${name} (detects the mutant)`, async () => {
       const [file, ...bugs] = bug;
       const pattern = {
         ...(await reference()),

@@ -1,4 +1,7 @@
-/** The patterns on Postgres, as a caller uses them, all services in one database; what they do in Redis is undisturbed here. */
+/**
+ * Typical uses of the Postgres patterns, with all services in one database. Faults do not affect their Redis
+ * connections.
+ */
 
 import assert from 'node:assert/strict';
 import type { Redis } from 'ioredis';
@@ -32,7 +35,7 @@ import { type Beside, effect, vouchesFor } from './control-connections.ts';
 import { keyed } from './keyed-effect.ts';
 import { type Use, workUntil } from './use-cases.ts';
 
-/** All that the patterns need, and the rows that they change. */
+/** The tables that the patterns need, plus the application tables that the use cases change. */
 export const tables = [
   ...[notificationSchema, receivedSchema, idempotencyKeys, queueTables, outboxTables, inboxTables, transactionTable],
   ...[sagaSchema, sagaStepSchema, tccLog, tccFence, decisionLog, entryTable],
@@ -40,20 +43,20 @@ export const tables = [
   'CREATE TABLE effect (id bigint GENERATED ALWAYS AS IDENTITY, what text NOT NULL)',
 ].join(';\n');
 
-/** The caller's database, whose waits end with a signal. */
+/** Returns the caller's database, whose waits are interrupted when the signal aborts. */
 export type Opened = (signal: AbortSignal) => Database;
 
-/** What is asked for until it is there: after an error nobody knows whether it was done. */
+/** The order's ID, which is also its lock key. */
 const order = 'lock:a';
 
-/** @param beside the test's own connections to that Postgres, and to the Redis of those who need one */
+/** @param beside the test's own connections to Postgres, and to Redis for the patterns that need it */
 export function onPostgres(beside: Beside<Redis>): readonly Use<Opened>[] {
   const clear = (): Promise<void> => beside.clear(order);
   const areDone =
     (...all: string[]) =>
     async (): Promise<void> =>
       assert.deepEqual(await beside.effects(), all);
-  const areAnyhow =
+  const areDoneInAnyOrder =
     (...all: string[]) =>
     async (): Promise<void> =>
       assert.deepEqual((await beside.effects()).sort(), all);
@@ -142,7 +145,7 @@ export function onPostgres(beside: Beside<Redis>): readonly Use<Opened>[] {
         await by.recover();
         if ((await beside.effects()).length === 0) await by.run(parts);
       },
-      check: areAnyhow('first', 'second'),
+      check: areDoneInAnyOrder('first', 'second'),
       clear,
     },
     {
@@ -157,7 +160,7 @@ export function onPostgres(beside: Beside<Redis>): readonly Use<Opened>[] {
           accounts: (session) => effect(session, 'second'),
         });
       },
-      check: areAnyhow('first', 'second'),
+      check: areDoneInAnyOrder('first', 'second'),
       clear,
     },
     {
@@ -195,7 +198,7 @@ export function onPostgres(beside: Beside<Redis>): readonly Use<Opened>[] {
       async use(open, signal) {
         const queue = { stream: 'queue', partitions: 2 };
         const done = (session: Session, { payload }: { payload: string }): Promise<void> => effect(session, payload);
-        // A worker waits on its connection.
+        // The worker uses blocking reads, so it needs its own connection.
         const redis = (await beside.redis).duplicate();
         try {
           for (const [i, payload] of ['first', 'second'].entries()) {
@@ -245,7 +248,7 @@ export function onPostgres(beside: Beside<Redis>): readonly Use<Opened>[] {
         const broker = new TransactionBroker(redis, 'messages');
         const id = `transaction ${performance.now()}`;
         await sendInTransaction(open(signal), broker, id, (session) => effect(session, id), id);
-        // What one before has left open is asked for.
+        // Run status checks on any half messages that an earlier caller left undecided.
         await workUntil(
           signal,
           (until, failed) => {
@@ -257,7 +260,7 @@ export function onPostgres(beside: Beside<Redis>): readonly Use<Opened>[] {
                 throw error;
               }
             };
-            // A session that has broken may be at work on it for a moment.
+            // Allow many checks, because a disconnected session's transaction may keep running for a moment.
             const options = { name: 'A', first: 0, interval: 0, checks: 1000, look: 1 };
             return broker.run(ask, { ...options, signal: until });
           },
@@ -282,9 +285,10 @@ export function onPostgres(beside: Beside<Redis>): readonly Use<Opened>[] {
           await receive(database, notice, (session) => effect(session, 'told'));
           return 204;
         };
-        const isTold = async (): Promise<boolean> =>
+        const isAcknowledged = async (): Promise<boolean> =>
           (await database.query("SELECT FROM notification WHERE state = 'acknowledged'")).rowCount === 1;
-        while (!(await isTold())) await sendDue(database, { send: post, limit: 100, intervals: Array(100).fill(1) });
+        while (!(await isAcknowledged()))
+          await sendDue(database, { send: post, limit: 100, intervals: Array(100).fill(1) });
       },
       check: areDone('told'),
       clear,

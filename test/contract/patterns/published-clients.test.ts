@@ -1,10 +1,15 @@
 /**
- * Each pattern with the clients that people have, as they make them: `new Redis()`, a Redis Cluster of three, `pg.Pool`,
- * `pg.Client`, both libraries of ZooKeeper. Each is played as it should go; with the reply of each of its commands lost once;
- * and with each of them sent to a server that is silent until the caller's signal ends the wait. Whoever comes after that, with
- * a client that nothing befalls, must not be kept waiting, and finds that all was done once.
+ * Tests each pattern with common client libraries at their default settings: `new Redis()`, a three-node Redis Cluster,
+ * `pg.Pool`, `pg.Client` and both ZooKeeper libraries. Each combination runs in three ways:
+ * - Without faults.
+ * - With the response to one command lost.
+ * - With a server that stops responding at one command, until the caller aborts.
  *
- * At the end it prints what came of it as a table; with each command struck:
+ * A second caller then runs without faults. It must not be blocked, and every effect must have been applied exactly
+ * once.
+ *
+ * The results are printed as a table. By default, faults are injected only at the first command. To cover every
+ * command:
  * `DISTRIBUTED_LAB_PROVE=1 npx mocha test/contract/patterns/published-clients.test.ts`
  */
 import assert from 'node:assert/strict';
@@ -27,27 +32,30 @@ import type { Use } from './use-cases.ts';
 import { onZooKeeper } from './zookeeper-use-cases.ts';
 
 const faults: Readonly<Record<Fault, string>> = {
-  none: 'as it should go',
-  lost: 'with the reply of a command lost',
-  silent: 'with a server that is silent from any command on',
+  none: 'works without faults',
+  lost: 'recovers from a lost response',
+  silent: 'recovers after the server stops responding',
 };
 
-/** So many commands of each meet with a fault: all of them in the long proof. */
-const most = isFullSuite ? Number.POSITIVE_INFINITY : 1;
+/** The number of commands per use case at which a fault is injected. The full test suite covers every command. */
+const maxCommands = isFullSuite ? Number.POSITIVE_INFINITY : 1;
 
-/** Whoever is kept waiting by what another has left waits for longer, ms. */
-const soon = 10_000;
+/** Timeout in milliseconds. A caller that is blocked by an earlier caller's leftover state would take longer. */
+const timeoutMs = 10_000;
 
-/** Fails the test when it does not end in time. */
+/** Fails the test if `work` does not finish in time. */
 function ended<T>(work: Promise<T>, what: string): Promise<T> {
-  return Promise.race([work, pause(soon, undefined, { ref: false }).then(() => assert.fail(`${what} does not end`))]);
+  return Promise.race([
+    work,
+    pause(timeoutMs, undefined, { ref: false }).then(() => assert.fail(`${what} did not finish`)),
+  ]);
 }
 
 /**
- * Plays a use with a fault at its first command, its second, and so on, until it has no more.
- * @returns what the table says of it
+ * Runs a use case repeatedly, injecting the fault at its first command, then at its second, and so on.
+ * @returns the text for the results table
  */
-async function play<Client>(
+async function runUseCase<Client>(
   { use, check, clear }: Use<Client>,
   open: (way: Way) => Promise<Client>,
   fault: Fault,
@@ -55,46 +63,49 @@ async function play<Client>(
   for (let nth = 1; ; nth += 1) {
     await clear();
     const way = new Way(fault, nth);
-    const calm = new Way('none', 0);
+    const healthy = new Way('none', 0);
     try {
       const caller = new AbortController();
-      void way.silent.then(() => caller.abort(new Error('the caller has gone')));
+      void way.silent.then(() => caller.abort(new Error('the caller aborted')));
       const using = use(await open(way), caller.signal);
       const outcome = await ended(
         using.then(
           () => 'done',
           (error: unknown) => error,
         ),
-        `its command ${nth} with a fault (${fault})`,
+        `the caller with fault '${fault}' at command ${nth}`,
       );
       if (fault === 'none') assert.equal(outcome, 'done');
       way.flow();
-      await ended(use(await open(calm), new AbortController().signal), `who comes after a fault at command ${nth}`);
+      await ended(
+        use(await open(healthy), new AbortController().signal),
+        `the next caller after a fault at command ${nth}`,
+      );
       await check();
     } finally {
       await way.close();
-      await calm.close();
+      await healthy.close();
     }
     if (fault === 'none') return '✓';
-    if (way.sent < nth) return `✓ each of ${nth - 1}`;
-    if (nth === most) return `✓ the first ${nth}`;
+    if (way.sent < nth) return `✓ all ${nth - 1}`;
+    if (nth === maxCommands) return `✓ first ${nth}`;
   }
 }
 
 const table = new Table();
 
-function playAll<Client>(uses: readonly Use<Client>[], client: string, open: (way: Way) => Promise<Client>): void {
+function defineTests<Client>(uses: readonly Use<Client>[], client: string, open: (way: Way) => Promise<Client>): void {
   for (const use of uses) {
     const row = table.row(use.patterns, client);
     for (const [fault, how] of Object.entries(faults) as [Fault, string][]) {
       it(`${use.patterns.join(', ')} · ${client} · ${how}`, async () => {
-        row[fault] = await play(use, open, fault);
+        row[fault] = await runUseCase(use, open, fault);
       });
     }
   }
 }
 
-describe('patterns with the clients that people have', function () {
+describe('patterns with common client libraries', function () {
   this.timeout(120_000);
 
   const place: TestRuntime = processesRuntime();
@@ -120,7 +131,7 @@ describe('patterns with the clients that people have', function () {
     process.stdout.write(`\n${table}\n`);
   });
 
-  const first = (): ServerNode => redis[0] ?? assert.fail('there is no Redis');
+  const first = (): ServerNode => redis[0] ?? assert.fail('no Redis server is running');
   const one = new Beside(
     () => plainRedis(first().endpoint),
     () => postgres.endpoint,
@@ -129,25 +140,25 @@ describe('patterns with the clients that people have', function () {
     () => cluster.client(),
     () => postgres.endpoint,
   );
-  playAll<AnyRedis>(onRedis(one), 'new Redis()', (way) => way.redis(first().endpoint));
-  playAll<AnyRedis>(onRedis(several), 'Redis Cluster', (way) => way.cluster(cluster));
-  playAll(
+  defineTests<AnyRedis>(onRedis(one), 'new Redis()', (way) => way.redis(first().endpoint));
+  defineTests<AnyRedis>(onRedis(several), 'Redis Cluster', (way) => way.cluster(cluster));
+  defineTests(
     onMasters(() => redis.map(({ endpoint }) => endpoint)),
     'new Redis()',
     (way) => Promise.all(redis.map(({ endpoint }) => way.redis(endpoint))),
   );
   const inPostgres = onPostgres(one);
-  playAll(inPostgres, 'pg.Pool', async (way) => {
+  defineTests(inPostgres, 'pg.Pool', async (way) => {
     const pool = await way.pool(postgres.endpoint);
     return (signal) => databaseOfPool(pool, signal);
   });
-  playAll(inPostgres, 'pg.Client', async (way) => {
+  defineTests(inPostgres, 'pg.Client', async (way) => {
     const client = await way.client(postgres.endpoint);
     return (signal) => databaseOfClient(client, signal);
   });
   for (const [name, load] of Object.entries(libraries)) {
-    playAll<ZooKeeper>(onZooKeeper, name, async (way) => way.zookeeper(zookeeper.endpoint, await load()));
+    defineTests<ZooKeeper>(onZooKeeper, name, async (way) => way.zookeeper(zookeeper.endpoint, await load()));
   }
 
-  it('leaves out no pattern and no client without a reason', () => assert.deepEqual(table.gaps, []));
+  it('covers every pattern and client, apart from documented exceptions', () => assert.deepEqual(table.gaps, []));
 });

@@ -1,4 +1,4 @@
-/** The cases that a fenced lock on Redis has to handle, each on the pattern and on twins that do not. */
+/** Tests the fenced Redis lock. Each case must pass with the pattern and fail with its mutant. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -19,10 +19,10 @@ const ttl = 300;
 
 let node: ServerNode;
 let link: Link;
-/** The holder's connection, through a link. */
+/** The holder's connection, which goes through the link. */
 let redis: Redis;
-/** The test's own, beside it. */
-let beside: Redis;
+/** The test's own connection, which bypasses the link. */
+let control: Redis;
 
 interface Case {
   readonly name: string;
@@ -32,7 +32,7 @@ interface Case {
 
 const cases: readonly Case[] = [
   {
-    name: 'gives each grant a higher token',
+    name: 'issues a higher fencing token for each acquisition',
     bug: [["redis.call('incr', KEYS[2])", '1']],
     async run({ acquireFencedLock }) {
       const fences: number[] = [];
@@ -45,25 +45,25 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'keeps the lock for as long as the work takes',
-    bug: [['this.#watch();\n  }\n\n  /** Until', '}\n\n  /** Until']],
+    name: 'renews the lease for as long as the work takes',
+    bug: [['this.#watch();\n  }\n\n  /**\n   * The time after', '}\n\n  /**\n   * The time after']],
     async run({ acquireFencedLock }) {
       const lock = await acquireFencedLock(redis, key, { ttl });
       let entered = false;
-      const rival = acquireFencedLock(beside, key, { ttl }).then((won) => {
+      const contender = acquireFencedLock(control, key, { ttl }).then((won) => {
         entered = true;
         return won;
       });
       await pause(3 * ttl);
       const [early, lost] = [entered, lock.lost.aborted];
       await lock.release();
-      const second = await rival;
+      const second = await contender;
       await second.release();
       assert.deepEqual([early, lost], [false, false]);
     },
   },
   {
-    name: 'does not keep another’s lock, and tells that its own is lost',
+    name: "reports the lock as lost instead of renewing another client's lock",
     bug: [
       [
         "if redis.call('get', KEYS[1]) == ARGV[1] then\n  return redis.call('pexpire', KEYS[1], ARGV[2])\nend\nreturn 0",
@@ -72,45 +72,45 @@ const cases: readonly Case[] = [
     ],
     async run({ acquireFencedLock }) {
       const lock = await acquireFencedLock(redis, key, { ttl });
-      await beside.set(key, 'another', 'PX', 10 * ttl);
+      await control.set(key, 'another', 'PX', 10 * ttl);
       await aborted(lock.lost, 2 * ttl);
-      assert.ok((await beside.pttl(key)) > 2 * ttl);
+      assert.ok((await control.pttl(key)) > 2 * ttl);
     },
   },
   {
-    name: 'finds its own lock when the reply was lost',
+    name: 'recognizes its own lock after a lost response',
     bug: [["if redis.call('get', KEYS[1]) == ARGV[1] then\n  return {", 'if false then\n  return {']],
     async run({ acquireFencedLock }) {
       link.hold('replies');
-      const asking = acquireFencedLock(redis, key, { ttl });
-      while ((await beside.get(key)) === null) await pause(2);
+      const acquiring = acquireFencedLock(redis, key, { ttl });
+      while ((await control.get(key)) === null) await pause(2);
       link.sever();
       link.flow('replies');
-      const lock = await asking;
+      const lock = await acquiring;
       const { fence } = lock;
       await lock.release();
       assert.equal(fence, 1);
     },
   },
   {
-    name: 'does not say that it has longer than Redis says, when it finds late that it has it',
+    name: 'does not overestimate the remaining lease when a retry finds its own lock',
     bug: [["redis.call('pttl', KEYS[1])}", 'tonumber(ARGV[2])}']],
     async run({ acquireFencedLock }) {
       link.hold('replies');
-      const asking = acquireFencedLock(redis, key, { ttl });
-      while ((await beside.get(key)) === null) await pause(2);
-      while ((await beside.pttl(key)) > ttl / 2) await pause(2);
+      const acquiring = acquireFencedLock(redis, key, { ttl });
+      while ((await control.get(key)) === null) await pause(2);
+      while ((await control.pttl(key)) > ttl / 2) await pause(2);
       link.sever();
       link.flow('replies');
-      const lock = await asking;
-      const left = await beside.pttl(key);
-      const said = lock.validUntil - performance.now();
+      const lock = await acquiring;
+      const left = await control.pttl(key);
+      const reported = lock.validUntil - performance.now();
       await lock.release();
-      assert.ok(said <= left + 1, `it says ${said} ms, and Redis ${left}`);
+      assert.ok(reported <= left + 1, `the client reports ${reported} ms remaining, but Redis reports ${left} ms`);
     },
   },
   {
-    name: 'leaves the next holder’s lock alone when it comes back from a long pause',
+    name: "does not release the next holder's lock after a long pause",
     bug: [
       [
         "if redis.call('get', KEYS[1]) == ARGV[1] then\n  return redis.call('del', KEYS[1])\nend\nreturn 0",
@@ -119,16 +119,16 @@ const cases: readonly Case[] = [
     ],
     async run({ acquireFencedLock }) {
       const lock = await acquireFencedLock(redis, key, { ttl });
-      // A pause of the whole process, as a garbage collection's: not even its watchdog runs.
+      // Block the whole process, including the watchdog, as a garbage collection pause would.
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ttl + 100);
-      await beside.set(key, 'another', 'PX', 10 * ttl, 'NX');
+      await control.set(key, 'another', 'PX', 10 * ttl, 'NX');
       assert.equal(await lock.release(), false);
-      assert.equal(await beside.get(key), 'another');
+      assert.equal(await control.get(key), 'another');
     },
   },
   {
-    name: 'tells by its own clock that it is lost when Redis does not answer',
-    bug: [["if (performance.now() >= this.#validUntil) return this.#lose('its lease has run out');", '']],
+    name: 'uses its own clock to report the lock as lost when Redis does not respond',
+    bug: [["if (performance.now() >= this.#validUntil) return this.#lose('its lease expired');", '']],
     async run({ acquireFencedLock }) {
       const lock = await acquireFencedLock(redis, key, { ttl });
       link.hold('replies');
@@ -136,7 +136,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'tells at the end of the lease, not a renewal’s patience later',
+    name: 'reports the loss when the lease expires, without waiting longer for a pending renewal',
     bug: [['Math.min(this.#ttl / 3, this.#validUntil - sent)', 'this.#ttl']],
     async run({ acquireFencedLock }) {
       const lock = await acquireFencedLock(redis, key, { ttl: 4 * ttl });
@@ -145,24 +145,24 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does not renew a lock that it is giving back, also when Redis never hears of that',
+    name: 'stops renewing on release, even if the release never reaches Redis',
     bug: [['if (!this.#ended) this.#watch();', 'this.#watch();']],
     async run({ acquireFencedLock }) {
       const lock = await acquireFencedLock(redis, key, { ttl });
       link.hold('replies');
-      // Until a renewal is under way: Redis has heard of it, and the answer is held.
-      for (let [before, left] = [ttl, ttl]; left <= before; ) [before, left] = [left, await beside.pttl(key)];
+      // Wait until a renewal is in flight. Redis has executed it, but the link is holding the response.
+      for (let [before, left] = [ttl, ttl]; left <= before; ) [before, left] = [left, await control.pttl(key)];
       link.hold('requests');
-      const giving = assert.rejects(lock.release());
+      const releasing = assert.rejects(lock.release());
       link.sever();
       link.flow();
-      await giving;
+      await releasing;
       await pause(2 * ttl);
-      assert.equal(await beside.get(key), null);
+      assert.equal(await control.get(key), null);
     },
   },
   {
-    name: 'lets go of a lock that was held too long',
+    name: 'stops renewing once the lock reaches its maximum age',
     bug: [['performance.now() < this.#renewUntil &&', 'true &&']],
     async run({ acquireFencedLock }) {
       const lock = await acquireFencedLock(redis, key, { ttl, maximumAge: 2 * ttl });
@@ -170,7 +170,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does not go by the wall clock',
+    name: 'does not depend on the wall clock',
     bug: [['performance.now()', 'Date.now()']],
     async run({ acquireFencedLock }) {
       const lock = await acquireFencedLock(redis, key, { ttl });
@@ -187,7 +187,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-describe('a fenced lock on Redis', function () {
+describe('fenced Redis lock', function () {
   this.timeout(20_000);
 
   before(async () => {
@@ -196,27 +196,27 @@ describe('a fenced lock on Redis', function () {
   after(() => place.close());
   beforeEach(async () => {
     link = await Link.open('A>redis', () => node.endpoint);
-    [redis, beside] = await Promise.all([patternRedis(node.endpoint, link.port), patternRedis(node.endpoint)]);
+    [redis, control] = await Promise.all([patternRedis(node.endpoint, link.port), patternRedis(node.endpoint)]);
   });
   afterEach(async () => {
     redis.disconnect();
-    beside.disconnect();
+    control.disconnect();
     await link.close();
     await adminOf('redis').reset(node.endpoint);
   });
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/redis-fenced-lock.ts')));
-    itOnMutant(`${name}: its twin does not`, async () => {
-      const twin = await mutantOf<Pattern>(file, bug);
-      await assert.rejects(run(twin), assert.AssertionError);
+    itOnMutant(`${name} (detects the mutant)`, async () => {
+      const mutant = await mutantOf<Pattern>(file, bug);
+      await assert.rejects(run(mutant), assert.AssertionError);
     });
   }
 });
 
-/** Resolves when a signal is aborted; fails the test when that takes longer, ms. */
+/** Waits for the signal to abort, and fails the test if that takes longer than `limit` milliseconds. */
 async function aborted(signal: AbortSignal, limit: number): Promise<void> {
   const end = performance.now() + limit;
   while (!signal.aborted && performance.now() < end) await pause(5);
-  assert.ok(signal.aborted, `it was not told within ${limit} ms`);
+  assert.ok(signal.aborted, `the signal did not abort within ${limit} ms`);
 }

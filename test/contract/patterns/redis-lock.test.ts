@@ -1,4 +1,7 @@
-/** The cases that a lock on one Redis has to handle, with a connection as people make it, each on the pattern and on twins that do not. */
+/**
+ * Tests the single-server Redis lock with a default ioredis client. Each case must pass with the pattern and fail with
+ * its mutant.
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -15,14 +18,14 @@ type Pattern = typeof import('../../../src/patterns/redis-lock.ts');
 const file = join(import.meta.dirname, '../../../src/patterns/redis-lock.ts');
 const place = processesRuntime();
 const key = 'lock:a';
-/** A lease that no test waits for. */
+/** Lease duration in milliseconds. It is longer than any test waits. */
 const ttl = 20_000;
 
 let node: ServerNode;
 let link: Link;
 let redis: Redis;
-let beside: Redis;
-/** Ends what a twin would wait for without end. */
+let control: Redis;
+/** Aborted after each test, to stop a mutant that would otherwise wait forever. */
 let over: AbortController;
 
 interface Case {
@@ -31,23 +34,25 @@ interface Case {
   run(pattern: Pattern): Promise<void>;
 }
 
-/** Fails the test when it does not come in a fraction of the lease. */
+/** Fails the test if `work` takes longer than a quarter of the lease. */
 function soon<T>(work: Promise<T>): Promise<T> {
-  const late = pause(ttl / 4, undefined, { ref: false }).then(() => assert.fail('it waits for the end of a lease'));
+  const late = pause(ttl / 4, undefined, { ref: false }).then(() =>
+    assert.fail('timed out after a quarter of the lease'),
+  );
   return Promise.race([work, late]);
 }
 
-/** Resolves when the key is as it is wanted. */
+/** Waits until the key's value satisfies the predicate. */
 async function until(isWanted: (value: string | null) => boolean): Promise<void> {
   const wanted = async (): Promise<void> => {
-    while (!isWanted(await beside.get(key))) await pause(2);
+    while (!isWanted(await control.get(key))) await pause(2);
   };
   await soon(wanted());
 }
 
 const cases: readonly Case[] = [
   {
-    name: 'is one client’s at a time, and the next one’s after its release',
+    name: 'admits one client at a time, and admits the next after a release',
     bug: [
       ["'PX', ttl, 'NX'", "'PX', ttl"],
       ["ARGV[1], 'NX', 'PX'", "ARGV[1], 'PX'"],
@@ -55,62 +60,65 @@ const cases: readonly Case[] = [
     async run({ acquireRedisLock, releaseRedisLock }) {
       const first = await acquireRedisLock(redis, key, { ttl });
       let entered = false;
-      const second = acquireRedisLock(beside, key, { ttl, retry: 5, signal: over.signal }).then((lease) => {
+      const second = acquireRedisLock(control, key, { ttl, retry: 5, signal: over.signal }).then((lease) => {
         entered = true;
         return lease;
       });
       await pause(50);
-      assert.equal(entered, false, 'two have it');
+      assert.equal(entered, false, 'two clients hold the lock at the same time');
       assert.equal(await releaseRedisLock(redis, first), true);
-      assert.equal(await releaseRedisLock(beside, await soon(second)), true);
+      assert.equal(await releaseRedisLock(control, await soon(second)), true);
     },
   },
   {
-    name: 'is its own again when ioredis sends a request for it twice',
+    name: 'recognizes its own lock when ioredis resends the request',
     bug: [["return redis.call('pttl', KEYS[1])", 'return 0']],
     async run({ acquireRedisLock, releaseRedisLock }) {
       link.hold('replies');
-      const asking = acquireRedisLock(redis, key, { ttl, signal: over.signal });
+      const acquiring = acquireRedisLock(redis, key, { ttl, signal: over.signal });
       await until((value) => value !== null);
       link.sever();
       link.flow();
-      const lease = await soon(asking);
+      const lease = await soon(acquiring);
       assert.equal(await releaseRedisLock(redis, lease), true);
     },
   },
   {
-    name: 'does not say that it has longer than Redis says, when a request was long on its way',
+    name: 'does not overestimate the remaining lease after a delayed request',
     bug: [["return redis.call('pttl', KEYS[1])", 'return tonumber(ARGV[2])']],
     async run({ acquireRedisLock }) {
       const lease = 1000;
       link.cut();
-      const asking = acquireRedisLock(redis, key, { ttl: lease, retry: 5, signal: over.signal });
+      const acquiring = acquireRedisLock(redis, key, { ttl: lease, retry: 5, signal: over.signal });
       await pause(0.8 * lease);
-      // It is granted now, and nobody hears of it before it was given up.
+      // Redis grants the lock here, but the response arrives only after the attempt has timed out.
       link.flow('requests');
       await pause(0.2 * lease);
       link.flow('replies');
-      const { validUntil } = await soon(asking);
-      const left = await beside.pttl(key);
-      assert.ok(validUntil <= performance.now() + left + 1, `${validUntil - performance.now()} ms, not ${left}`);
+      const { validUntil } = await soon(acquiring);
+      const left = await control.pttl(key);
+      assert.ok(
+        validUntil <= performance.now() + left + 1,
+        `the client reports ${validUntil - performance.now()} ms remaining, but Redis reports ${left} ms`,
+      );
     },
   },
   {
-    name: 'is not waited for any longer than the signal lets it, and is free then, though Redis was silent',
+    name: 'stops acquiring on abort and leaves the lock free, even while Redis is unresponsive',
     bug: [['redis.eval(releaseScript, 1, key, token).catch(() => {});', '']],
     async run({ acquireRedisLock }) {
-      const patience = new AbortController();
+      const cancellation = new AbortController();
       link.hold('replies');
-      const asking = acquireRedisLock(redis, key, { ttl, signal: patience.signal });
+      const acquiring = acquireRedisLock(redis, key, { ttl, signal: cancellation.signal });
       await until((value) => value !== null);
-      patience.abort(new Error('enough'));
-      await soon(assert.rejects(asking, { message: 'enough' }));
+      cancellation.abort(new Error('enough'));
+      await soon(assert.rejects(acquiring, { message: 'enough' }));
       link.flow();
       await until((value) => value === null);
     },
   },
   {
-    name: 'is not given back for longer than the signal lets it, while Redis is silent',
+    name: 'stops waiting for a release on abort while Redis is unresponsive',
     bug: [
       ['if (signal?.aborted) giveUp();', ''],
       ["signal?.addEventListener('abort', giveUp);", ''],
@@ -118,22 +126,22 @@ const cases: readonly Case[] = [
     async run({ acquireRedisLock, releaseRedisLock }) {
       const lease = await acquireRedisLock(redis, key, { ttl });
       link.hold('replies');
-      const patience = AbortSignal.timeout(50);
-      const reason = await soon(releaseRedisLock(redis, lease, patience).catch((error: Error) => error.name));
+      const cancellation = AbortSignal.timeout(50);
+      const reason = await soon(releaseRedisLock(redis, lease, cancellation).catch((error: Error) => error.name));
       assert.equal(reason, 'TimeoutError');
     },
   },
   {
-    name: 'is not waited for where Redis will always say no',
+    name: 'does not retry after a permanent Redis error',
     bug: [["error.name === 'ReplyError'", "error.name === ''"]],
     async run({ acquireRedisLock }) {
-      await beside.lpush(key, 'a list');
+      await control.lpush(key, 'a list');
       const refused = acquireRedisLock(redis, key, { ttl, signal: over.signal });
       assert.match(await soon(refused.then(String, String)), /WRONGTYPE/);
     },
   },
   {
-    name: 'leaves the next holder’s lock alone when it comes late',
+    name: "does not delete the next holder's lock on a late release",
     bug: [
       [
         "if redis.call('get', KEYS[1]) == ARGV[1] then\n  return redis.call('del', KEYS[1])\nend\nreturn 0",
@@ -142,14 +150,14 @@ const cases: readonly Case[] = [
     ],
     async run({ acquireRedisLock, releaseRedisLock }) {
       const lease = await acquireRedisLock(redis, key, { ttl });
-      await beside.set(key, 'another', 'PX', ttl);
+      await control.set(key, 'another', 'PX', ttl);
       assert.equal(await releaseRedisLock(redis, lease), false);
-      assert.equal(await beside.get(key), 'another');
+      assert.equal(await control.get(key), 'another');
     },
   },
 ];
 
-describe('a lock on one Redis', function () {
+describe('Redis lock', function () {
   this.timeout(30_000);
 
   before(async () => {
@@ -159,21 +167,21 @@ describe('a lock on one Redis', function () {
   beforeEach(async () => {
     over = new AbortController();
     link = await Link.open('A>redis', () => node.endpoint);
-    [redis, beside] = await Promise.all([plainRedis(node.endpoint, link.port), plainRedis(node.endpoint)]);
+    [redis, control] = await Promise.all([plainRedis(node.endpoint, link.port), plainRedis(node.endpoint)]);
   });
   afterEach(async () => {
     over.abort();
     redis.disconnect();
-    beside.disconnect();
+    control.disconnect();
     await link.close();
     await adminOf('redis').reset(node.endpoint);
   });
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/redis-lock.ts')));
-    itOnMutant(`${name}: its twin does not`, async () => {
-      const twin = await mutantOf<Pattern>(file, bug);
-      await assert.rejects(run(twin), assert.AssertionError);
+    itOnMutant(`${name} (detects the mutant)`, async () => {
+      const mutant = await mutantOf<Pattern>(file, bug);
+      await assert.rejects(run(mutant), assert.AssertionError);
     });
   }
 });

@@ -1,4 +1,4 @@
-/** The cases that a lock which wakes its waiters has to handle, each on the pattern and on a twin that does not. */
+/** Tests the Redis queue lock. Each case must pass with the pattern and fail with its mutant. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -19,46 +19,46 @@ const place = processesRuntime();
 const key = 'lock:a';
 const queue = '{lock:a}:queue';
 const ttl = 600;
-/** A hand-over takes a few round trips; whoever has to wait for a lease takes far longer, ms. */
+/** Time allowed for a handover, in milliseconds. It covers a few round trips, but not a wait for a lease to expire. */
 const soon = ttl / 2;
 
-/** One client with its two connections, each through a link of its own. */
+/** A client with a command connection and a subscriber connection, each through its own link. */
 class Client {
   readonly locks: QueueLocks;
   readonly redis: Redis;
-  readonly ears: Redis;
-  readonly links: { readonly redis: Link; readonly ears: Link };
-  asked = 0;
+  readonly subscriber: Redis;
+  readonly links: { readonly redis: Link; readonly subscriber: Link };
+  requests = 0;
 
-  constructor(pattern: Pattern, redis: Redis, ears: Redis, links: Client['links']) {
+  constructor(pattern: Pattern, redis: Redis, subscriber: Redis, links: Client['links']) {
     this.redis = redis;
-    this.ears = ears;
+    this.subscriber = subscriber;
     this.links = links;
     this.locks = new pattern.QueueLocks(
       {
         evalsha: (...args) => {
-          this.asked++;
+          this.requests++;
           return redis.evalsha(...args);
         },
         eval: (...args) => redis.eval(...args),
       },
-      ears,
+      subscriber,
     );
   }
 
-  /** Asks for the lock; a wait ends with its test. */
+  /** Acquires the lock. The wait is aborted when the test ends. */
   acquire({ signal = over.signal, ...options }: QueueLockOptions = { ttl }): Promise<QueueLock> {
     const lock = this.locks.acquire(key, { ...options, signal: AbortSignal.any([signal, over.signal]) });
     lock.catch(() => {});
     return lock;
   }
 
-  /** Asks for the lock; resolves when its question has been answered. */
+  /** Starts acquiring the lock, and resolves once the client has joined the queue and received the response. */
   async queue(options?: QueueLockOptions): Promise<{ readonly lock: Promise<QueueLock> }> {
-    const length = await beside.llen(queue);
+    const length = await control.llen(queue);
     const lock = this.acquire(options);
-    await until(async () => (await beside.llen(queue)) > length, 'it did not enter the queue');
-    // Its answer is on the way.
+    await until(async () => (await control.llen(queue)) > length, 'the client did not join the queue');
+    // Responses arrive in order, so this waits for the response to the acquire request.
     await this.redis.ping();
     return { lock };
   }
@@ -66,18 +66,20 @@ class Client {
 
 let node: ServerNode;
 /** The test's own connection. */
-let beside: Redis;
+let control: Redis;
 let clients: Client[] = [];
 /** Aborted when a test ends. */
 let over = new AbortController();
 
 async function open(pattern: Pattern, count: number): Promise<Client[]> {
   for (let i = 0; i < count; i++) {
-    const [redis, ears] = await Promise.all([open1(), open1()]);
-    clients.push(new Client(pattern, redis.connection, ears.connection, { redis: redis.link, ears: ears.link }));
+    const [redis, subscriber] = await Promise.all([open1(), open1()]);
+    clients.push(
+      new Client(pattern, redis.connection, subscriber.connection, { redis: redis.link, subscriber: subscriber.link }),
+    );
   }
-  const listening = async (): Promise<boolean> => ((await beside.pubsub('CHANNELS')) as string[]).length === count;
-  await until(listening, 'a client does not listen');
+  const listening = async (): Promise<boolean> => ((await control.pubsub('CHANNELS')) as string[]).length === count;
+  await until(listening, 'not every client has subscribed');
   return clients;
 }
 
@@ -96,7 +98,7 @@ type Trio = [Client, Client, Client];
 
 const cases: readonly Case[] = [
   {
-    name: 'hands the lock to its waiters in the order in which they came',
+    name: 'hands the lock to waiters in FIFO order',
     bug: [["redis.call('rpush'", "redis.call('lpush'"]],
     async run(pattern) {
       const [a, b, c] = (await open(pattern, 3)) as Trio;
@@ -106,18 +108,18 @@ const cases: readonly Case[] = [
         ['b', await b.queue()],
         ['c', await c.queue()],
       ] as const;
-      const played = waiting.map(async ([name, { lock }]) => {
+      const finished = waiting.map(async ([name, { lock }]) => {
         const won = await lock;
         order.push(name);
         await clients[name === 'b' ? 1 : 2]?.locks.release(won);
       });
       await a.locks.release(first);
-      await Promise.all(played);
+      await Promise.all(finished);
       assert.deepEqual(order, ['b', 'c']);
     },
   },
   {
-    name: 'asks nothing while it waits',
+    name: 'does not poll while waiting',
     bug: [['this.wakeIn(left + ahead * this.ttl + grace());', 'this.wakeIn(20);']],
     async run(pattern) {
       const [a, b, c] = (await open(pattern, 3)) as Trio;
@@ -126,16 +128,16 @@ const cases: readonly Case[] = [
       await pause(ttl / 2);
       await a.locks.release(first);
       const won = await within(second.lock, soon);
-      // For c this is longer than the lease that it was told of when it came.
+      // This pause takes c past the end of the lease that was active when c joined the queue.
       await pause((ttl * 3) / 4);
-      const asked = [b.asked, c.asked];
+      const requests = [b.requests, c.requests];
       await b.locks.release(won);
       await within(third.lock, soon);
-      assert.deepEqual(asked, [1, 1]);
+      assert.deepEqual(requests, [1, 1]);
     },
   },
   {
-    name: 'gives each grant a higher token, whichever way it comes',
+    name: 'issues a higher fencing token for each acquisition, whether direct or by handover',
     bug: [['local number = nextFence()', "local number = redis.call('get', fence)"]],
     async run(pattern) {
       const [a, b] = (await open(pattern, 2)) as Trio;
@@ -149,32 +151,32 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'lets the first waiter in when the lease of a crashed holder is over',
+    name: "grants the lock to the first waiter when a crashed holder's lease expires",
     bug: [['this.wakeIn(left + ahead * this.ttl + grace());', 'this.wakeIn(60_000);']],
     async run(pattern) {
       const [a, b] = (await open(pattern, 2)) as Trio;
       const dead = await a.acquire();
       const { lock } = await b.queue();
       const won = await within(lock, ttl + soon);
-      assert.ok(performance.now() >= dead.validUntil, 'it came in before the lease was over');
+      assert.ok(performance.now() >= dead.validUntil, 'the waiter acquired the lock before the lease expired');
       assert.equal(won.fence, 2);
     },
   },
   {
-    name: 'tells a waiter that it is the first now, and whose lease it has to watch',
+    name: 'notifies the new first waiter of the lease that it must watch',
     bug: [['      tellFirst(lease)\n', '']],
     async run(pattern) {
       const [a, b, c] = (await open(pattern, 3)) as Trio;
       const first = await a.acquire();
       const [second, third] = [await b.queue(), await c.queue()];
       await a.locks.release(first);
-      // b gets it and is never heard of again.
+      // b acquires the lock and never releases it.
       await within(second.lock, soon);
       await within(third.lock, ttl + soon);
     },
   },
   {
-    name: 'passes over a waiter that died',
+    name: 'skips a waiter that has crashed',
     bug: [
       ['if known or not alone() then', 'if true then'],
       ['math.max(100, math.floor(lease / 10))', 'lease'],
@@ -185,14 +187,14 @@ const cases: readonly Case[] = [
       await b.queue();
       const { lock } = await c.queue();
       b.redis.disconnect();
-      b.ears.disconnect();
-      await until(async () => ((await beside.pubsub('CHANNELS')) as string[]).length === 2, 'b is still heard');
+      b.subscriber.disconnect();
+      await until(async () => ((await control.pubsub('CHANNELS')) as string[]).length === 2, 'b is still subscribed');
       await a.locks.release(first);
       await within(lock, soon);
     },
   },
   {
-    name: 'takes a cancelled wait out of the queue',
+    name: 'removes a canceled waiter from the queue',
     bug: [["redis.call('lrem', queue, 1, token .. ' ' .. ttl)", '']],
     async run(pattern) {
       const [a, b, c] = (await open(pattern, 3)) as Trio;
@@ -202,13 +204,13 @@ const cases: readonly Case[] = [
       const third = await c.queue();
       cancelled.abort(new Error('enough'));
       await assert.rejects(second.lock, /enough/);
-      await until(async () => (await beside.llen(queue)) === 1, 'it is still in the queue');
+      await until(async () => (await control.llen(queue)) === 1, 'the canceled waiter is still in the queue');
       await a.locks.release(first);
       await within(third.lock, soon);
     },
   },
   {
-    name: 'has the next watch the lease when the first gives up',
+    name: 'makes the next waiter watch the lease when the first waiter cancels',
     bug: [["tellFirst(math.max(0, redis.call('pttl', lock)))", '']],
     async run(pattern) {
       const [a, b, c] = (await open(pattern, 3)) as Trio;
@@ -221,7 +223,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'passes on a lock that was on its way to a wait given up',
+    name: 'passes the lock on when a waiter cancels during the handover',
     bug: [["if redis.call('get', lock) == token then\n  handOver()", 'if false then\n  handOver()']],
     async run(pattern) {
       const [a, b, c] = (await open(pattern, 3)) as Trio;
@@ -229,14 +231,14 @@ const cases: readonly Case[] = [
       const cancelled = new AbortController();
       await b.queue({ ttl, signal: cancelled.signal });
       const { lock } = await c.queue();
-      b.links.ears.hold('replies');
+      b.links.subscriber.hold('replies');
       await a.locks.release(first);
       cancelled.abort();
       await within(lock, soon);
     },
   },
   {
-    name: 'passes on a lock that comes when it could not even say that it gave up',
+    name: 'passes the lock on when it is handed to a waiter whose cancellation never reached Redis',
     bug: [['if (wait.abandoned) this.#leave(wait);', 'if (wait.abandoned) return;']],
     async run(pattern) {
       const [a, b, c] = (await open(pattern, 3)) as Trio;
@@ -244,7 +246,7 @@ const cases: readonly Case[] = [
       const cancelled = new AbortController();
       await b.queue({ ttl, signal: cancelled.signal });
       const { lock } = await c.queue();
-      await hangUp(b.redis);
+      await disconnect(b.redis);
       cancelled.abort();
       await b.redis.connect();
       await a.locks.release(first);
@@ -252,26 +254,26 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'lets the next in after the lease of one that was handed the lock and is deaf, and that one after it',
+    name: "grants the lock to the next waiter when a partitioned waiter's lease expires, and requeues the partitioned waiter",
     bug: [["redis.call('set', lock, waiter, 'PX', lease)", "redis.call('set', lock, waiter)"]],
     async run(pattern) {
       const [a, b, c] = (await open(pattern, 3)) as Trio;
       const first = await a.acquire();
-      const deaf = await b.queue();
+      const partitioned = await b.queue();
       const { lock } = await c.queue();
       b.links.redis.cut();
-      b.links.ears.cut();
+      b.links.subscriber.cut();
       await a.locks.release(first);
       const won = await within(lock, ttl + soon);
       b.links.redis.flow();
-      b.links.ears.flow();
-      await until(async () => (await beside.llen(queue)) === 1, 'the deaf one did not ask again');
+      b.links.subscriber.flow();
+      await until(async () => (await control.llen(queue)) === 1, 'the partitioned waiter did not rejoin the queue');
       await c.locks.release(won);
-      assert.equal((await within(deaf.lock, soon)).fence, 4);
+      assert.equal((await within(partitioned.lock, soon)).fence, 4);
     },
   },
   {
-    name: 'takes a hand-over that was long on its way for what is left of it',
+    name: "deducts a handover message's delay from the lease",
     bug: [['Math.min(clocks.ours + till - clocks.redis, now + this.ttl)', 'now + this.ttl']],
     async run(pattern) {
       const [a, b, c] = (await open(pattern, 3)) as Trio;
@@ -279,100 +281,103 @@ const cases: readonly Case[] = [
       const late = await b.queue();
       const { lock } = await c.queue({ ttl: 5 * ttl });
       b.links.redis.cut();
-      b.links.ears.cut();
+      b.links.subscriber.cut();
       await a.locks.release(first);
       await within(lock, ttl + soon);
       let entered = false;
       late.lock.then(() => {
         entered = true;
       });
-      b.links.ears.flow();
+      b.links.subscriber.flow();
       await pause(ttl / 3);
-      assert.equal(entered, false, 'it has the lock beside another');
+      assert.equal(entered, false, 'two clients hold the lock at the same time');
     },
   },
   {
-    name: 'counts from its own question when it hears of the lock before the answer',
+    name: 'measures the lease from its own request when the handover arrives before the response',
     bug: [['this.#began + this.ttl;', 'now + this.ttl;']],
     async run(pattern) {
       const [a, b] = (await open(pattern, 2)) as Trio;
       const first = await a.acquire();
       b.links.redis.hold('replies');
       const began = performance.now();
-      const asking = b.acquire();
-      await until(async () => (await beside.llen(queue)) === 1, 'it did not enter the queue');
+      const acquiring = b.acquire();
+      await until(async () => (await control.llen(queue)) === 1, 'the client did not join the queue');
       await pause(ttl / 4);
       await a.locks.release(first);
-      const won = await within(asking, soon);
-      assert.ok(won.validUntil <= began + ttl + 5, `${won.validUntil - began} ms of a lease of ${ttl} ms`);
+      const won = await within(acquiring, soon);
+      assert.ok(
+        won.validUntil <= began + ttl + 5,
+        `valid for ${won.validUntil - began} ms, but the lease is ${ttl} ms`,
+      );
     },
   },
   {
-    name: 'finds its own lock when the message was lost',
+    name: 'recognizes its own lock after a lost handover message',
     bug: [["return {1, tonumber(redis.call('get', fence))}", 'return {0, 0, 60000, 0}']],
     async run(pattern) {
       const [a, b] = (await open(pattern, 2)) as Trio;
       const first = await a.acquire();
       const { lock } = await b.queue();
-      b.links.ears.hold('replies');
+      b.links.subscriber.hold('replies');
       await pause(ttl / 2);
       await a.locks.release(first);
       assert.equal((await within(lock, ttl)).fence, 2);
     },
   },
   {
-    name: 'finds its own lock when the answer was lost',
+    name: 'recognizes its own lock after a lost response',
     bug: [['wait.wakeIn(20 + Math.random() * 20);', '']],
     async run(pattern) {
       const [a] = (await open(pattern, 1)) as Trio;
       a.links.redis.hold('replies');
-      const asking = a.acquire();
-      await until(async () => (await beside.exists(key)) === 1, 'it was not granted');
+      const acquiring = a.acquire();
+      await until(async () => (await control.exists(key)) === 1, 'the lock was not granted');
       a.links.redis.sever();
       a.links.redis.flow();
-      assert.equal((await within(asking, soon)).fence, 1);
+      assert.equal((await within(acquiring, soon)).fence, 1);
     },
   },
   {
-    name: 'is woken again after its connection for messages broke',
+    name: 'wakes a waiter after its subscriber connection reconnects',
     bug: [["subscriber.on('ready', () => this.#listen());", '']],
     async run(pattern) {
       const [a, b] = (await open(pattern, 2)) as Trio;
       const first = await a.acquire();
       const { lock } = await b.queue();
-      await hangUp(b.ears);
-      await until(async () => ((await beside.pubsub('CHANNELS')) as string[]).length === 1, 'b is still heard');
+      await disconnect(b.subscriber);
+      await until(async () => ((await control.pubsub('CHANNELS')) as string[]).length === 1, 'b is still subscribed');
       await a.locks.release(first);
-      await b.ears.connect();
+      await b.subscriber.connect();
       await within(lock, soon);
     },
   },
   {
-    name: 'lets nobody past a queue whose holder is gone',
+    name: 'does not let a new client jump the queue when the holder is gone',
     bug: [["redis.call('exists', queue) == 0 and ", '']],
     async run(pattern) {
       const [a, b, c] = (await open(pattern, 3)) as Trio;
       await a.acquire();
       const { lock } = await b.queue();
-      await beside.del(key);
+      await control.del(key);
       const barging = c.acquire();
       const won = await within(Promise.race([lock, barging]), soon);
       assert.equal(won.token, (await within(lock, soon)).token);
     },
   },
   {
-    name: 'leaves the next holder’s lock alone when it comes back from a long pause',
+    name: "does not release the next holder's lock after a long pause",
     bug: [["if redis.call('get', lock) ~= token then return 0 end", '']],
     async run(pattern) {
       const [a] = (await open(pattern, 1)) as Trio;
       const lock = await a.acquire();
-      await beside.set(key, 'another', 'PX', 10 * ttl);
+      await control.set(key, 'another', 'PX', 10 * ttl);
       assert.equal(await a.locks.release(lock), false);
-      assert.equal(await beside.get(key), 'another');
+      assert.equal(await control.get(key), 'another');
     },
   },
   {
-    name: 'keeps apart two waits of one process for one key',
+    name: 'distinguishes two waiters for the same key in one process',
     bug: [['this.#count++', '0']],
     async run(pattern) {
       const [a] = (await open(pattern, 1)) as Trio;
@@ -383,24 +388,24 @@ const cases: readonly Case[] = [
         return won;
       });
       await pause(ttl / 3);
-      assert.equal(entered, false, 'it has the lock twice');
+      assert.equal(entered, false, 'the process acquired the lock twice');
       await a.locks.release(first);
       assert.equal((await within(second, soon)).fence, 2);
     },
   },
   {
-    name: 'goes on when Redis has forgotten its scripts',
+    name: 'keeps working after the Redis script cache is flushed',
     bug: [["startsWith('NOSCRIPT')", "startsWith('NOTHING')"]],
     async run(pattern) {
       const [a] = (await open(pattern, 1)) as Trio;
       const first = await a.acquire();
-      await beside.script('FLUSH');
+      await control.script('FLUSH');
       assert.equal(await a.locks.release(first).catch((error: Error) => error.message), true);
       assert.equal((await within(a.acquire(), soon)).fence, 2);
     },
   },
   {
-    name: 'does not go by the wall clock',
+    name: 'does not depend on the wall clock',
     bug: [['performance.now()', 'Date.now()']],
     async run(pattern) {
       const [a] = (await open(pattern, 1)) as Trio;
@@ -415,19 +420,19 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'leaves no queue behind when all its waiters have died',
+    name: 'sets a TTL on the queue, so that it expires if all waiters crash',
     bug: [["redis.call('pexpire', queue, wait)", "redis.call('pttl', queue)"]],
     async run(pattern) {
       const [a, b] = (await open(pattern, 2)) as Trio;
       await a.acquire();
       await b.queue();
-      const left = await beside.pttl(queue);
-      assert.ok(left > 0 && left <= 2 * ttl, `it goes in ${left} ms`);
+      const left = await control.pttl(queue);
+      assert.ok(left > 0 && left <= 2 * ttl, `the queue's TTL is ${left} ms`);
     },
   },
 ];
 
-describe('a Redis lock that wakes its waiters', function () {
+describe('Redis queue lock', function () {
   this.timeout(20_000);
 
   before(async () => {
@@ -435,46 +440,48 @@ describe('a Redis lock that wakes its waiters', function () {
   });
   after(() => place.close());
   beforeEach(async () => {
-    beside = await patternRedis(node.endpoint);
+    control = await patternRedis(node.endpoint);
   });
   afterEach(async () => {
     over.abort();
     over = new AbortController();
-    for (const { redis, ears, links } of clients) {
+    for (const { redis, subscriber, links } of clients) {
       redis.disconnect();
-      ears.disconnect();
+      subscriber.disconnect();
       await links.redis.close();
-      await links.ears.close();
+      await links.subscriber.close();
     }
     clients = [];
-    beside.disconnect();
+    control.disconnect();
     await adminOf('redis').reset(node.endpoint);
   });
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/redis-queue-lock.ts')));
-    itOnMutant(`${name}: its twin does not`, async () => {
-      const twin = await mutantOf<Pattern>(file, bug);
-      await assert.rejects(run(twin), assert.AssertionError);
+    itOnMutant(`${name} (detects the mutant)`, async () => {
+      const mutant = await mutantOf<Pattern>(file, bug);
+      await assert.rejects(run(mutant), assert.AssertionError);
     });
   }
 });
 
-async function hangUp(connection: Redis): Promise<void> {
+async function disconnect(connection: Redis): Promise<void> {
   const ended = once(connection, 'end');
   connection.disconnect();
   await ended;
 }
 
-/** Fails the test when a lock does not come in time, ms. */
+/** Fails the test if the lock is not acquired within `limit` milliseconds. */
 function within<T>(lock: Promise<T>, limit: number): Promise<T> {
   const over = new AbortController();
-  const late = pause(limit, undefined, { signal: over.signal }).then(() => assert.fail(`not within ${limit} ms`));
+  const late = pause(limit, undefined, { signal: over.signal }).then(() =>
+    assert.fail(`the lock was not acquired within ${limit} ms`),
+  );
   late.catch(() => {});
   return Promise.race([lock, late]).finally(() => over.abort());
 }
 
-/** Waits for what Redis says; fails the test when it does not come. */
+/** Polls until the condition is true. After 2 seconds, fails the test with the given message. */
 async function until(holds: () => Promise<boolean>, otherwise: string): Promise<void> {
   const end = performance.now() + 2000;
   while (!(await holds())) {

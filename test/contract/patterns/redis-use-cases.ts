@@ -1,4 +1,4 @@
-/** The patterns on Redis, as a caller uses them; what they do in Postgres is undisturbed here. */
+/** Typical uses of the Redis patterns. Faults do not affect their Postgres connections. */
 import assert from 'node:assert/strict';
 import { Cluster, type Redis } from 'ioredis';
 import { RedisIdempotencyKeys } from '../../../src/patterns/idempotency-key-redis.ts';
@@ -19,10 +19,10 @@ import { type AnyRedis, type Beside, effect, vouchesFor } from './control-connec
 import { type Use, unlessAborted, workUntil } from './use-cases.ts';
 
 const key = 'lock:a';
-/** A lease that nobody can wait for. */
+/** Lease duration in milliseconds. A caller that waits for it to expire fails the test. */
 const ttl = 60_000;
 
-/** @param beside the test's own connections to the Redis that the caller has */
+/** @param beside the test's own connections to the Redis deployment that the caller uses */
 export function onRedis(beside: Beside): readonly Use<AnyRedis>[] {
   const clear = (): Promise<void> => beside.clear(key);
   const vouched = async (validUntil: number): Promise<void> => vouchesFor(await beside.redis, key, validUntil);
@@ -45,7 +45,7 @@ export function onRedis(beside: Beside): readonly Use<AnyRedis>[] {
     async (): Promise<void> =>
       assert.deepEqual(await beside.effects(), all);
   const until = (count: number) => async (): Promise<boolean> => (await beside.effects()).length >= count;
-  // In a cluster a worker reads all partitions with one command.
+  // A worker reads all partitions with one command, so in a cluster they need a common hash tag.
   const queue = { stream: '{queue}', partitions: 2 };
 
   return [
@@ -82,16 +82,16 @@ export function onRedis(beside: Beside): readonly Use<AnyRedis>[] {
     {
       patterns: ['redis-queue-lock'],
       async use(redis, signal) {
-        const ears = redis instanceof Cluster ? redis.duplicate() : redis.duplicate();
-        ears.on('error', () => {});
+        const subscriber = redis instanceof Cluster ? redis.duplicate() : redis.duplicate();
+        subscriber.on('error', () => {});
         try {
-          const locks = new QueueLocks(redis, ears);
+          const locks = new QueueLocks(redis, subscriber);
           const lock = await locks.acquire(key, { ttl, signal });
           await vouched(lock.validUntil);
           fences.push(lock.fence);
           await locks.release(lock, signal);
         } finally {
-          ears.disconnect();
+          subscriber.disconnect();
         }
       },
       ...fencesGrow,
@@ -105,7 +105,7 @@ export function onRedis(beside: Beside): readonly Use<AnyRedis>[] {
         };
         const keys = new RedisIdempotencyKeys<string>(redis, charge);
         let answer = await keys.answer('k', 'a charge', { signal });
-        // What an earlier caller has claimed and not done is given back, or answered, as soon as Redis hears of it.
+        // An earlier caller's claim is released or replaced by a response as soon as its pending commands reach Redis.
         while (answer.status === 409) answer = await keys.answer('k', 'a charge', { signal });
         assert.deepEqual(answer, { status: 201, body: 'charged' });
       },

@@ -1,4 +1,4 @@
-/** The cases that RedLock has to handle, on five servers, each on the pattern and on twins that do not. */
+/** Tests Redlock on five Redis masters. Each case must pass with the pattern and fail with its mutant. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -17,25 +17,28 @@ const file = join(import.meta.dirname, '../../../src/patterns/redlock.ts');
 const place = processesRuntime();
 const key = 'lock:a';
 const ttl = 1000;
-// A busy machine may need longer than the limit that a lock has by default.
+// The default per-node timeout can be too short on a busy machine.
 const once = { ttl, tries: 1, nodeLimit: 400 };
-// So long that whoever waits for a frozen master is told from whoever is slow.
-const patient = { ttl: 60_000, tries: 1, nodeLimit: 6000 };
+// This timeout is long enough to distinguish waiting for a frozen master from ordinary slowness.
+const longTimeout = { ttl: 60_000, tries: 1, nodeLimit: 6000 };
 
 let nodes: ServerNode[] = [];
 let links: Link[] = [];
-/** The client's connections, through links. */
+/** The client's connections, which go through the links. */
 let masters: Redis[] = [];
-/** The test's own, beside them. */
-let beside: Redis[] = [];
+/** The test's own connections, which bypass the links. */
+let controls: Redis[] = [];
 
-/** Which masters have the key, by place. */
+/** Returns the indexes of the masters that have the key. */
 async function holders(): Promise<number[]> {
-  const values = await Promise.all(beside.map((redis) => redis.get(key)));
+  const values = await Promise.all(controls.map((redis) => redis.get(key)));
   return values.flatMap((value, i) => (value === null ? [] : [i]));
 }
 
-/** Resolves when no master has the key. @throws AssertionError when one keeps it */
+/**
+ * Waits until no master has the key.
+ * @throws AssertionError if a master keeps the key.
+ */
 async function untilFree(): Promise<void> {
   for (let left = 100; left > 0 && (await holders()).length > 0; left -= 1) await pause(5);
   assert.deepEqual(await holders(), []);
@@ -49,48 +52,52 @@ interface Case {
 
 const cases: readonly Case[] = [
   {
-    name: 'needs a majority, and leaves nothing where it has none',
+    name: 'requires a majority, and leaves no keys behind without one',
     bug: [['Math.floor(nodes.length / 2) + 1', '2']],
     async run({ acquireRedlock, RedlockRefused }) {
-      for (const redis of beside.slice(0, 3)) await redis.set(key, 'another', 'PX', 10_000);
+      for (const redis of controls.slice(0, 3)) await redis.set(key, 'another', 'PX', 10_000);
       await refused(acquireRedlock(masters, key, once), RedlockRefused);
       assert.deepEqual(await holders(), [0, 1, 2]);
     },
   },
   {
-    name: 'takes back what a minority has granted',
+    name: 'releases the lock when only a minority granted it',
     bug: [['const undone = releaseOnAll(nodes, lock, heard, nodeLimit);', 'const undone = 0;']],
     async run({ acquireRedlock, RedlockRefused }) {
-      for (const redis of beside.slice(0, 3)) await redis.set(key, 'another', 'PX', 10_000);
+      for (const redis of controls.slice(0, 3)) await redis.set(key, 'another', 'PX', 10_000);
       await refused(acquireRedlock(masters, key, once), RedlockRefused);
       assert.deepEqual(await holders(), [0, 1, 2]);
     },
   },
   {
-    name: 'goes on without a minority that is frozen',
+    name: 'acquires the lock without waiting for a frozen minority',
     bug: [['granted >= quorum(nodes) || (', '(']],
     async run({ acquireRedlock }) {
       for (const link of links.slice(0, 2)) link.hold('replies');
-      const asking = acquireRedlock(masters, key, patient);
-      const limit = pause(patient.nodeLimit / 2, undefined, { ref: false });
-      assert.notEqual(await Promise.race([asking, limit]), undefined, 'it waits for masters that it does not need');
-      await (await asking).release();
+      const acquiring = acquireRedlock(masters, key, longTimeout);
+      const limit = pause(longTimeout.nodeLimit / 2, undefined, { ref: false });
+      assert.notEqual(
+        await Promise.race([acquiring, limit]),
+        undefined,
+        'the client waited for masters that it does not need',
+      );
+      await (await acquiring).release();
     },
   },
   {
-    name: 'is refused cleanly when a majority is frozen',
+    name: 'fails cleanly when a majority is frozen',
     bug: [['setTimeout(() => setImmediate(count), limit);', 'setTimeout(() => {}, limit);']],
     async run({ acquireRedlock, RedlockRefused }) {
       for (const link of links.slice(0, 3)) link.hold('replies');
-      const asking = acquireRedlock(masters, key, once);
-      const late = pause(2000).then(() => assert.fail('it waits for masters that do not answer'));
-      await Promise.race([refused(asking, RedlockRefused), late]);
-      // The frozen ones have heard the release as well, though nobody heard their answer.
+      const acquiring = acquireRedlock(masters, key, once);
+      const late = pause(2000).then(() => assert.fail('the client kept waiting for unresponsive masters'));
+      await Promise.race([refused(acquiring, RedlockRefused), late]);
+      // The unresponsive masters also executed the release, although their responses never arrived.
       assert.deepEqual(await holders(), []);
     },
   },
   {
-    name: 'takes back what a silent master may have granted',
+    name: 'releases the lock on unresponsive masters that may have granted it',
     bug: [['const told = nodes.map(', 'const told = nodes.slice(3).map(']],
     async run({ acquireRedlock, RedlockRefused }) {
       for (const link of links.slice(0, 3)) link.hold('replies');
@@ -99,7 +106,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is refused when slow masters have eaten up the lease',
+    name: 'fails when slow masters take longer than the lease to respond',
     bug: [['&& performance.now() < lock.validUntil', '']],
     async run({ acquireRedlock, RedlockRefused }) {
       for (const link of links.slice(0, 3)) link.delay(200);
@@ -107,7 +114,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'counts its validity from before it asked, less the drift of clocks',
+    name: 'measures validity from before the request, minus an allowance for clock drift',
     bug: [['sent + ttl - drift(ttl) };', 'performance.now() + ttl };']],
     async run({ acquireRedlock }) {
       for (const link of links) link.delay(20);
@@ -115,11 +122,11 @@ const cases: readonly Case[] = [
       const lock = await acquireRedlock(masters, key, { ...once, nodeLimit: 500 });
       const { validUntil } = lock;
       await lock.release();
-      assert.ok(validUntil <= before + ttl, `${validUntil - before} ms of a lease of ${ttl} ms`);
+      assert.ok(validUntil <= before + ttl, `valid for ${validUntil - before} ms, but the lease is ${ttl} ms`);
     },
   },
   {
-    name: 'goes on when two masters are dead',
+    name: 'works when two masters are down',
     bug: [['failed++;', 'return count();']],
     async run({ acquireRedlock }) {
       for (const redis of masters.slice(0, 2)) redis.disconnect();
@@ -130,7 +137,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is not extended by what is another’s by now',
+    name: 'does not extend a lock that another client has taken over',
     bug: [
       [
         "if redis.call('get', KEYS[1]) == ARGV[1] then\n  return redis.call('pexpire', KEYS[1], ARGV[2])\nend\nreturn 0",
@@ -139,7 +146,7 @@ const cases: readonly Case[] = [
     ],
     async run({ acquireRedlock }) {
       const lock = await acquireRedlock(masters, key, once);
-      for (const redis of beside.slice(0, 3)) await redis.set(key, 'another', 'PX', 10_000);
+      for (const redis of controls.slice(0, 3)) await redis.set(key, 'another', 'PX', 10_000);
       const extended = await lock.extend(ttl);
       await lock.release();
       assert.equal(extended, false);
@@ -147,7 +154,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is extended by a majority, and longer for it',
+    name: 'extends the validity when a majority accepts the extension',
     bug: [['if (nth === this.#asked) this.#validUntil = validUntil;', '']],
     async run({ acquireRedlock }) {
       const lock = await acquireRedlock(masters, key, once);
@@ -160,22 +167,24 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does not wait for a frozen master to hear the release',
+    name: 'does not wait for a frozen master to acknowledge the release',
     bug: [
       ['if (released >= quorum(nodes)) resolve();', ''],
       ['told.filter((_, i) => heard.has(nodes[i] as RedlockNode))', 'told'],
     ],
     async run({ acquireRedlock }) {
       for (const link of links.slice(0, 2)) link.hold('replies');
-      const lock = await acquireRedlock(masters, key, patient);
-      const limit = pause(patient.nodeLimit / 2, 'it waits for masters that it does not need', { ref: false });
+      const lock = await acquireRedlock(masters, key, longTimeout);
+      const limit = pause(longTimeout.nodeLimit / 2, 'the client waited for masters that it does not need', {
+        ref: false,
+      });
       assert.equal(await Promise.race([lock.release(), limit]), true);
-      // They have heard it, all the same.
+      // The unresponsive masters still execute the release.
       await untilFree();
     },
   },
   {
-    name: 'leaves nothing on the others when a majority is frozen, within two times the limit of a node',
+    name: 'cleans up the healthy masters without waiting for a second timeout when a majority is frozen',
     bug: [['heard.has(nodes[i] as RedlockNode)', '!heard.has(nodes[i] as RedlockNode)']],
     async run({ acquireRedlock, RedlockRefused }) {
       for (const link of links.slice(0, 3)) link.cut();
@@ -183,16 +192,16 @@ const cases: readonly Case[] = [
       const began = performance.now();
       await refused(acquireRedlock(masters, key, { ttl: 10_000, nodeLimit }), RedlockRefused);
       const took = performance.now() - began;
-      assert.ok(took < 1.5 * nodeLimit, `it took ${took} ms`);
+      assert.ok(took < 1.5 * nodeLimit, `the attempt took ${took} ms`);
       assert.deepEqual(await holders(), []);
     },
   },
   {
-    name: 'waits for a rival while a minority is dead',
+    name: "waits for another client's lock while a minority is down",
     bug: [['(granted + open < quorum(nodes) && told)', 'granted + open < quorum(nodes)']],
     async run({ acquireRedlock }) {
       for (const redis of masters.slice(0, 2)) redis.disconnect();
-      for (const redis of beside.slice(2)) await redis.set(key, 'another', 'PX', 300);
+      for (const redis of controls.slice(2)) await redis.set(key, 'another', 'PX', 300);
       const lock = await acquireRedlock(masters, key, { ttl, retry: 20, nodeLimit: 400 }).catch((error: Error) =>
         assert.fail(error.message),
       );
@@ -200,17 +209,17 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'tells of a lock that was lost before its release',
+    name: 'reports on release that the lock was already lost',
     bug: [['>= quorum(this.#nodes);\n  }', '>= 0;\n  }']],
     async run({ acquireRedlock }) {
       const lock = await acquireRedlock(masters, key, once);
-      for (const redis of beside) await redis.set(key, 'another', 'PX', 10_000);
+      for (const redis of controls) await redis.set(key, 'another', 'PX', 10_000);
       assert.equal(await lock.release(), false);
       assert.deepEqual(await holders(), [0, 1, 2, 3, 4]);
     },
   },
   {
-    name: 'leaves a SET that lands after the release to its lease',
+    name: 'relies on the lease to clean up a SET that arrives after the release',
     bug: [["node.set(key, token, 'PX', ttl, 'NX')", "node.set(key, token, 'PX', 1e9, 'NX')"]],
     async run({ acquireRedlock }) {
       const way = Promise.withResolvers<void>();
@@ -224,15 +233,15 @@ const cases: readonly Case[] = [
       way.resolve();
       while ((await holders()).length === 0) await pause(5);
       assert.deepEqual(await holders(), [0]);
-      // One vote of five stops nobody, and it goes.
+      // A leftover key on one of five masters blocks no other client, and it eventually expires.
       const next = await acquireRedlock(masters, key, once);
       await next.release();
-      const left = await beside[0]?.pttl(key);
-      assert.ok(left !== undefined && left <= ttl, `it stays for ${left} ms`);
+      const left = await controls[0]?.pttl(key);
+      assert.ok(left !== undefined && left <= ttl, `the leftover key's TTL is ${left} ms`);
     },
   },
   {
-    name: 'is extended a bounded number of times',
+    name: 'limits the number of extensions',
     bug: [['this.#extensions -= 1;', '']],
     async run({ acquireRedlock }) {
       const lock = await acquireRedlock(masters, key, { ...once, extensions: 2 });
@@ -242,39 +251,39 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is not valid for longer than the masters have it, when a short extension was not heard of',
+    name: 'shortens the validity when the responses to a shorter extension are lost',
     bug: [['this.#validUntil = Math.min(this.#validUntil, validUntil);', '']],
     async run({ acquireRedlock }) {
       const lock = await acquireRedlock(masters, key, { ttl: 10_000, tries: 1, nodeLimit: 200 });
       for (const link of links) link.hold('replies');
       await lock.extend(400);
-      const left = Math.max(...(await Promise.all(beside.map((redis) => redis.pttl(key)))));
-      assert.ok(lock.validUntil <= performance.now() + left, `the longest is ${left} ms`);
+      const left = Math.max(...(await Promise.all(controls.map((redis) => redis.pttl(key)))));
+      assert.ok(lock.validUntil <= performance.now() + left, `the validity exceeds the longest TTL of ${left} ms`);
     },
   },
   {
-    name: 'is given up with the caller, and is free then, while the masters are silent',
+    name: 'stops acquiring on abort and leaves the lock free, even while the masters are unresponsive',
     bug: [["signal?.addEventListener('abort', count);", '']],
     async run({ acquireRedlock }) {
       for (const link of links) link.hold('replies');
-      const patience = new AbortController();
-      const { signal } = patience;
-      const asking = acquireRedlock(masters, key, { ...patient, signal }).catch((error: Error) => error.message);
+      const cancellation = new AbortController();
+      const { signal } = cancellation;
+      const acquiring = acquireRedlock(masters, key, { ...longTimeout, signal }).catch((error: Error) => error.message);
       while ((await holders()).length < 5) await pause(2);
-      patience.abort(new Error('enough'));
-      assert.equal(await Promise.race([asking, pause(patient.nodeLimit / 2, 'late', { ref: false })]), 'enough');
+      cancellation.abort(new Error('enough'));
+      assert.equal(await Promise.race([acquiring, pause(longTimeout.nodeLimit / 2, 'late', { ref: false })]), 'enough');
       await untilFree();
     },
   },
   {
-    name: 'is not extended once its validity is over, whatever the masters still have',
+    name: 'does not extend an expired lock, even if the masters still have the key',
     bug: [
       ['sent >= this.#validUntil || ', ''],
       [' || performance.now() >= this.#validUntil', ''],
     ],
     async run({ acquireRedlock }) {
       const lock = await acquireRedlock(masters, key, { ttl: 300, tries: 1, nodeLimit: 250 });
-      for (const redis of beside) await redis.pexpire(key, 10_000);
+      for (const redis of controls) await redis.pexpire(key, 10_000);
       while (performance.now() < lock.validUntil) await pause(10);
       const extended = await lock.extend(ttl);
       await lock.release();
@@ -283,7 +292,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-describe('RedLock', function () {
+describe('Redlock', function () {
   this.timeout(20_000);
 
   before(async () => {
@@ -295,27 +304,27 @@ describe('RedLock', function () {
   beforeEach(async () => {
     links = await Promise.all(nodes.map((node, i) => Link.open(`A>redis-${i + 1}`, () => node.endpoint)));
     masters = await Promise.all(nodes.map(({ endpoint }, i) => patternRedis(endpoint, links[i]?.port)));
-    beside = await Promise.all(nodes.map(({ endpoint }) => patternRedis(endpoint)));
+    controls = await Promise.all(nodes.map(({ endpoint }) => patternRedis(endpoint)));
   });
   afterEach(async () => {
-    for (const redis of [...masters, ...beside]) redis.disconnect();
+    for (const redis of [...masters, ...controls]) redis.disconnect();
     await Promise.all(links.map((link) => link.close()));
     await Promise.all(nodes.map(({ endpoint }) => adminOf('redis').reset(endpoint)));
   });
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/redlock.ts')));
-    itOnMutant(`${name}: its twin does not`, async () => {
-      const twin = await mutantOf<Pattern>(file, bug);
-      await assert.rejects(run(twin), assert.AssertionError);
+    itOnMutant(`${name} (detects the mutant)`, async () => {
+      const mutant = await mutantOf<Pattern>(file, bug);
+      await assert.rejects(run(mutant), assert.AssertionError);
     });
   }
 });
 
-/** Fails the test when it is granted. */
-async function refused(asking: Promise<unknown>, refusal: new (...args: never[]) => Error): Promise<void> {
-  const error = await asking.then(
-    () => assert.fail('it was granted'),
+/** Asserts that the acquisition fails with the given error class. */
+async function refused(acquiring: Promise<unknown>, refusal: new (...args: never[]) => Error): Promise<void> {
+  const error = await acquiring.then(
+    () => assert.fail('the lock was granted'),
     (error: unknown) => error,
   );
   if (!(error instanceof refusal)) throw error;

@@ -1,4 +1,4 @@
-/** The cases that a reliable message has to handle, each on the pattern and on twins that do not. */
+/** Tests reliable messaging. Each case must pass with the pattern and fail with its mutant. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
@@ -15,7 +15,7 @@ const topic = 'transfers';
 
 let servers: { postgres: ServerNode; redis: ServerNode };
 let started: Mortal[] = [];
-/** The test's own process, which nothing befalls; it runs the broker, and the producer that is asked. */
+/** The test's own process, which no fault affects. It runs the broker and responds to transaction status checks. */
 let own: Mortal;
 
 async function start(fate?: Fate): Promise<Mortal> {
@@ -24,18 +24,18 @@ async function start(fate?: Fate): Promise<Mortal> {
   return mortal;
 }
 
-/** What the topic has: payloads, in order. */
+/** Returns the payloads in the topic, in order. */
 async function delivered(): Promise<string[]> {
   return (await own.redis.xrange(topic, '-', '+')).map(([, fields]) => fields[5] ?? '');
 }
 
-/** The changes that were made. */
+/** Returns the names of the committed changes. */
 async function changes(): Promise<string[]> {
   const { rows } = await own.database.query<{ name: string }>('SELECT name FROM change ORDER BY id');
   return rows.map(({ name }) => name);
 }
 
-/** How many half messages the broker keeps, and how many of them it checks. */
+/** Counts the half messages that the broker stores, and those that it is still checking. */
 async function halves(): Promise<{ kept: number; checked: number }> {
   const groups = await own.redis.xpending(`{${topic}}:half`, 'checks').catch(() => [0]);
   return { kept: await own.redis.xlen(`{${topic}}:half`), checked: Number((groups as [number])[0]) };
@@ -47,15 +47,15 @@ const change =
     await session.query('INSERT INTO change (name) VALUES ($1)', [name]);
   };
 
-/** Sends a message with a change of the same name, from a process. */
+/** Sends a message from the given process, in a transaction that makes a change with the same name. */
 function send(pattern: Pattern, { database, redis }: Mortal, name: string, work = change(name)): Promise<void> {
   return pattern.sendInTransaction(database, new pattern.TransactionBroker(redis, topic), name, work, `id of ${name}`);
 }
 
-/** Every half message is due at once, and each check is the next. */
+/** Broker options that make every half message due in every round of checks. */
 const atOnce = { name: 'broker', first: 0, interval: 0 };
 
-/** One round of checks. */
+/** Runs one round of transaction status checks. */
 async function check(pattern: Pattern, options: object = {}, ask?: () => Promise<never>): Promise<void> {
   const broker = new pattern.TransactionBroker(own.redis, topic);
   await broker.open();
@@ -68,20 +68,20 @@ interface Case {
   run(pattern: Pattern): Promise<void>;
 }
 
-/** Stops a process where `wanted` says so, until it is let go. */
+/** Pauses a process at the boundaries that `wanted` selects, until `letGo` is called. */
 function stopAt(wanted: (place: string) => boolean): { fate: Fate; reached: Promise<void>; letGo: () => void } {
   const reached = Promise.withResolvers<void>();
-  const goOn = Promise.withResolvers<void>();
+  const resume = Promise.withResolvers<void>();
   const at: Fate['at'] = (place) => {
     if (!wanted(place)) return undefined;
     reached.resolve();
-    return goOn.promise;
+    return resume.promise;
   };
-  return { fate: { at }, reached: reached.promise, letGo: goOn.resolve };
+  return { fate: { at }, reached: reached.promise, letGo: resume.resolve };
 }
 
-/** What happened, and what was delivered, are the same, and no half message is left. */
-async function agree(why: string): Promise<void> {
+/** Asserts that the delivered messages match the committed changes, and that no half messages remain. */
+async function assertConsistent(why: string): Promise<void> {
   assert.deepEqual((await delivered()).sort(), (await changes()).sort(), why);
   assert.deepEqual(await halves(), { kept: 0, checked: 0 }, why);
 }
@@ -91,26 +91,27 @@ async function everyBoundary(pattern: Pattern): Promise<void> {
     const producer = await start({ diesAt });
     const sent = send(pattern, producer, `order-${diesAt}`);
     const survived = await Promise.race([producer.died.then(() => false), sent.then(() => true)]);
-    // The server may still be about to end the session of the dead: then it runs, and the next check knows.
+    // Postgres may not have ended the crashed producer's transaction yet, so repeat the check until it has.
     const until = performance.now() + 3000;
     do {
       await check(pattern, { checks: 1_000_000 });
-      if (performance.now() > until) assert.fail(`a half message is left after a death at boundary ${diesAt}`);
+      if (performance.now() > until) assert.fail(`a half message remains after a crash at boundary ${diesAt}`);
     } while ((await halves()).kept > 0);
-    await agree(`died at boundary ${diesAt}`);
-    // Half message, BEGIN, the row of the transaction, the change, COMMIT, and the word to the broker.
+    await assertConsistent(`crashed at boundary ${diesAt}`);
+    // Six commands have two boundaries each: the half message, BEGIN, the transaction's status row, the change, COMMIT
+    // and the commit request to the broker.
     if (survived) return assert.equal(diesAt, 13);
   }
 }
 
 const cases: readonly Case[] = [
   {
-    name: 'delivers what it has committed',
+    name: 'delivers the message when the local transaction commits',
     bug: [["if ARGV[3] == 'commit' then", "if ARGV[3] == 'committed' then"]],
     async run(pattern) {
       await send(pattern, await start(), 'order');
       assert.deepEqual(await delivered(), ['order']);
-      await agree('at once');
+      await assertConsistent('right after sending');
     },
   },
   {
@@ -127,18 +128,18 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'drops what its local transaction has not done, without a check',
+    name: 'discards the message without a status check when the local transaction fails',
     bug: [['if (!worked) await', 'if (worked) await']],
     async run(pattern) {
       const failing = send(pattern, await start(), 'order', async () => {
         throw new Error('no money');
       });
       await assert.rejects(failing, /no money/);
-      await agree('after the failure');
+      await assertConsistent('after the failure');
     },
   },
   {
-    name: 'delivers if and only if it committed, whichever boundary the producer dies at',
+    name: 'delivers if and only if the transaction committed, when the producer crashes at any point',
     bug: [
       [
         'if ((await session.query(beginStatement, [id])).rowCount === 0) throw new TransactionRefused(id);\n      const made = await work(session);',
@@ -148,14 +149,14 @@ const cases: readonly Case[] = [
     run: everyBoundary,
   },
   {
-    name: 'asks for what it is not told',
+    name: "delivers after a status check when the producer's decision never arrives",
     bug: [
       ["if (state === 'committed') await this.#decide(store, half, 'commit');", "if (state === 'committed') return;"],
     ],
     run: everyBoundary,
   },
   {
-    name: 'drops what was never begun',
+    name: 'discards the message when its transaction never started',
     bug: [
       [
         "else if (state === 'rolled-back') await this.#decide(store, half, 'rollback');",
@@ -165,7 +166,7 @@ const cases: readonly Case[] = [
     run: everyBoundary,
   },
   {
-    name: 'does not drop what may have been committed: the reply to COMMIT was lost',
+    name: 'keeps the message when the response to COMMIT is lost',
     bug: [['if (!worked) await', 'await']],
     async run(pattern) {
       const producer = await start();
@@ -179,11 +180,11 @@ const cases: readonly Case[] = [
       await assert.rejects(pattern.sendInTransaction(database, broker, 'order', change('order')), /terminated/);
       await check(pattern);
       assert.deepEqual(await changes(), ['order']);
-      await agree('after the check');
+      await assertConsistent('after the check');
     },
   },
   {
-    name: 'calls a transaction that is running unknown',
+    name: "reports a running transaction's status as unknown",
     bug: [["if (!rows[0]?.over) return 'unknown';", '']],
     async run(pattern) {
       const stopped = stopAt((place) => place === 'before COMMIT');
@@ -191,17 +192,17 @@ const cases: readonly Case[] = [
       await stopped.reached;
       const state = await Promise.race([
         pattern.checkTransaction(own.database, 'id of order'),
-        waiting().then(() => 'it waits for the transaction'),
+        waiting().then(() => 'the check blocked on the transaction'),
       ]);
       stopped.letGo();
       assert.equal(state, 'unknown');
       await sending;
       assert.equal(await pattern.checkTransaction(own.database, 'id of order'), 'committed');
-      await agree('at the end');
+      await assertConsistent('at the end');
     },
   },
   {
-    name: 'calls it unknown from its first statement on',
+    name: "reports the status as unknown from the transaction's first statement onward",
     bug: [['SELECT pg_advisory_xact_lock(', 'SELECT abs(']],
     async run(pattern) {
       const stopped = stopAt((place) => place.startsWith('before INSERT INTO change'));
@@ -209,7 +210,7 @@ const cases: readonly Case[] = [
       await stopped.reached;
       const state = await Promise.race([
         pattern.checkTransaction(own.database, 'id of order'),
-        waiting().then(() => 'it waits for the transaction'),
+        waiting().then(() => 'the check blocked on the transaction'),
       ]);
       stopped.letGo();
       await sending;
@@ -217,7 +218,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does not let a transaction commit that was rolled back by a check before it began',
+    name: 'rejects a transaction that starts after a status check has rolled it back',
     bug: [
       ['ON CONFLICT DO NOTHING",\n      [id],', 'ON CONFLICT DO NOTHING",\n      [id + 1],'],
       ["?? 'unknown'", "?? 'rolled-back'"],
@@ -233,11 +234,11 @@ const cases: readonly Case[] = [
       stopped.letGo();
       assert.equal(await sending, 'refused');
       assert.deepEqual(await changes(), []);
-      await agree('at the end');
+      await assertConsistent('at the end');
     },
   },
   {
-    name: 'decides a message once, whoever says what',
+    name: 'applies only the first decision for a message',
     bug: [
       [
         'if not entry then return 0 end',
@@ -254,7 +255,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'parks what is unknown after the last check, and shows it',
+    name: 'parks and lists a message whose status is still unknown after the last check',
     bug: [['nth >= checks', 'nth > 2 * checks']],
     async run(pattern) {
       const stopped = stopAt((place) => place === 'before COMMIT');
@@ -275,15 +276,15 @@ const cases: readonly Case[] = [
       assert.equal(asked, 15);
       assert.deepEqual(await halves(), { kept: 1, checked: 0 });
       assert.deepEqual(await delivered(), []);
-      // Its producer wakes up, and what it says counts.
+      // The producer resumes, and its decision still applies.
       stopped.letGo();
       await sending;
       assert.deepEqual(await broker.parked(), {});
-      await agree('at the end');
+      await assertConsistent('at the end');
     },
   },
   {
-    name: 'drops nothing that is unknown after the last check',
+    name: 'does not discard a message whose status is still unknown after the last check',
     bug: [["await this.#decide(store, half, 'park');", "await this.#decide(store, half, 'rollback');"]],
     async run(pattern) {
       const stopped = stopAt((place) => place === 'before COMMIT');
@@ -292,12 +293,12 @@ const cases: readonly Case[] = [
       await check(pattern, { checks: 1 });
       stopped.letGo();
       await sending;
-      await agree('at the end');
+      await assertConsistent('at the end');
       assert.deepEqual(await delivered(), ['order']);
     },
   },
   {
-    name: 'takes no answer, and an error, for unknown',
+    name: 'treats the status as unknown when a check times out or fails',
     bug: [
       ["orElse('unknown'", "orElse('rolled-back'"],
       ['pause(patience,', 'pause(1e6,'],
@@ -309,11 +310,11 @@ const cases: readonly Case[] = [
       await check(pattern, { patience: 20 }, () => new Promise(() => {}));
       assert.equal((await halves()).kept, 1);
       await check(pattern);
-      await agree('at the end');
+      await assertConsistent('at the end');
     },
   },
   {
-    name: 'checks not before the first is due, and not again before the next is',
+    name: 'waits for the initial delay before the first check, and for the interval between checks',
     bug: [
       ['(deliveries === 1 ? first : interval)', 'Math.min(first, interval)'],
       ['nth === 1 ? first : interval', 'Math.min(first, interval)'],
@@ -336,13 +337,13 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'asks once when two check at a time',
+    name: 'checks each message once when two brokers run concurrently',
     bug: [['nth === 1 ? first : interval, half', '0, half']],
     async run(pattern) {
       const broker = new pattern.TransactionBroker(own.redis, topic);
       await broker.open();
       await Promise.all(['a', 'b', 'c', 'd'].map((id) => broker.prepare(id, 'order')));
-      // Received, and due for nobody.
+      // The broker reads the half messages, but none is due yet.
       await broker.check(async () => 'unknown', { name: 'one', first: 60_000, interval: 60_000 });
       let asked = 0;
       const ask = async () => {
@@ -352,8 +353,8 @@ const cases: readonly Case[] = [
       const until = performance.now() + 3000;
       const idle = async () =>
         ((await own.redis.xpending(`{${topic}}:half`, 'checks', 'IDLE', 40, '-', '+', 9)) as []).length;
-      while ((await idle()) < 4) if (performance.now() > until) assert.fail('the half messages are never due');
-      // Both have seen that all four are due before either claims one.
+      while ((await idle()) < 4) if (performance.now() > until) assert.fail('the half messages never became due');
+      // Both brokers find all four messages due before either broker claims any.
       const stops = [1, 2].map(() => stopAt((place) => place === 'before xclaim'));
       const checks = stops.map(async ({ fate }, i) => {
         const { redis } = await start(fate);
@@ -367,7 +368,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'checks all of many',
+    name: 'checks every half message when there is more than one page',
     bug: [['halves.length === page ?', 'halves.length > page ?']],
     async run(pattern) {
       const broker = new pattern.TransactionBroker(own.redis, topic);
@@ -385,13 +386,13 @@ const cases: readonly Case[] = [
   },
 ];
 
-/** Resolves when a session waits for a lock of Postgres. */
+/** Resolves once a session is waiting for a Postgres lock. */
 async function waiting(): Promise<void> {
-  const asks = async () => (await own.database.query('SELECT FROM pg_locks WHERE NOT granted')).rowCount === 0;
-  while (await asks());
+  const hasNoWaiters = async () => (await own.database.query('SELECT FROM pg_locks WHERE NOT granted')).rowCount === 0;
+  while (await hasNoWaiters());
 }
 
-describe('a reliable message', function () {
+describe('reliable messaging', function () {
   this.timeout(20_000);
 
   before(async () => {
@@ -417,9 +418,9 @@ describe('a reliable message', function () {
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/reliable-message.ts')));
-    itOnMutant(`${name}: its twin does not`, async () => {
-      const twin = await mutantOf<Pattern>(file, bug);
-      await assert.rejects(run(twin), assert.AssertionError);
+    itOnMutant(`${name} (detects the mutant)`, async () => {
+      const mutant = await mutantOf<Pattern>(file, bug);
+      await assert.rejects(run(mutant), assert.AssertionError);
     });
   }
 });

@@ -1,4 +1,4 @@
-/** Three services with databases of their own, for the tests of a saga: an order of one item, which costs 30. */
+/** Three services for the saga tests, each with its own database. The saga orders one item that costs 30. */
 import type { Call, Orchestrator, SagaStep } from '../../../src/patterns/saga.ts';
 import type { StepId } from '../../../src/patterns/saga-step.ts';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
@@ -9,12 +9,12 @@ export interface Modules {
   readonly step: typeof import('../../../src/patterns/saga-step.ts');
 }
 
-/** The databases of the services, in the hands of one process. */
+/** One process's connections to the services' databases. */
 export type Databases = Readonly<Record<'orders' | 'inventory' | 'accounts', TestDatabase>>;
 
 export type Services = Readonly<Record<string, Readonly<Record<string, (id: StepId) => Promise<unknown>>>>>;
 
-/** Money is taken by the pivot. */
+/** An order saga whose pivot step charges the account. */
 export const order: readonly SagaStep[] = [
   { service: 'orders', operation: 'open', compensation: 'reject' },
   { service: 'inventory', operation: 'reserve', compensation: 'release' },
@@ -22,14 +22,14 @@ export const order: readonly SagaStep[] = [
   { service: 'orders', operation: 'approve' },
 ];
 
-/** No pivot: all of it can be undone, and the last step is refused. */
+/** A saga without a pivot. Every step can be compensated, and the last step is always refused. */
 export const refused: readonly SagaStep[] = [
   ...order.slice(0, 2),
   { service: 'accounts', operation: 'charge', compensation: 'refund' },
   { service: 'inventory', operation: 'dispatch', compensation: 'recall' },
 ];
 
-/** How things are before a saga, and after one that came to its end. */
+/** The expected states before a saga, after compensation and after success. */
 export const untouched = 'orders: none; items: 10; money: 100';
 export const compensated = 'orders: rejected; items: 10; money: 100';
 export const done = 'orders: approved; items: 9; money: 70';
@@ -57,7 +57,7 @@ export class World {
     return world;
   }
 
-  /** Sessions of another process. */
+  /** Opens connections for another simulated process. */
   open(around?: Around): Databases {
     const open = (database: string): TestDatabase => {
       const opened = new TestDatabase({ ...this.#endpoint, database }, around);
@@ -67,13 +67,13 @@ export class World {
     return { orders: open('orders'), inventory: open('inventory'), accounts: open('accounts') };
   }
 
-  /** Ends all sessions, those of processes that died too, and begins with new ones. */
+  /** Closes all connections, including those of crashed processes, and reopens the test's own. */
   async reopen(): Promise<void> {
     await this.close();
     this.databases = this.open();
   }
 
-  /** What there is at the beginning: 10 items, and 100 in the account. */
+  /** Resets the data to 10 items in stock and an account balance of 100. */
   async fill(): Promise<void> {
     const { orders, inventory, accounts } = this.databases;
     const steps = 'DELETE FROM saga_step; DELETE FROM saga_lock';
@@ -84,7 +84,7 @@ export class World {
     ]);
   }
 
-  /** What has become of it, in the databases' own words. */
+  /** Reads the order statuses, the stock and the balance, and returns a one-line summary. */
   async found(): Promise<string> {
     const { orders, inventory, accounts } = this.databases;
     const [statuses, quantity, balance] = await Promise.all([
@@ -92,8 +92,8 @@ export class World {
       inventory.query<{ quantity: number }>('SELECT quantity FROM stock'),
       accounts.query<{ balance: number }>('SELECT balance FROM account'),
     ]);
-    const words = statuses.rows.map(({ status }) => status).join() || 'none';
-    return `orders: ${words}; items: ${quantity.rows[0]?.quantity}; money: ${balance.rows[0]?.balance}`;
+    const summary = statuses.rows.map(({ status }) => status).join() || 'none';
+    return `orders: ${summary}; items: ${quantity.rows[0]?.quantity}; money: ${balance.rows[0]?.balance}`;
   }
 
   async close(): Promise<void> {
@@ -102,7 +102,7 @@ export class World {
   }
 }
 
-/** The services, as they run in the process that has these sessions. */
+/** Creates the services on one process's database connections. */
 export function servicesOf({ step }: Modules, { orders, inventory, accounts }: Databases) {
   const { runStep, compensateStep, StepRefused } = step;
   const become =
@@ -150,17 +150,17 @@ export function servicesOf({ step }: Modules, { orders, inventory, accounts }: D
   } satisfies Services;
 }
 
-/** Calls that pass JSON and nothing else. */
+/** Returns a `Call` that serializes each request and response as JSON. */
 export function callOf(services: Services, around: Around = (_, send) => send()): Call {
   return (service, operation, request) =>
     around(`${service} ${operation}`, async () => {
       const handler = services[service]?.[operation];
-      if (!handler) throw new Error(`${service} has no ${operation}`);
+      if (!handler) throw new Error(`${service} has no operation named ${operation}`);
       return JSON.parse(JSON.stringify(await handler(JSON.parse(JSON.stringify(request)) as StepId)));
     });
 }
 
-/** An orchestrator that is quick to try again, and whose sagas others take over after 30 ms. */
+/** Creates an orchestrator that retries quickly. Other orchestrators can take over its sagas after 30 ms. */
 export function orchestratorOf({ orders }: Databases, call: Call): Orchestrator {
   return { log: orders, call, lease: 30, backoff: 1, tries: 2 };
 }

@@ -1,4 +1,4 @@
-/** The cases that a saga has to handle, each on the pattern and on twins that do not. */
+/** Tests the saga orchestrator and its steps. Each case must pass with the patterns and fail with its mutant. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -30,14 +30,14 @@ let world: World;
 
 interface Case {
   readonly name: string;
-  /** In the orchestrator, or in what a service does. */
+  /** The module to mutate, which is either the orchestrator or the participant side. */
   readonly in: 'saga' | 'step';
   readonly bug: readonly Bug[];
   run(modules: Modules): Promise<void>;
 }
 
-/** Goes on with whatever is open, as processes do that come after, until the saga is at its end. */
-async function toItsEnd({ saga }: Modules, id: string, call: Call): Promise<SagaState | undefined> {
+/** Resumes unfinished sagas, as a replacement orchestrator would, until the given saga reaches a final state. */
+async function runToCompletion({ saga }: Modules, id: string, call: Call): Promise<SagaState | undefined> {
   const by = orchestratorOf(world.databases, call);
   for (const limit = performance.now() + 5000; performance.now() < limit; ) {
     await saga.resumeSagas(by);
@@ -46,11 +46,11 @@ async function toItsEnd({ saga }: Modules, id: string, call: Call): Promise<Saga
     if (!rows[0] || ['done', 'compensated'].includes(rows[0].state)) return rows[0];
     await pause(next);
   }
-  return assert.fail('it does not come to its end');
+  return assert.fail('the saga did not reach a final state');
 }
 
-/** A process that dies at a boundary, if it ever comes there. */
-function dyingAt(boundary: number) {
+/** Creates a simulated process that crashes if it reaches the given boundary. */
+function crashingAt(boundary: number) {
   const commands = new Commands();
   const databases = world.open(commands.around);
   const died = commands.dieAt(boundary, () => {
@@ -60,7 +60,10 @@ function dyingAt(boundary: number) {
   return { commands, databases, died, orchestrator };
 }
 
-/** Kills the orchestrator at its first boundary, its second, and so on, and each time its successor at the same. */
+/**
+ * Kills the orchestrator at each command boundary in turn. Each time, its successor is killed at the boundary with the
+ * same number.
+ */
 async function atEveryBoundary(
   modules: Modules,
   steps: readonly SagaStep[],
@@ -69,16 +72,16 @@ async function atEveryBoundary(
 ): Promise<void> {
   for (let boundary = 1; ; boundary += 1) {
     await world.fill();
-    const first = dyingAt(boundary);
+    const first = crashingAt(boundary);
     const run = modules.saga.runSaga(first.orchestrator(services), 'order-1', steps, {});
     await Promise.race([run, first.died]);
     const { passed } = first.commands;
     if (passed >= boundary) {
       await world.databases.orders.query('UPDATE saga SET claimed_until = now()');
-      const second = dyingAt(boundary);
+      const second = crashingAt(boundary);
       await Promise.race([modules.saga.resumeSagas(second.orchestrator(services)), second.died]);
     }
-    const state = await toItsEnd(modules, 'order-1', callOf(services));
+    const state = await runToCompletion(modules, 'order-1', callOf(services));
     const what = { done, compensated, nothing: untouched }[state ? end : 'nothing'];
     assert.equal(await world.found(), what, `killed at boundary ${boundary}`);
     assert.equal(state?.state ?? end, end);
@@ -86,26 +89,26 @@ async function atEveryBoundary(
   }
 }
 
-/** The services, one operation of which is changed. */
+/** Returns a copy of the services with one operation replaced. */
 function changed(services: Services, service: string, operation: string, put: Services[string][string]): Services {
   return { ...services, [service]: { ...services[service], [operation]: put } };
 }
 
-/** An operation that is done, and whose reply is lost. */
+/** Returns a copy of the services in which one operation executes but its response is lost. */
 function replyLost(services: Services, service: string, operation: string): Services {
   return changed(services, service, operation, async (id) => {
     await services[service]?.[operation]?.(id);
-    throw new Error('the reply was lost');
+    throw new Error('the response was lost');
   });
 }
 
-/** Calls that remember what they asked for. */
-function listening(call: Call): { readonly call: Call; readonly asked: string[] } {
-  const asked: string[] = [];
+/** Wraps `call` to record each request's service and operation. */
+function recording(call: Call): { readonly call: Call; readonly asked: string[] } {
+  const requested: string[] = [];
   return {
-    asked,
+    asked: requested,
     call: (service, operation, request) => {
-      asked.push(`${service} ${operation}`);
+      requested.push(`${service} ${operation}`);
       return call(service, operation, request);
     },
   };
@@ -113,9 +116,9 @@ function listening(call: Call): { readonly call: Call; readonly asked: string[] 
 
 const cases: readonly Case[] = [
   {
-    name: 'is done or has done nothing, wherever its orchestrator is killed',
+    name: 'completes all steps or none when the orchestrator crashes at any point',
     in: 'saga',
-    // It acts, and then writes it down.
+    // The mutant runs the steps before it logs the saga.
     bug: [
       ['const { rowCount } = await by.log.query(\n    `INSERT', 'const begin = () => by.log.query(\n    `INSERT'],
       [
@@ -126,13 +129,13 @@ const cases: readonly Case[] = [
     run: (modules) => atEveryBoundary(modules, order, 'done'),
   },
   {
-    name: 'is compensated when a late step is refused, wherever its orchestrator is killed',
+    name: 'compensates after a later step is refused, when the orchestrator crashes at any point',
     in: 'saga',
     bug: [[`state IN ('running', 'compensating') AND parked`, `state IN ('running') AND parked`]],
     run: (modules) => atEveryBoundary(modules, refused, 'compensated'),
   },
   {
-    name: 'compensates a step of which it does not know, wherever its orchestrator is killed',
+    name: 'compensates a step with an unknown outcome, when the orchestrator crashes at any point',
     in: 'saga',
     bug: [[`outcome.state === 'refused' ? i - 1 : last`, 'i - 1']],
     run: (modules) =>
@@ -144,26 +147,26 @@ const cases: readonly Case[] = [
       ),
   },
   {
-    name: 'goes forward when the pivot is done and its reply was lost, wherever its orchestrator is killed',
+    name: "continues forward after the pivot's response is lost, when the orchestrator crashes at any point",
     in: 'saga',
     bug: [[`if (outcome.state !== 'done') continue;`, 'continue;']],
     run: (modules) =>
       atEveryBoundary(modules, order, 'done', replyLost(servicesOf(modules, world.databases), 'accounts', 'charge')),
   },
   {
-    name: 'does a step with its row or not at all, wherever the service is killed',
+    name: 'commits a step and its outcome atomically when the service crashes at any point',
     in: 'step',
     bug: [[`if (!(await enter(session, id, 'done')))`, `if (!(await enter(database, id, 'done')))`]],
     run: (modules) => serviceAtEveryBoundary(modules, 'charge', 70),
   },
   {
-    name: 'compensates a step with its row or not at all, wherever the service is killed',
+    name: 'commits a compensation and its outcome atomically when the service crashes at any point',
     in: 'step',
     bug: [['await undo(session);', 'await undo(database);']],
     run: (modules) => serviceAtEveryBoundary(modules, 'refund', 100),
   },
   {
-    name: 'does a step once, though it is asked for fifty times at once',
+    name: 'runs a step once for 50 concurrent requests',
     in: 'step',
     bug: [[`if (!(await enter(session, id, 'done'))) return outcomeOf(session, id);`, '']],
     async run(modules) {
@@ -176,45 +179,45 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does a step of one statement once, though it is asked for fifty times at once',
+    name: 'runs a single-statement step once for 50 concurrent requests',
     in: 'step',
     bug: [
       [`'done' WHERE EXISTS (SELECT FROM changed)`, `'done' WHERE EXISTS (SELECT FROM changed) ON CONFLICT DO NOTHING`],
     ],
     async run(modules) {
       await world.databases.accounts.query('UPDATE account SET balance = 10000');
-      const outcomes = await Promise.all(Array.from({ length: 50 }, () => chargeAtOnce(modules, 'order-1')));
+      const outcomes = await Promise.all(Array.from({ length: 50 }, () => chargeInOneStatement(modules, 'order-1')));
       assert.ok(outcomes.every(({ state }) => state === 'done'));
       assert.equal(await world.found(), 'orders: none; items: 10; money: 9970');
     },
   },
   {
-    name: 'refuses a step of one statement that changes nothing, and does so for good',
+    name: 'permanently refuses a single-statement step that changes no rows',
     in: 'step',
     bug: [['await refuse(database, id, refusal)', `{ state: 'refused', reason: refusal }`]],
     async run(modules) {
       const refusal = { state: 'refused', reason: 'not enough money' };
       await world.databases.accounts.query('UPDATE account SET balance = 10');
-      assert.deepEqual(await chargeAtOnce(modules, 'order-1'), refusal);
+      assert.deepEqual(await chargeInOneStatement(modules, 'order-1'), refusal);
       await world.databases.accounts.query('UPDATE account SET balance = 100');
-      assert.deepEqual(await chargeAtOnce(modules, 'order-1'), refusal);
+      assert.deepEqual(await chargeInOneStatement(modules, 'order-1'), refusal);
       assert.equal(await world.found(), untouched);
-      // Done, although by now there would not be enough.
-      await chargeAtOnce(modules, 'order-2');
+      // A completed step stays done, even if the balance would be too low to repeat it.
+      await chargeInOneStatement(modules, 'order-2');
       await world.databases.accounts.query('UPDATE account SET balance = 10');
-      assert.deepEqual(await chargeAtOnce(modules, 'order-2'), { state: 'done' });
+      assert.deepEqual(await chargeInOneStatement(modules, 'order-2'), { state: 'done' });
     },
   },
   {
-    name: 'leaves nothing of a step of one statement that runs beside its compensation, in 200 tries',
+    name: 'leaves no effect when a single-statement step races with its compensation, in 200 runs',
     in: 'step',
     bug: [
       [`'done' WHERE EXISTS (SELECT FROM changed)`, `'done' WHERE EXISTS (SELECT FROM changed) ON CONFLICT DO NOTHING`],
     ],
-    run: (modules) => besideItsCompensation(modules, ({ saga }) => chargeAtOnce(modules, saga)),
+    run: (modules) => raceWithCompensation(modules, ({ saga }) => chargeInOneStatement(modules, saga)),
   },
   {
-    name: 'tells of a key of its own that is there already',
+    name: "rethrows a unique violation from the step's own statement",
     in: 'step',
     bug: [['if (!outcome) throw error;\n    return outcome;', `return outcome ?? { state: 'done' };`]],
     async run({ step }) {
@@ -236,7 +239,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'compensates a step once, though it is asked twice at once and once more',
+    name: 'compensates a step once despite concurrent and repeated requests',
     in: 'step',
     bug: [[' FOR UPDATE', '']],
     async run(modules) {
@@ -260,7 +263,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'refuses a step that comes after its compensation, and three times so',
+    name: 'rejects every request for a step that arrives after its compensation',
     in: 'step',
     bug: [
       [
@@ -281,7 +284,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'leaves nothing of a step that runs beside its compensation, in 200 tries',
+    name: 'leaves no effect when a step races with its compensation, in 200 runs',
     in: 'step',
     bug: [
       [
@@ -289,10 +292,10 @@ const cases: readonly Case[] = [
         `if ((await session.query('SELECT FROM saga_step WHERE saga = $1 AND step = $2', [id.saga, id.step])).rowCount === 0) return`,
       ],
     ],
-    run: (modules) => besideItsCompensation(modules, servicesOf(modules, world.databases).accounts.charge),
+    run: (modules) => raceWithCompensation(modules, servicesOf(modules, world.databases).accounts.charge),
   },
   {
-    name: 'tells a step that was refused the same for good',
+    name: 'returns the same refusal whenever a refused step is retried',
     in: 'step',
     bug: [
       [
@@ -308,19 +311,19 @@ const cases: readonly Case[] = [
       assert.deepEqual(await accounts.charge(step), refusal);
       await world.databases.accounts.query('UPDATE account SET balance = 100');
       assert.deepEqual(await accounts.charge(step), refusal);
-      // Nothing to compensate, either.
+      // A refused step has nothing to compensate.
       assert.deepEqual(await accounts.refund(step), refusal);
       assert.equal(await world.found(), untouched);
     },
   },
   {
-    name: 'compensates in reverse order, and tells why',
+    name: 'compensates in reverse order and reports the reason',
     in: 'saga',
     bug: [['for (let i = undoFrom; i >= 0; i -= 1)', 'for (let i = 0; i <= undoFrom; i += 1)']],
     async run(modules) {
-      const { call, asked } = listening(callOf(servicesOf(modules, world.databases)));
+      const { call, asked: requested } = recording(callOf(servicesOf(modules, world.databases)));
       const state = await modules.saga.runSaga(orchestratorOf(world.databases, call), 'order-1', refused, {});
-      assert.deepEqual(asked, [
+      assert.deepEqual(requested, [
         ...['orders open', 'inventory reserve', 'accounts charge', 'inventory dispatch'],
         ...['accounts refund', 'inventory release', 'orders reject'],
       ]);
@@ -329,7 +332,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'tries a compensation that fails again, with growing pauses',
+    name: 'retries a failing compensation with exponential backoff',
     in: 'saga',
     bug: [[' * 2 ** (failures - 1)', '']],
     async run(modules) {
@@ -345,12 +348,12 @@ const cases: readonly Case[] = [
       assert.equal(state, 'compensated');
       assert.equal(await world.found(), compensated);
       const pauses = times.slice(1).map((time, i) => time - (times[i] ?? 0));
-      // Timers may be early by less than a millisecond.
+      // Timers can fire up to a millisecond early.
       for (const [i, ms] of pauses.entries()) assert.ok(ms >= 10 * 2 ** i - 1, `pause ${i + 1}: ${ms} ms`);
     },
   },
   {
-    name: 'gives up a step without an answer, and a request that arrives late changes nothing',
+    name: 'compensates a step that gets no response, and ignores its late requests',
     in: 'saga',
     bug: [[`outcome.state === 'refused' ? i - 1 : last`, 'i - 1']],
     async run(modules) {
@@ -358,18 +361,18 @@ const cases: readonly Case[] = [
       const late: (() => Promise<unknown> | undefined)[] = [];
       const silent = changed(services, 'inventory', 'reserve', async (id) => {
         late.push(() => services.inventory.reserve(id));
-        throw new Error('no answer');
+        throw new Error('no response');
       });
       const by = { ...orchestratorOf(world.databases, callOf(silent)), lease: 10_000 };
       const state = await modules.saga.runSaga(by, 'order-1', order, {});
-      assert.deepEqual(state, { state: 'compensated', reason: 'inventory reserve: no answer', parked: null });
+      assert.deepEqual(state, { state: 'compensated', reason: 'inventory reserve: no response', parked: null });
       assert.equal(late.length, by.tries);
       for (const arrive of late) await arrive();
       assert.equal(await world.found(), compensated);
     },
   },
   {
-    name: 'goes only forward after the pivot',
+    name: 'never compensates after the pivot',
     in: 'saga',
     bug: [
       ['if (!compensation) throw new Stuck(reason);', ''],
@@ -383,21 +386,21 @@ const cases: readonly Case[] = [
         if (failures <= 9) throw new Error('orders is down');
         return services.orders.approve(id);
       });
-      const { call, asked } = listening(callOf(failing));
+      const { call, asked: requested } = recording(callOf(failing));
       const by = { ...orchestratorOf(world.databases, call), longestPause: 5, lease: 10_000, parkAfter: 8 };
       const first = await modules.saga.runSaga(by, 'order-1', order, {});
       assert.equal(first.state, 'running');
       assert.equal(first.parked, 'orders approve: orders is down');
       assert.equal(await modules.saga.unparkSaga(by.log, 'order-1'), true);
-      const last = await toItsEnd(modules, 'order-1', call);
+      const last = await runToCompletion(modules, 'order-1', call);
       assert.equal(last?.state, 'done');
       assert.equal(await world.found(), done);
-      const back = asked.filter((words) => /reject|release|prevent/.test(words));
+      const back = requested.filter((entry) => /reject|release|prevent/.test(entry));
       assert.deepEqual(back, []);
     },
   },
   {
-    name: 'parks a compensation that keeps failing, shows it, and goes on when it is told to',
+    name: 'parks and lists a saga whose compensation keeps failing, and resumes it once it is unparked',
     in: 'saga',
     bug: [[`if (outcome.state === 'unknown') throw`, 'if (false) throw']],
     async run(modules) {
@@ -408,19 +411,19 @@ const cases: readonly Case[] = [
       assert.equal(state.state, 'compensating');
       const parked = [{ id: 'order-1', parked: 'inventory release: inventory is down' }];
       assert.deepEqual(await modules.saga.parkedSagas(by.log), parked);
-      // Nobody goes on with it, and what comes before it in order waits.
+      // A parked saga is not resumed, so its earlier steps are not compensated yet.
       await world.databases.orders.query('UPDATE saga SET claimed_until = now()');
-      const mended = { ...by, call: callOf(services) };
-      assert.deepEqual(await modules.saga.resumeSagas(mended), []);
+      const fixed = { ...by, call: callOf(services) };
+      assert.deepEqual(await modules.saga.resumeSagas(fixed), []);
       assert.equal(await world.found(), 'orders: pending; items: 9; money: 100');
       assert.equal(await modules.saga.unparkSaga(by.log, 'order-1'), true);
-      assert.deepEqual(await modules.saga.resumeSagas(mended), ['order-1']);
+      assert.deepEqual(await modules.saga.resumeSagas(fixed), ['order-1']);
       assert.equal(await world.found(), compensated);
       assert.deepEqual(await modules.saga.parkedSagas(by.log), []);
     },
   },
   {
-    name: 'is harmless when its orchestrator wakes up after another has gone on with it',
+    name: 'changes nothing when a paused orchestrator resumes after a takeover',
     in: 'saga',
     bug: [['AND epoch = $2`', 'AND epoch >= $2`']],
     async run(modules) {
@@ -431,13 +434,13 @@ const cases: readonly Case[] = [
         if (operation === 'reserve') {
           asleep.resolve();
           await gate.promise;
-          throw new Error('no answer');
+          throw new Error('no response');
         }
         return callOf(services)(service, operation, request);
       };
       const first = modules.saga.runSaga({ ...orchestratorOf(world.databases, call), tries: 1 }, 'order-1', order, {});
       await asleep.promise;
-      await toItsEnd(modules, 'order-1', callOf(services));
+      await runToCompletion(modules, 'order-1', callOf(services));
       assert.equal(await world.found(), done);
       gate.resolve();
       assert.deepEqual(await first, { state: 'done', reason: null, parked: null });
@@ -445,21 +448,21 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'keeps an orchestrator that is late from a step beyond the one that another has given up',
+    name: 'prevents a stale orchestrator from running a later step after another orchestrator has compensated',
     in: 'saga',
     bug: [[`outcome.state === 'refused' ? i - 1 : last`, `outcome.state === 'refused' ? i - 1 : i`]],
     async run(modules) {
       const services = servicesOf(modules, world.databases);
-      const under = Promise.withResolvers<void>();
+      const started = Promise.withResolvers<void>();
       const gate = Promise.withResolvers<void>();
       const late = changed(services, 'inventory', 'reserve', async (id) => {
-        under.resolve();
+        started.resolve();
         await gate.promise;
         return services.inventory.reserve(id);
       });
       const first = modules.saga.runSaga(orchestratorOf(world.databases, callOf(late)), 'order-1', order, {});
-      await under.promise;
-      await toItsEnd(modules, 'order-1', callOf(replyLost(services, 'orders', 'open')));
+      await started.promise;
+      await runToCompletion(modules, 'order-1', callOf(replyLost(services, 'orders', 'open')));
       assert.equal(await world.found(), compensated);
       gate.resolve();
       const { state } = await first;
@@ -468,7 +471,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is gone on with by one of two that come at once',
+    name: 'is resumed by only one of two concurrent orchestrators',
     in: 'saga',
     bug: [[' FOR UPDATE SKIP LOCKED', '']],
     async run(modules) {
@@ -478,7 +481,7 @@ const cases: readonly Case[] = [
       ]);
       const by = { ...orchestratorOf(world.databases, callOf(servicesOf(modules, world.databases))), lease: 10_000 };
       const resumed = await orders.transaction(async (session) => {
-        // Neither comes first, since a third one has the row.
+        // A third session locks the row, so that neither orchestrator gets a head start.
         await session.query('SELECT FROM saga FOR UPDATE');
         const both = Promise.all([modules.saga.resumeSagas(by), modules.saga.resumeSagas(by)]);
         await Promise.race([both, untilWaiting(orders, 2)]);
@@ -490,21 +493,21 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is not taken from an orchestrator that is still at it',
+    name: 'is not taken over while its orchestrator holds the lease',
     in: 'saga',
     bug: [[' AND claimed_until <= now()', '']],
     async run(modules) {
       const services = servicesOf(modules, world.databases);
-      const asked = Promise.withResolvers<void>();
+      const requested = Promise.withResolvers<void>();
       const gate = Promise.withResolvers<void>();
       const slow = changed(services, 'inventory', 'reserve', async (id) => {
-        asked.resolve();
+        requested.resolve();
         await gate.promise;
         return services.inventory.reserve(id);
       });
       const by = { ...orchestratorOf(world.databases, callOf(slow)), lease: 10_000 };
       const first = modules.saga.runSaga(by, 'order-1', order, {});
-      await asked.promise;
+      await requested.promise;
       const resumed = await modules.saga.resumeSagas({ ...by, call: callOf(services) });
       gate.resolve();
       await first;
@@ -512,7 +515,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'keeps its lease while it tries again',
+    name: 'renews its lease between retries',
     in: 'saga',
     bug: [['await note(by, { id, epoch }, renewal, by.lease, delay);', '']],
     async run(modules) {
@@ -521,7 +524,7 @@ const cases: readonly Case[] = [
       let resumed: string[] | undefined;
       const failing = changed(services, 'inventory', 'reserve', async (id) => {
         tries += 1;
-        // The saga is free when it is asked for the third time, unless it was claimed anew.
+        // Expire the lease during the second attempt. Without a renewal, the saga could be taken over during the third.
         if (tries === 2) await world.databases.orders.query('UPDATE saga SET claimed_until = now()');
         if (tries < 3) throw new Error('inventory is down');
         resumed = await modules.saga.resumeSagas({ ...by, call: callOf(services) });
@@ -534,7 +537,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'tells when somebody else may go on with it, and that nobody may once it is parked',
+    name: 'reports when the next lease expires, ignoring parked sagas',
     in: 'saga',
     bug: [
       [
@@ -559,29 +562,29 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is not run again under the same id',
+    name: 'does not run again with the same ID',
     in: 'saga',
     bug: [['if (rowCount === 0) return stateOf(by.log, id);', '']],
     async run(modules) {
-      const { call, asked } = listening(callOf(servicesOf(modules, world.databases)));
+      const { call, asked: requested } = recording(callOf(servicesOf(modules, world.databases)));
       const by = orchestratorOf(world.databases, call);
       const states = [
         await modules.saga.runSaga(by, 'order-1', order, {}),
         await modules.saga.runSaga(by, 'order-1', order, {}),
       ];
       assert.deepEqual(states[1], states[0]);
-      assert.equal(asked.length, order.length);
+      assert.equal(requested.length, order.length);
       assert.equal(await world.found(), done);
     },
   },
   {
-    name: 'keeps another saga from a row that may yet be taken back, and lets it in when it is decided',
+    name: "blocks another saga with a semantic lock until the first saga's outcome is final",
     in: 'step',
     bug: [[' WHERE held.saga = EXCLUDED.saga', '']],
     run: semanticLock,
   },
   {
-    name: 'comes to one of its two ends in a storm of lost and late requests, replies and statements',
+    name: 'completes or compensates every saga under randomly lost and delayed requests, responses and statements',
     in: 'saga',
     bug: [[`outcome.state === 'refused' ? i - 1 : last`, 'i - 1']],
     async run(modules) {
@@ -591,13 +594,13 @@ const cases: readonly Case[] = [
   },
 ];
 
-/** Money is taken by a step of one statement. */
-function chargeAtOnce({ step }: Modules, saga: string) {
+/** Charges the account with a single-statement step. */
+function chargeInOneStatement({ step }: Modules, saga: string) {
   const charge = 'UPDATE account SET balance = balance - $1 WHERE balance >= $1';
   return step.runStatement(world.databases.accounts, { saga, step: 2 }, charge, [30], 'not enough money');
 }
 
-async function besideItsCompensation(modules: Modules, charge: (id: StepId) => Promise<unknown>): Promise<void> {
+async function raceWithCompensation(modules: Modules, charge: (id: StepId) => Promise<unknown>): Promise<void> {
   await world.databases.accounts.query('UPDATE account SET balance = 10000');
   const { refund } = servicesOf(modules, world.databases).accounts;
   for (let i = 0; i < 200; i += 10) {
@@ -613,18 +616,18 @@ async function besideItsCompensation(modules: Modules, charge: (id: StepId) => P
   assert.deepEqual(rows, [{ state: 'compensated' }]);
 }
 
-/** Kills a service at every boundary of an operation, and asks its successor again. */
+/** Kills a service at each command boundary of an operation, and retries the operation on its successor. */
 async function serviceAtEveryBoundary(modules: Modules, operation: 'charge' | 'refund', money: number): Promise<void> {
   const step = { saga: 'order-1', step: 2 };
   for (let boundary = 1; ; boundary += 1) {
     await world.fill();
-    const mortal = dyingAt(boundary);
+    const crashable = crashingAt(boundary);
     const { accounts } = servicesOf(modules, world.databases);
     if (operation === 'refund') await accounts.charge(step);
-    await Promise.race([servicesOf(modules, mortal.databases).accounts[operation](step), mortal.died]);
+    await Promise.race([servicesOf(modules, crashable.databases).accounts[operation](step), crashable.died]);
     await accounts[operation](step);
     assert.equal(await world.found(), `orders: none; items: 10; money: ${money}`, `killed at boundary ${boundary}`);
-    if (mortal.commands.passed < boundary) return assert.ok(boundary > 8);
+    if (crashable.commands.passed < boundary) return assert.ok(boundary > 8);
   }
 }
 
@@ -654,34 +657,34 @@ async function semanticLock(modules: Modules): Promise<void> {
     { service: 'accounts', operation: 'charge', compensation: 'refund' },
     { service: 'inventory', operation: 'dispatch', compensation: 'recall' },
   ];
-  const asked = Promise.withResolvers<void>();
+  const requested = Promise.withResolvers<void>();
   const gate = Promise.withResolvers<void>();
   const slow = changed(services, 'inventory', 'dispatch', async (id) => {
-    asked.resolve();
+    requested.resolve();
     await gate.promise;
     return services.inventory.dispatch(id);
   });
   const by = { ...orchestratorOf(world.databases, callOf(slow)), lease: 10_000 };
   const first = modules.saga.runSaga(by, 'order-1', charge, {});
-  await asked.promise;
+  await requested.promise;
 
   const read = 'SELECT balance, EXISTS (SELECT FROM saga_lock WHERE key = $1) AS undecided FROM account';
   const dirty = await world.databases.accounts.query(read, ['account']);
   assert.deepEqual(dirty.rows, [{ balance: 70, undecided: true }]);
 
-  const patient = { ...by, call: callOf(services), tries: 200, longestPause: 5 };
-  const second = modules.saga.runSaga(patient, 'order-2', charge.slice(0, 1), {});
+  const retrying = { ...by, call: callOf(services), tries: 200, longestPause: 5 };
+  const second = modules.saga.runSaga(retrying, 'order-2', charge.slice(0, 1), {});
   const entered = await Promise.race([second.then(() => true), refusedOnce.promise.then(() => false)]);
   gate.resolve();
   await first;
   const { state } = await second;
-  assert.equal(entered, false, 'the second saga wrote beside the first');
+  assert.equal(entered, false, 'the second saga wrote while the first held the semantic lock');
   assert.equal(state, 'done');
   const { rows } = await world.databases.accounts.query('SELECT balance FROM account');
   assert.deepEqual(rows, [{ balance: 70 }]);
 }
 
-describe('a saga', function () {
+describe('saga', function () {
   this.timeout(60_000);
   let node: ServerNode;
 
@@ -700,13 +703,13 @@ describe('a saga', function () {
 
   for (const { name, in: where, bug, run } of cases) {
     it(name, async () => run(await reference()));
-    itOnMutant(`${name}: its twin does not`, async () => {
+    itOnMutant(`${name} (detects the mutant)`, async () => {
       const modules = await reference();
-      const twin =
+      const mutant =
         where === 'saga'
           ? { ...modules, saga: await mutantOf<Modules['saga']>(join(folder, 'saga.ts'), bug) }
           : { ...modules, step: await mutantOf<Modules['step']>(join(folder, 'saga-step.ts'), bug) };
-      await assert.rejects(run(twin), assert.AssertionError);
+      await assert.rejects(run(mutant), assert.AssertionError);
     });
   }
 });

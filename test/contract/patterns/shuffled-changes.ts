@@ -1,12 +1,12 @@
-/** Changes of many keys as a bad network delivers them: shuffled, some of them twice, some of them late. */
+/** Generates writes to many keys as an unreliable network would deliver them: reordered, duplicated and delayed. */
 import { randomFrom, shuffled } from '../../../src/engine/search/random.ts';
 import type { Write } from '../../../src/patterns/versioned-write.ts';
 
 const keys = 20;
 
 /**
- * Changes of 20 keys, 1,000 of them by default; about every seventh deletes its key.
- * @returns what was sent, and how it is delivered: with 10 % of it twice, shuffled, and 5 % behind all else
+ * Generates writes to 20 keys, 1,000 in total by default. About one in seven is a delete.
+ * @returns the writes as sent and as delivered. Deliveries are shuffled, with 10% duplicated and 5% moved to the end.
  */
 export function deliveries(
   seed: number,
@@ -23,7 +23,7 @@ export function deliveries(
   return { sent, delivered: [...mixed, ...late] };
 }
 
-/** What each key is in the end when all is done one after the other; of those that are there. */
+/** Applies the writes in order, and returns the final value of each key that is not deleted. */
 export function serialRun(
   sent: readonly Write[],
   follow: (before: unknown, value: unknown) => unknown = (_, value) => value,

@@ -1,4 +1,4 @@
-/** The cases that a lock with tokens from its store has to handle, each on the pattern and on twins that do not. */
+/** Tests the lock with store-issued fencing tokens. Each case must pass with the pattern and fail with its mutant. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -22,9 +22,9 @@ const ttl = 600;
 let nodes: { readonly redis: ServerNode; readonly postgres: ServerNode };
 let link: Link;
 let redis: Redis;
-let beside: Redis;
+let control: Redis;
 let sql: pg.Client;
-/** Ends what a twin would wait for without end. */
+/** Aborted after each test, to stop a mutant that would otherwise wait forever. */
 let over: AbortController;
 
 interface Case {
@@ -33,50 +33,51 @@ interface Case {
   run(pattern: Pattern): Promise<void>;
 }
 
-/** The store, which is slow to answer one kind of statement: until `gate` resolves. `asked` is called when it comes. */
-function slowAt(statement: string, gate: Promise<void>, asked = (): void => {}): Pick<pg.Client, 'query'> {
-  const query = async (words: string, values: unknown[]): Promise<unknown> => {
-    if (words.startsWith(statement)) {
-      asked();
+/** Wraps the store so that queries starting with `statement` call `onQuery`, and then wait until `gate` resolves. */
+function slowAt(statement: string, gate: Promise<void>, onQuery = (): void => {}): Pick<pg.Client, 'query'> {
+  const query = async (text: string, values: unknown[]): Promise<unknown> => {
+    if (text.startsWith(statement)) {
+      onQuery();
       await gate;
     }
-    return sql.query(words, values);
+    return sql.query(text, values);
   };
   return { query } as Pick<pg.Client, 'query'>;
 }
 
 const cases: readonly Case[] = [
   {
-    name: 'gives a higher token when Redis has forgotten the lock',
+    name: 'issues a higher token after Redis has lost the lock',
     bug: [['const fence = read + 1;', 'const fence = 1;']],
     async run({ acquireStoreFencedLock }) {
       const first = await acquireStoreFencedLock(redis, sql, orderId, { ttl, signal: over.signal });
-      await beside.flushall();
+      await control.flushall();
       const second = await acquireStoreFencedLock(redis, sql, orderId, { ttl, signal: over.signal });
-      assert.ok(second.fence > first.fence, `${second.fence} after ${first.fence}`);
+      assert.ok(second.fence > first.fence, `token ${second.fence} was issued after token ${first.fence}`);
       assert.equal(await writeFenced(sql, orderId, 'by the second', second.fence), true);
       assert.equal(await writeFenced(sql, orderId, 'by the first', first.fence), false);
     },
   },
   {
-    name: 'does not take a token that somebody has moved on since it was read',
+    name: 'starts over when another client has incremented the token since it was read',
     bug: [[' AND fence = $3', ' AND $3 >= 0']],
     async run({ acquireStoreFencedLock }) {
       const gate = Promise.withResolvers<void>();
-      // It has the lock, and is late at the store; Redis forgets it, and another comes.
+      // The first client gets the Redis lock, but its UPDATE is delayed. Redis then loses the lock, and a second client
+      // acquires it.
       const late = acquireStoreFencedLock(redis, slowAt('UPDATE', gate.promise), orderId, { ttl, signal: over.signal });
-      while ((await beside.get(orderId)) === null) await pause(2);
-      await beside.flushall();
-      const other = await acquireStoreFencedLock(beside, sql, orderId, { ttl, signal: over.signal });
+      while ((await control.get(orderId)) === null) await pause(2);
+      await control.flushall();
+      const other = await acquireStoreFencedLock(control, sql, orderId, { ttl, signal: over.signal });
       gate.resolve();
       const won = await Promise.race([late.then(({ fence }) => fence), pause(ttl / 3)]);
-      assert.equal(won, undefined, 'it waits for the other');
+      assert.equal(won, undefined, 'the delayed client did not wait for the second client');
       assert.equal(await writeFenced(sql, orderId, 'by the other', other.fence), true);
       assert.ok((await late).fence > other.fence);
     },
   },
   {
-    name: 'does not take over a key that is another’s when it comes late',
+    name: "does not delete another client's lock on a late release",
     bug: [
       [
         "if redis.call('get', KEYS[1]) == ARGV[1] then\n  return redis.call('del', KEYS[1])\nend\nreturn 0",
@@ -85,36 +86,36 @@ const cases: readonly Case[] = [
     ],
     async run({ acquireStoreFencedLock, releaseStoreFencedLock }) {
       const lock = await acquireStoreFencedLock(redis, sql, orderId, { ttl, signal: over.signal });
-      await beside.set(orderId, 'another', 'PX', 10 * ttl);
+      await control.set(orderId, 'another', 'PX', 10 * ttl);
       assert.equal(await releaseStoreFencedLock(redis, lock), false);
-      assert.equal(await beside.get(orderId), 'another');
+      assert.equal(await control.get(orderId), 'another');
     },
   },
   {
-    name: 'finds its own lock when the reply was lost',
+    name: 'recognizes its own lock after a lost response',
     bug: [['holder === null || holder === token', 'holder === null']],
     async run({ acquireStoreFencedLock }) {
       const gate = Promise.withResolvers<void>();
       const reading = Promise.withResolvers<void>();
-      const asking = acquireStoreFencedLock(redis, slowAt('SELECT', gate.promise, reading.resolve), orderId, {
+      const acquiring = acquireStoreFencedLock(redis, slowAt('SELECT', gate.promise, reading.resolve), orderId, {
         ttl: 10 * ttl,
         signal: over.signal,
       });
-      // It has found the key free; the reply to what comes next is lost.
+      // Once the client has found the key free, drop the response to its next Redis command.
       await reading.promise;
       link.hold('replies');
       gate.resolve();
-      while ((await beside.get(orderId)) === null) await pause(2);
+      while ((await control.get(orderId)) === null) await pause(2);
       link.sever();
       link.flow('replies');
-      const lock = await Promise.race([asking, pause(8 * ttl)]);
-      assert.ok(lock, 'it waits for itself');
+      const lock = await Promise.race([acquiring, pause(8 * ttl)]);
+      assert.ok(lock, 'the client is waiting for its own lease to expire');
       assert.equal(lock.fence, 1);
     },
   },
 ];
 
-describe('a lock with tokens from its store', function () {
+describe('lock with store-issued fencing tokens', function () {
   this.timeout(30_000);
 
   before(async () => {
@@ -129,7 +130,7 @@ describe('a lock with tokens from its store', function () {
     over = new AbortController();
     await adminOf('postgres').fill?.(nodes.postgres.endpoint, orderSchema);
     link = await Link.open('A>redis', () => nodes.redis.endpoint);
-    [redis, beside] = await Promise.all([
+    [redis, control] = await Promise.all([
       patternRedis(nodes.redis.endpoint, link.port),
       patternRedis(nodes.redis.endpoint),
     ]);
@@ -140,7 +141,7 @@ describe('a lock with tokens from its store', function () {
   afterEach(async () => {
     over.abort();
     redis.disconnect();
-    beside.disconnect();
+    control.disconnect();
     await sql.end();
     await link.close();
     await adminOf('redis').reset(nodes.redis.endpoint);
@@ -149,9 +150,9 @@ describe('a lock with tokens from its store', function () {
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/store-issued-fence.ts')));
-    itOnMutant(`${name}: its twin does not`, async () => {
-      const twin = await mutantOf<Pattern>(file, bug);
-      await assert.rejects(run(twin), assert.AssertionError);
+    itOnMutant(`${name} (detects the mutant)`, async () => {
+      const mutant = await mutantOf<Pattern>(file, bug);
+      await assert.rejects(run(mutant), assert.AssertionError);
     });
   }
 });

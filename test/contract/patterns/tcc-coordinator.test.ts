@@ -1,4 +1,4 @@
-/** The cases that a coordinator of TCC has to handle, each on the pattern and on twins that do not. */
+/** Tests the TCC coordinator. Each case must pass with the pattern and fail with its mutants. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -18,12 +18,12 @@ type Pattern = typeof import('../../../src/patterns/tcc-coordinator.ts');
 const file = join(import.meta.dirname, '../../../src/patterns/tcc-coordinator.ts');
 const world = new World();
 
-/** Calls the services of the reference. */
+/** Calls the services, which use the unmodified participant pattern. */
 let services: Call;
-/** Calls that services have not answered yet. */
-const underWay = new Set<Promise<unknown>>();
+/** Service calls that have not returned yet. */
+const inFlight = new Set<Promise<unknown>>();
 
-/** A coordinator with sessions and commands of its own, as if it were a process. */
+/** A simulated coordinator process, with its own connections and command boundaries. */
 interface Process {
   readonly tcc: TccCoordinator;
   readonly commands: Commands;
@@ -33,7 +33,7 @@ interface Process {
 interface Setting extends TccOptions {
   readonly name?: string;
   readonly call?: Call;
-  /** What comes between the coordinator and its log. */
+  /** Intercepts the commands that the coordinator sends to its log. */
   readonly toLog?: (command: string, send: () => Promise<unknown>) => Promise<unknown>;
 }
 
@@ -49,47 +49,49 @@ function coordinator({ TccCoordinator }: Pattern, setting: Setting = {}): Proces
   return { tcc, commands, sever: () => log.sever() };
 }
 
-/** An article and its price. */
+/** The branches of a purchase, which reserve one item and the money to pay for it. */
 const purchase: readonly TccBranch[] = [
   { service: 'inventory', request: { count: 1 } },
   { service: 'accounts', request: { amount: price } },
 ];
 
-/** Whether it was confirmed; it must have an end, and no other than these two. */
+/**
+ * Returns whether the transaction was confirmed. Fails the test unless it is confirmed or canceled within 5 seconds.
+ */
 async function outcomeOf({ TccCancelled }: Pattern, transaction: Promise<TccConfirmed>): Promise<boolean> {
   const end = await Promise.race([
     transaction.then(
       () => 'confirmed',
       (error: unknown) => (error instanceof TccCancelled ? 'cancelled' : error),
     ),
-    pause(5000, 'neither confirmed nor cancelled', { ref: false }),
+    pause(5000, 'neither confirmed nor canceled', { ref: false }),
   ]);
   assert.ok(end === 'confirmed' || end === 'cancelled', String(end));
   return end === 'confirmed';
 }
 
-/** Recovers until nothing is open: an operation that was under way when the coordinator died may be carried out late. */
+/** Repeats recovery until no branch is open, because a request that was in flight during the crash may execute late. */
 async function recoverAll(tcc: TccCoordinator, when = ''): Promise<void> {
   const until = performance.now() + 3000;
   for (;;) {
     const { untold } = await tcc.recover();
     assert.deepEqual(untold, [], when);
     if ((await world.open()) === 0) return;
-    assert.ok(performance.now() < until, `open 3 s later, ${when}`);
+    assert.ok(performance.now() < until, `branches are still open after 3 s, ${when}`);
   }
 }
 
-/** No answer is heard from a service; of `operation` only. */
+/** Returns a `Call` for which one operation of one service is unreachable. */
 function silent(service: string, operation: string): Call {
   return (asked, wanted, request) =>
     asked === service && wanted === operation
-      ? Promise.reject(new Error('nobody there'))
+      ? Promise.reject(new Error('service unreachable'))
       : services(asked, wanted, request);
 }
 
 interface Case {
   readonly name: string;
-  /** Each a twin. */
+  /** One list of bugs per mutant. */
   readonly bugs: readonly (readonly Bug[])[];
   run(pattern: Pattern): Promise<void>;
 }
@@ -101,61 +103,61 @@ const presumesSilently =
 
 const cases: readonly Case[] = [
   {
-    name: 'ends everywhere alike wherever it dies, and a second recovery finds nothing to do',
+    name: 'reaches the same outcome on all branches after a crash at any point, and leaves nothing for a second recovery',
     bugs: [
-      // No decision is written down.
+      // The decision is never logged.
       [['const outcome = await this.#decided(id);', "const outcome = 'confirm' as TccOutcome;"]],
-      // It is written down too late.
+      // The decision is logged only after Confirm is sent.
       [
         [
           decidesFirst,
           "const untold = await this.#tell(asked, 'confirm');\n    const outcome = await this.#decided(id);",
         ],
       ],
-      // What is abandoned is left alone.
+      // Recovery ignores transactions that have no logged decision.
       [
         [
           presumes,
           `if ((await this.#log.query('SELECT FROM tcc_decisions WHERE id = $1', [id])).rowCount === 0) return;\n      ${presumes}`,
         ],
       ],
-      // All is presumed to be cancelled.
+      // Recovery cancels every transaction, regardless of the log.
       [[presumes, "const outcome = 'cancel' as TccOutcome;"]],
     ],
     async run(pattern) {
       let bought = 0;
       let boundary = 1;
       for (let alive = false; !alive; boundary += 1) {
-        const when = `dead at boundary ${boundary}`;
-        const [mortal, after] = [coordinator(pattern), coordinator(pattern)];
-        const died = mortal.commands.dieAt(boundary, mortal.sever);
-        alive = await Promise.race([died.then(() => false), outcomeOf(pattern, mortal.tcc.run(purchase))]);
+        const when = `crashed at boundary ${boundary}`;
+        const [crashable, after] = [coordinator(pattern), coordinator(pattern)];
+        const died = crashable.commands.dieAt(boundary, crashable.sever);
+        alive = await Promise.race([died.then(() => false), outcomeOf(pattern, crashable.tcc.run(purchase))]);
         await after.tcc.recover();
-        // A call that was on its way at the death arrives all the same, and may have come after the recovery.
-        await Promise.allSettled(underWay);
+        // A request that was in flight during the crash still arrives, possibly after the first recovery.
+        await Promise.allSettled(inFlight);
         await recoverAll(after.tcc, when);
         assert.deepEqual(await after.tcc.recover(), { confirmed: [], cancelled: [], untold: [] }, when);
         bought = Math.max(bought, (await world.money()).gone / price);
         await world.assertBought(bought, when);
-        for (const { sever } of [mortal, after]) sever();
+        for (const { sever } of [crashable, after]) sever();
       }
-      // Two tries, the decision, two confirmations; it dies before and after each of them.
+      // The coordinator crashes before and after each command: two Try calls, the decision and two Confirm calls.
       assert.equal(boundary, 2 * (2 + 1 + 2) + 2);
       assert.equal((await world.decisions()).confirm, bought);
     },
   },
   {
-    name: 'finishes after it was killed when one of two had confirmed, also by two recoveries at once',
+    name: 'completes a partially confirmed transaction after a crash, even with two concurrent recoveries',
     bugs: [[[presumes, "const outcome = 'cancel' as TccOutcome;"]]],
     async run(pattern) {
-      const mortal = coordinator(pattern);
+      const crashable = coordinator(pattern);
       const stops = [
-        mortal.commands.stopAt(['before', 'confirm accounts']),
-        mortal.commands.stopAt(['after', 'confirm inventory']),
+        crashable.commands.stopAt(['before', 'confirm accounts']),
+        crashable.commands.stopAt(['after', 'confirm inventory']),
       ];
-      mortal.tcc.run(purchase).catch(() => {});
+      crashable.tcc.run(purchase).catch(() => {});
       await Promise.all(stops.map(({ reached }) => reached));
-      mortal.sever();
+      crashable.sever();
       assert.deepEqual([(await world.stock()).reserved, (await world.money()).reserved], [0, price]);
       const [one, other] = [coordinator(pattern), coordinator(pattern)];
       const both = [one, other].map(({ commands }) => commands.stopAt(['after', 'INSERT INTO tcc_decisions']));
@@ -167,7 +169,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'cancels everywhere when one refuses, and says who and why',
+    name: 'cancels all branches when one is refused, and reports the service and the reason',
     bugs: [
       [['const refusal = refusals.find((reason) => reason !== undefined);', 'const refusal = refusals[1];']],
       [['reason ?? state', "''"]],
@@ -175,9 +177,9 @@ const cases: readonly Case[] = [
     ],
     async run(pattern) {
       const { tcc } = coordinator(pattern);
-      const dear = [{ service: 'inventory', request: { count: 1001 } }, ...purchase.slice(1)];
-      const error = await tcc.run(dear).then(
-        () => assert.fail('it was confirmed'),
+      const tooMany = [{ service: 'inventory', request: { count: 1001 } }, ...purchase.slice(1)];
+      const error = await tcc.run(tooMany).then(
+        () => assert.fail('the transaction was confirmed'),
         (error: unknown) => error,
       );
       assert.ok(error instanceof pattern.TccCancelled, String(error));
@@ -187,7 +189,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'cancels also where it has heard no answer to the try, and where the try is still on its way',
+    name: 'cancels branches whose Try got no response or is still in flight',
     bugs: [
       [
         [
@@ -198,16 +200,16 @@ const cases: readonly Case[] = [
       [['} catch (error) {\n      return', '} catch (error) {\n      return undefined;\n      return']],
     ],
     async run(pattern) {
-      let late: Promise<unknown> = Promise.reject(new Error('it was not sent'));
+      let late: Promise<unknown> = Promise.reject(new Error('the Try was not sent'));
       late.catch(() => {});
       const way = Promise.withResolvers<void>();
       const { tcc } = coordinator(pattern, {
         call: async (service, operation, request) => {
           if (operation !== 'try') return services(service, operation, request);
-          // The one comes late, and of the other the reply is lost.
+          // The Try for accounts is delayed, and the response from inventory is lost.
           if (service === 'accounts') late = way.promise.then(() => services(service, operation, request));
           else await services(service, operation, request);
-          throw new Error('no answer');
+          throw new Error('no response');
         },
       });
       assert.equal(await outcomeOf(pattern, tcc.run(purchase)), false);
@@ -217,13 +219,13 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'may be recovered while it is at work, at any moment: one of them decides',
+    name: 'reaches a single decision when recovery runs at any point of a live transaction',
     bugs: [
-      // The recovery does not write down what it presumes.
+      // Recovery does not log its decision to cancel.
       [[presumes, presumesSilently]],
-      // The last one to write decides.
+      // A later decision overwrites an earlier one.
       [['SET outcome = made.outcome', 'SET outcome = EXCLUDED.outcome']],
-      // The coordinator takes its own word for it.
+      // The coordinator uses its proposed outcome instead of the logged outcome.
       [
         [
           'return await this.#decide(id, ',
@@ -235,14 +237,14 @@ const cases: readonly Case[] = [
       let bought = 0;
       let cancelled = 0;
       for (let boundary = 1; boundary <= 2 * (2 + 1 + 2); boundary += 1) {
-        const when = `stopped at boundary ${boundary}`;
+        const when = `paused at boundary ${boundary}`;
         const [first, second] = [coordinator(pattern), coordinator(pattern)];
         const stop = first.commands.stopAt(boundary);
         const transaction = first.tcc.run(purchase);
         transaction.catch(() => {});
         await stop.reached;
-        // Whatever else was on its way has arrived.
-        await Promise.allSettled(underWay);
+        // Wait for any other requests that are in flight.
+        await Promise.allSettled(inFlight);
         await recoverAll(second.tcc, when);
         stop.go();
         if (await outcomeOf(pattern, transaction)) bought += 1;
@@ -252,17 +254,17 @@ const cases: readonly Case[] = [
         assert.equal((await world.decisions()).confirm, bought, when);
         for (const { sever } of [first, second]) sever();
       }
-      assert.ok(bought > 0 && cancelled > 0, `${bought} bought, ${cancelled} cancelled`);
+      assert.ok(bought > 0 && cancelled > 0, `${bought} bought, ${cancelled} canceled`);
     },
   },
   {
-    name: 'may end a transaction while a recovery is at work, at any moment',
+    name: 'stays atomic when the coordinator finishes at any point of a recovery',
     bugs: [[[presumes, presumesSilently]], [['SET outcome = made.outcome', 'SET outcome = EXCLUDED.outcome']]],
     async run(pattern) {
       let bought = 0;
-      // It asks two services what is open, decides, tells two.
+      // Recovery queries two services for open branches, logs a decision, and sends it to both services.
       for (let boundary = 1; boundary <= 2 * (2 + 1 + 2); boundary += 1) {
-        const when = `recovery stopped at boundary ${boundary}`;
+        const when = `recovery paused at boundary ${boundary}`;
         const [first, second] = [coordinator(pattern), coordinator(pattern)];
         const undecided = first.commands.stopAt(['before', 'INSERT INTO tcc_decisions']);
         const transaction = first.tcc.run(purchase);
@@ -282,7 +284,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is left alone by a recovery while its tries are young',
+    name: 'does not recover branches that are newer than `olderThan`',
     bugs: [[['{ coordinator: this.#name, olderThan }', '{ coordinator: this.#name, olderThan: 0 * olderThan }']]],
     async run(pattern) {
       const first = coordinator(pattern);
@@ -298,7 +300,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'asks the log when it did not hear whether it has decided',
+    name: 'checks the log when the response to writing its decision is lost',
     bugs: [
       [[".catch(() => this.#decide(id, 'cancel'))", '']],
       [[".catch(() => this.#decide(id, 'cancel'))", ".catch(() => 'cancel' as TccOutcome)"]],
@@ -318,7 +320,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'stays in doubt while the log is silent, and then is what it says',
+    name: 'stays in doubt while the log is unreachable, and then recovers the logged outcome',
     bugs: [
       [
         [
@@ -328,13 +330,13 @@ const cases: readonly Case[] = [
       ],
     ],
     async run(pattern) {
-      // The decision has arrived; nothing is heard of it, and nothing more arrives.
+      // The decision reaches the log, but the response and all later requests are lost.
       let arrived = 0;
       const { tcc } = coordinator(pattern, {
         toLog: async (_, send) => {
           arrived += 1;
           if (arrived === 1) await send();
-          throw new Error('no answer');
+          throw new Error('no response');
         },
       });
       await assert.rejects(tcc.run(purchase), pattern.TccInDoubt);
@@ -344,7 +346,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'asks a service again that did not answer to the confirmation',
+    name: 'retries a Confirm that gets no response',
     bugs: [[['attempt < this.#attempts', 'attempt < 1']]],
     async run(pattern) {
       let asked = 0;
@@ -353,7 +355,7 @@ const cases: readonly Case[] = [
           const reply = await services(service, operation, request);
           if (operation !== 'confirm' || service !== 'accounts') return reply;
           asked += 1;
-          if (asked < 3) throw new Error('no answer');
+          if (asked < 3) throw new Error('no response');
           return reply;
         },
       });
@@ -363,7 +365,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is confirmed also where a service is down, and says so; a recovery finishes it',
+    name: 'confirms while a service is down, reports that service, and completes its branch during recovery',
     bugs: [
       [['return asked.filter((_, i) => !told[i])', 'return asked.filter((_, i) => !told[i] && i < 0)']],
       [['look(service).catch(() => untold.add(service))', 'look(service).catch(() => {})']],
@@ -373,21 +375,21 @@ const cases: readonly Case[] = [
       const { id, untold } = await tcc.run(purchase);
       assert.deepEqual(untold, ['accounts']);
       assert.deepEqual(await tcc.recover(), { confirmed: [id], cancelled: [], untold: ['accounts'] });
-      const deaf = coordinator(pattern, { call: silent('accounts', 'open') });
-      assert.deepEqual(await deaf.tcc.recover(), { confirmed: [], cancelled: [], untold: ['accounts'] });
-      const whole = coordinator(pattern);
-      assert.deepEqual(await whole.tcc.recover(), { confirmed: [id], cancelled: [], untold: [] });
+      const partitioned = coordinator(pattern, { call: silent('accounts', 'open') });
+      assert.deepEqual(await partitioned.tcc.recover(), { confirmed: [], cancelled: [], untold: ['accounts'] });
+      const connected = coordinator(pattern);
+      assert.deepEqual(await connected.tcc.recover(), { confirmed: [id], cancelled: [], untold: [] });
       await world.assertBought(1);
     },
   },
   {
-    name: 'does not take for done what a service says it has done otherwise',
+    name: 'reports a branch as unfinished when its state differs from the decision',
     bugs: [[["return state === (outcome === 'confirm' ? 'confirmed' : 'cancelled');", 'return state.length > 0;']]],
     async run(pattern) {
       const { tcc } = coordinator(pattern, {
         call: async (service, operation, request) => {
           const reply = await services(service, operation, request);
-          // Somebody cancels it by hand.
+          // Simulate a manual cancellation of the branch.
           if (service === 'accounts' && operation === 'try') await services(service, 'cancel', request);
           return reply;
         },
@@ -397,54 +399,54 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'leaves alone what coordinators of another name have begun',
+    name: 'ignores transactions from coordinators with other names',
     bugs: [[['{ coordinator: this.#name, olderThan }', "{ coordinator: 'other', olderThan }"]]],
     async run(pattern) {
-      const mortals = ['shop2', 'shop-2', 'other'].map((name) => coordinator(pattern, { name }));
-      const stops = mortals.map(({ commands }) => commands.stopAt(['before', 'INSERT INTO tcc_decisions']));
-      for (const { tcc } of mortals) tcc.run(purchase).catch(() => {});
+      const others = ['shop2', 'shop-2', 'other'].map((name) => coordinator(pattern, { name }));
+      const stops = others.map(({ commands }) => commands.stopAt(['before', 'INSERT INTO tcc_decisions']));
+      for (const { tcc } of others) tcc.run(purchase).catch(() => {});
       await Promise.all(stops.map(({ reached }) => reached));
-      for (const { sever } of mortals) sever();
+      for (const { sever } of others) sever();
       assert.deepEqual(await coordinator(pattern).tcc.recover(), { confirmed: [], cancelled: [], untold: [] });
       assert.equal(await world.open(), 6);
     },
   },
   {
-    name: 'forgets decisions when all have been told, and those to cancel never',
+    name: 'deletes confirm decisions once all branches are finished, and never deletes cancel decisions',
     bugs: [
       [['!needed.has(id)', "id !== ''"]],
       [["outcome = 'confirm' AND ", '']],
       [["AND decided < clock_timestamp() - $2 * interval '1 ms'", 'AND $2 >= 0']],
     ],
     async run(pattern) {
-      const [told, late] = [coordinator(pattern), coordinator(pattern)];
-      // One is given up by a recovery, which writes it down.
+      const [healthy, late] = [coordinator(pattern), coordinator(pattern)];
+      // Recovery cancels this transaction and logs that decision.
       const undecided = late.commands.stopAt(['before', 'INSERT INTO tcc_decisions']);
       const transaction = late.tcc.run(purchase);
       transaction.catch(() => {});
       await undecided.reached;
-      await recoverAll(told.tcc);
-      await told.tcc.run(purchase);
+      await recoverAll(healthy.tcc);
+      await healthy.tcc.run(purchase);
       await coordinator(pattern, { call: silent('accounts', 'confirm') }).tcc.run(purchase);
-      await told.tcc.forget(60_000);
+      await healthy.tcc.forget(60_000);
       assert.deepEqual(await world.decisions(), { confirm: 2, cancel: 1 });
-      assert.equal(await told.tcc.forget(0), 1);
+      assert.equal(await healthy.tcc.forget(0), 1);
       assert.deepEqual(await world.decisions(), { confirm: 1, cancel: 1 });
       undecided.go();
       assert.equal(await outcomeOf(pattern, transaction), false);
-      await recoverAll(told.tcc);
+      await recoverAll(healthy.tcc);
       await world.assertBought(2);
     },
   },
   {
-    name: 'confirms again what a crash of a service’s server has taken back',
+    name: "repeats a Confirm that was lost when the service's database crashed",
     bugs: [[[presumes, "const outcome = 'cancel' as TccOutcome;"]]],
     async run(pattern) {
       const { tcc } = coordinator(pattern);
       let bought = 0;
-      // Sometimes the disk is faster than the crash: then once more.
+      // The Confirm sometimes reaches the disk before the crash, so repeat until one is lost.
       while ((await world.open()) === 0) {
-        assert.ok(bought < 20, 'no crash has taken anything back');
+        assert.ok(bought < 20, 'none of the crashes lost a Confirm');
         assert.deepEqual((await tcc.run(purchase)).untold, []);
         bought += 1;
         await world.crash('accounts');
@@ -454,21 +456,18 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'begins nothing at a service where no recovery would look for it',
+    name: 'rejects a branch for an unknown service, which recovery would never query',
     bugs: [[['if (stranger) throw', 'if (stranger && !stranger) throw']]],
     async run(pattern) {
       const { tcc } = coordinator(pattern);
-      await assert.rejects(
-        tcc.run([...purchase, { service: 'savings', request: {} }]),
-        /does not know a service savings/,
-      );
+      await assert.rejects(tcc.run([...purchase, { service: 'savings', request: {} }]), /has no service named savings/);
       assert.equal(await outcomeOf(pattern, tcc.run(purchase)), true);
       await world.assertBought(1);
     },
   },
 ];
 
-describe('a coordinator of TCC', function () {
+describe('TCC coordinator', function () {
   this.timeout(60_000);
 
   before(() => world.start());
@@ -478,8 +477,8 @@ describe('a coordinator of TCC', function () {
     const call = world.services(await import('../../../src/patterns/tcc-participant.ts'));
     services = (service, operation, request) => {
       const answer = call(service, operation, request);
-      underWay.add(answer);
-      return answer.finally(() => underWay.delete(answer));
+      inFlight.add(answer);
+      return answer.finally(() => inFlight.delete(answer));
     };
   });
   afterEach(() => world.empty());
@@ -487,9 +486,9 @@ describe('a coordinator of TCC', function () {
   for (const { name, bugs, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/tcc-coordinator.ts')));
     bugs.forEach((bug, i) => {
-      itOnMutant(`${name}: its twin does not${bugs.length > 1 ? ` (${i + 1})` : ''}`, async () => {
-        const twin = await mutantOf<Pattern>(file, bug);
-        await assert.rejects(run(twin), assert.AssertionError);
+      itOnMutant(`${name} (detects ${bugs.length > 1 ? `mutant ${i + 1}` : 'the mutant'})`, async () => {
+        const mutant = await mutantOf<Pattern>(file, bug);
+        await assert.rejects(run(mutant), assert.AssertionError);
       });
     });
   }

@@ -1,4 +1,7 @@
-/** Two services with a Postgres each, inventory and accounts, which take part in TCC; the coordinator's log is a third's. */
+/**
+ * Two TCC participants, inventory and accounts, each with its own Postgres server. A third server holds the
+ * coordinator's log.
+ */
 import assert from 'node:assert/strict';
 import type { Call, Json } from '../../../src/patterns/tcc-coordinator.ts';
 import { tccLog } from '../../../src/patterns/tcc-coordinator.ts';
@@ -14,7 +17,7 @@ export type Participants = typeof import('../../../src/patterns/tcc-participant.
 type Name = 'orders' | 'inventory' | 'accounts';
 
 const names: readonly Name[] = ['orders', 'inventory', 'accounts'];
-/** Of the article, and of the money to buy it with. */
+/** The initial number of items in stock. The account has exactly enough money to buy them all. */
 const many = 1000;
 export const price = 30;
 
@@ -26,7 +29,7 @@ const content: Readonly<Record<Name, string>> = {
     INSERT INTO accounts VALUES (${many * price}, 0, 0)`,
 };
 
-/** What a service has left, has set aside, and has given away for good. */
+/** The amounts of a service's resource that are available, reserved and consumed. */
 export interface Holdings {
   readonly free: number;
   readonly reserved: number;
@@ -58,7 +61,7 @@ export class World {
     await Promise.all(names.map((name) => adminOf('postgres').reset(this.#node(name).endpoint)));
   }
 
-  /** A service's server is killed and started again: it has lost what it had not yet written to the disk. */
+  /** Kills and restarts a service's Postgres server, which loses anything that it has not written to disk. */
   async crash(name: Name): Promise<void> {
     await this.#node(name).kill();
     await this.#node(name).restart();
@@ -68,14 +71,14 @@ export class World {
     return this.#place.close();
   }
 
-  /** Sessions of a process of its own. */
+  /** Opens connections for another simulated process. */
   database(name: Name, around?: Around): TestDatabase {
     const database = new TestDatabase(this.#node(name).endpoint, around);
     this.#opened.push(database);
     return database;
   }
 
-  /** Calls to both services, with the participants of this file. Replies and requests pass through JSON. */
+  /** Creates both services from the given participant module. Requests and responses are serialized as JSON. */
   services({ TccParticipant }: Participants): Call {
     const inventory = new TccParticipant(this.database('inventory'), stock);
     const accounts = new TccParticipant(this.database('accounts'), money);
@@ -107,21 +110,21 @@ export class World {
     return this.#row('accounts', 'SELECT free, reserved, paid AS gone FROM accounts');
   }
 
-  /** So many have been bought, and nothing is set aside. */
+  /** Asserts that exactly `count` items were bought, and that nothing is still reserved. */
   async assertBought(count: number, when = ''): Promise<void> {
     const [goods, coins] = await Promise.all([this.stock(), this.money()]);
     assert.deepEqual(goods, { free: many - count, reserved: 0, gone: count }, when);
     assert.deepEqual(coins, { free: (many - count) * price, reserved: 0, gone: count * price }, when);
   }
 
-  /** How many decisions of each kind there are in the log. */
+  /** Counts the logged decisions by outcome. */
   async decisions(): Promise<{ readonly confirm: number; readonly cancel: number }> {
     const result = await this.beside.get('orders')?.query<{ outcome: string }>('SELECT outcome FROM tcc_decisions');
     const of = (wanted: string): number => result?.rows.filter(({ outcome }) => outcome === wanted).length ?? 0;
     return { confirm: of('confirm'), cancel: of('cancel') };
   }
 
-  /** How many branches are tried, and neither confirmed nor cancelled. */
+  /** Counts the branches that have completed Try but are not yet confirmed or canceled. */
   async open(): Promise<number> {
     const tried = "SELECT FROM tcc_fence WHERE state = 'tried'";
     const found = await Promise.all(
@@ -142,7 +145,7 @@ export class World {
   }
 }
 
-/** One article. */
+/** The stock of a single product. */
 export const stock: Resource<{ readonly count: number }> = {
   async reserve(session, { count }) {
     const { rowCount } = await session.query(
@@ -156,7 +159,7 @@ export const stock: Resource<{ readonly count: number }> = {
   cancel: (session, { count }) => session.query('UPDATE stock SET free = free + $1, reserved = reserved - $1', [count]),
 };
 
-/** Ann's account. */
+/** The customer's account. */
 export const money: Required<Resource<{ readonly amount: number }>> = {
   async reserve(session, { amount }) {
     const { rowCount } = await session.query(

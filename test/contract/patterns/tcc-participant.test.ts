@@ -1,4 +1,4 @@
-/** The cases that a participant of TCC has to handle, each on the pattern and on twins that do not. */
+/** Tests the TCC participant. Each case must pass with the pattern and fail with its mutants. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -13,7 +13,7 @@ const world = new World();
 const request = { amount: 10 };
 const all = 30_000;
 
-/** Nothing happened; it is reserved; it is paid. */
+/** The expected account states before Try, after Try and after Confirm. */
 const untouched = { free: all, reserved: 0, gone: 0 };
 const reserved = { free: all - 10, reserved: 10, gone: 0 };
 const paid = { free: all - 10, reserved: 0, gone: 10 };
@@ -24,12 +24,12 @@ function accounts({ TccParticipant }: Participants, around?: Around): Accounts {
   return new TccParticipant(world.database('accounts', around), money);
 }
 
-/** The state in a reply. An operation that fails where it must not fails the test. */
+/** Returns the state from a response. Fails the test if the operation throws. */
 async function state(reply: Promise<TccReply>): Promise<string> {
   return (await reply.catch((error: Error) => assert.fail(error.message))).state;
 }
 
-/** The states of several branches' fences. */
+/** Returns each branch's state from the fence table. */
 async function fences(): Promise<Readonly<Record<string, string>>> {
   const rows = await world.beside
     .get('accounts')
@@ -37,7 +37,7 @@ async function fences(): Promise<Readonly<Record<string, string>>> {
   return Object.fromEntries(rows?.rows.map(({ branch, state }) => [branch, state]) ?? []);
 }
 
-/** Numbers below a limit, the same for the same seed (mulberry32). */
+/** Returns a seeded generator of integers below a limit (mulberry32). */
 function random(seed: number): (limit: number) => number {
   let state = seed;
   return (limit) => {
@@ -48,31 +48,31 @@ function random(seed: number): (limit: number) => number {
   };
 }
 
-/** A process that is slow now and then, for up to 3 ms, before a command or after it. */
-function fitful(seed: number): Around {
+/** Adds a random delay of up to 3 ms before and after each command. */
+function withJitter(seed: number): Around {
   const next = random(seed);
-  const dawdle = async (): Promise<void> => {
+  const randomDelay = async (): Promise<void> => {
     const ms = next(8) - 4;
     if (ms > 0) await pause(ms);
   };
   return async (_, send) => {
-    await dawdle();
+    await randomDelay();
     const reply = await send();
-    await dawdle();
+    await randomDelay();
     return reply;
   };
 }
 
 interface Case {
   readonly name: string;
-  /** Each a twin. */
+  /** One list of bugs per mutant. */
   readonly bugs: readonly (readonly Bug[])[];
   run(pattern: Participants): Promise<void>;
 }
 
 const cases: readonly Case[] = [
   {
-    name: 'does what was tried when it is confirmed, and gives it back when it is cancelled',
+    name: 'consumes the reservation on Confirm and releases it on Cancel',
     bugs: [
       [['await confirm.call(this.#resource, session, tried.request);', '']],
       [['if (cancelled.tried) await', 'if (!cancelled) await']],
@@ -89,7 +89,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is cancelled without a try: nothing changes, and a tombstone stays',
+    name: 'leaves only a tombstone after a Cancel without a Try (empty rollback)',
     bugs: [
       [
         ['if (cancelled.tried) await', 'await'],
@@ -104,7 +104,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'refuses a try that comes after its cancel, three times too',
+    name: 'rejects every Try that arrives after its Cancel (suspension)',
     bugs: [
       [["VALUES ($1, 'cancelled')", "SELECT branch, 'cancelled' FROM tcc_fence WHERE branch = $1"]],
       [
@@ -126,7 +126,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'reserves once what is tried twice, at once too',
+    name: 'reserves once despite concurrent and repeated Try requests',
     bugs: [[['if (rowCount === 0) return stateOf(session, branch);', '']]],
     async run(pattern) {
       const service = accounts(pattern);
@@ -137,7 +137,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does in one statement, once, what is confirmed by one: at once, again, too late and without a try',
+    name: 'applies a single-statement Confirm once, and ignores it after a Cancel or without a Try',
     bugs: [[["WHERE branch = $1 AND state = 'tried' RETURNING", 'WHERE branch = $1 RETURNING']]],
     async run(pattern) {
       const sent: string[] = [];
@@ -161,13 +161,13 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does once what is confirmed twice, at once too',
+    name: 'confirms once despite concurrent and repeated Confirm requests',
     bugs: [
       [["WHERE branch = $1 AND state = 'tried' RETURNING", "WHERE branch = $1 AND state <> 'cancelled' RETURNING"]],
     ],
     async run(pattern) {
       const service = accounts(pattern);
-      // Something else is reserved, which a second confirmation would use.
+      // Make other reservations too, which a duplicate Confirm would wrongly consume.
       for (const branch of ['a', 'b', 'c']) await service.try({ branch, request });
       const replies = await Promise.all([1, 2].map(() => state(service.confirm({ branch: 'a' }))));
       replies.push(await state(service.confirm({ branch: 'a' })));
@@ -176,7 +176,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'gives back once what is cancelled twice, at once too',
+    name: 'releases once despite concurrent and repeated Cancel requests',
     bugs: [[["WHERE fence.state = 'tried'", "WHERE fence.state <> 'confirmed'"]]],
     async run(pattern) {
       const service = accounts(pattern);
@@ -188,7 +188,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'refuses to confirm what is cancelled, and what was never tried',
+    name: 'rejects a Confirm after a Cancel or without a Try',
     bugs: [
       [["WHERE branch = $1 AND state = 'tried' RETURNING", "WHERE branch = $1 AND state <> 'confirmed' RETURNING"]],
       [["rows[0] ?? { state: 'absent' }", "rows[0] ?? { state: 'confirmed' }"]],
@@ -204,7 +204,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'refuses to cancel what is confirmed',
+    name: 'rejects a Cancel after a Confirm',
     bugs: [[["WHERE fence.state = 'tried'", "WHERE fence.state <> 'cancelled'"]]],
     async run(pattern) {
       const service = accounts(pattern);
@@ -217,7 +217,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'leaves nothing of a try that it refuses, and says why',
+    name: 'rolls back a refused Try and reports the reason',
     bugs: [
       [
         [
@@ -243,7 +243,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'needs nothing that could be set aside: the fence is all',
+    name: 'uses only the fence for a resource that has nothing to reserve',
     bugs: [[['reserve?.(', 'reserve(']], [['cancel?.(', 'cancel(']]],
     async run(pattern) {
       const coming = { confirm: money.cancel };
@@ -259,7 +259,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'confirms what was tried, whatever has become of the account since',
+    name: 'confirms a reservation even if the available balance has since dropped to zero',
     bugs: [
       [
         [
@@ -271,7 +271,7 @@ const cases: readonly Case[] = [
     async run(pattern) {
       const service = accounts(pattern);
       await service.try({ branch: 'a', request });
-      // All that is left is spent by others.
+      // Another branch reserves the rest of the balance.
       await service.try({ branch: 'b', request: { amount: all - 10 } });
       assert.equal(await state(service.try({ branch: 'c', request })), 'refused');
       assert.equal(await state(service.confirm({ branch: 'a' })), 'confirmed');
@@ -279,7 +279,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'changes the fence and what it guards together or not at all, wherever its process dies',
+    name: 'changes the fence and the resource atomically when the process crashes at any point',
     bugs: [
       [
         [
@@ -303,18 +303,18 @@ const cases: readonly Case[] = [
     async run(pattern) {
       let confirmed = 0;
       for (const last of ['confirm', 'cancel'] as const) {
-        // Until it lives through it all.
+        // Move the crash to each later boundary until the process completes both operations.
         for (let boundary = 1, alive = false; !alive; boundary += 1) {
-          const when = `${last}, dead at boundary ${boundary}`;
+          const when = `${last}, crashed at boundary ${boundary}`;
           const branch = `${last}-${boundary}`;
           const commands = new Commands();
           const database = world.database('accounts', commands.around);
-          const mortal = new pattern.TccParticipant(database, money);
+          const crashable = new pattern.TccParticipant(database, money);
           const died = commands.dieAt(boundary, () => database.sever());
-          const life = mortal.try({ branch, request }).then(() => mortal[last]({ branch }));
+          const life = crashable.try({ branch, request }).then(() => crashable[last]({ branch }));
           alive = await Promise.race([died.then(() => false), life.then(() => true)]);
-          assert.ok(!alive || boundary > 16, `it came to ${boundary} boundaries`);
-          // Whoever has asked has heard nothing, and asks again when it is back.
+          assert.ok(!alive || boundary > 16, `only ${boundary} boundaries`);
+          // The caller received no response, so it retries after the service restarts.
           const again = accounts(pattern);
           if (boundary <= 8) assert.equal(await state(again.try({ branch, request })), 'tried', when);
           const ended = await state(again[last]({ branch }));
@@ -327,7 +327,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'says what is open with it, of the coordinator that asks and of an age',
+    name: 'lists open branches, filtered by coordinator and age',
     bugs: [
       [["WHERE state = 'tried' AND changed", "WHERE state <> 'cancelled' AND changed"]],
       [[' AND starts_with(branch, $1)', " AND $1 <> ''"]],
@@ -346,7 +346,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'forgets what has ended long ago, and never what is open',
+    name: 'deletes old finished branches, but never open branches',
     bugs: [
       [["WHERE state <> 'tried' AND changed", "WHERE state <> 'open' AND changed"]],
       [["AND changed < clock_timestamp() - $1 * interval '1 ms'", 'AND $1 >= 0']],
@@ -363,9 +363,9 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'lets one win of a try and a cancel at once, in 200 interleavings',
+    name: 'leaves nothing reserved when Try races with Cancel, in 200 interleavings',
     bugs: [
-      // It looks, and then acts.
+      // Both mutants check the state and then act on it, without making the two steps atomic.
       [
         [
           'const { rowCount } = await session.query(',
@@ -384,7 +384,7 @@ const cases: readonly Case[] = [
       ],
     ],
     async run(pattern) {
-      const [one, other] = [accounts(pattern, fitful(1)), accounts(pattern, fitful(2))];
+      const [one, other] = [accounts(pattern, withJitter(1)), accounts(pattern, withJitter(2))];
       const next = random(3);
       let won = 0;
       for (let i = 0; i < 200; i += 1) {
@@ -397,11 +397,11 @@ const cases: readonly Case[] = [
         assert.equal((await fences())[branch], 'cancelled', `interleaving ${i}: ${replies}`);
         if (replies[0] === 'tried') won += 1;
       }
-      assert.ok(won > 20 && won < 180, `the try came first in ${won} of 200, which is no mixture`);
+      assert.ok(won > 20 && won < 180, `the races were too one-sided: Try came first in ${won} of 200`);
     },
   },
   {
-    name: 'lets one win of a confirm and a cancel at once, in 200 interleavings',
+    name: 'applies exactly one operation when Confirm races with Cancel, in 200 interleavings',
     bugs: [
       [
         [
@@ -412,9 +412,9 @@ const cases: readonly Case[] = [
       ],
     ],
     async run(pattern) {
-      const [one, other] = [accounts(pattern, fitful(4)), accounts(pattern, fitful(5))];
+      const [one, other] = [accounts(pattern, withJitter(4)), accounts(pattern, withJitter(5))];
       const next = random(6);
-      // Something else is reserved, which whoever comes second would use.
+      // Make another reservation, which the losing operation would wrongly consume if it also took effect.
       await one.try({ branch: 'else', request: { amount: 5000 } });
       let confirmed = 0;
       for (let i = 0; i < 200; i += 1) {
@@ -433,13 +433,13 @@ const cases: readonly Case[] = [
       }
       assert.ok(
         confirmed > 20 && confirmed < 180,
-        `the confirm came first in ${confirmed} of 200, which is no mixture`,
+        `the races were too one-sided: Confirm came first in ${confirmed} of 200`,
       );
     },
   },
 ];
 
-describe('a participant of TCC', function () {
+describe('TCC participant', function () {
   this.timeout(60_000);
 
   before(() => world.start());
@@ -450,9 +450,9 @@ describe('a participant of TCC', function () {
   for (const { name, bugs, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/tcc-participant.ts')));
     bugs.forEach((bug, i) => {
-      itOnMutant(`${name}: its twin does not${bugs.length > 1 ? ` (${i + 1})` : ''}`, async () => {
-        const twin = await mutantOf<Participants>(file, bug);
-        await assert.rejects(run(twin), assert.AssertionError);
+      itOnMutant(`${name} (detects ${bugs.length > 1 ? `mutant ${i + 1}` : 'the mutant'})`, async () => {
+        const mutant = await mutantOf<Participants>(file, bug);
+        await assert.rejects(run(mutant), assert.AssertionError);
       });
     });
   }

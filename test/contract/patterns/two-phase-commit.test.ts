@@ -1,4 +1,4 @@
-/** The cases that two-phase commit has to handle, on three servers, each on the pattern and on twins that do not. */
+/** Tests two-phase commit on three Postgres servers. Each case must pass with the pattern and fail with its mutants. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -17,7 +17,7 @@ const file = join(import.meta.dirname, '../../../src/patterns/two-phase-commit.t
 const place = processesRuntime();
 const names: readonly Name[] = ['orders', 'inventory', 'accounts'];
 const price = 30;
-/** Of the article, and of the money to buy it with. */
+/** The initial number of items in stock. The account has exactly enough money to buy them all. */
 const many = 1000;
 
 const content: Readonly<Record<Name, string>> = {
@@ -30,13 +30,13 @@ const content: Readonly<Record<Name, string>> = {
 };
 
 let nodes: Readonly<Record<Name, ServerNode>>;
-/** The test's own sessions, beside those of coordinators. */
-let beside: Readonly<Record<Name, TestDatabase>>;
+/** The test's own connections, which are separate from the coordinators' connections. */
+let control: Readonly<Record<Name, TestDatabase>>;
 let opened: TestDatabase[] = [];
 
-/** A coordinator with sessions and commands of its own, as if it were a process. */
+/** A simulated coordinator process, with its own connections and command boundaries. */
 interface Process {
-  /** Its name at the servers. */
+  /** The application name that `gone` looks for in `pg_stat_activity`. */
   readonly application: string;
   readonly commit: TwoPhaseCommit;
   readonly commands: Commands;
@@ -44,7 +44,10 @@ interface Process {
   sever(): void;
 }
 
-/** What comes between a coordinator and one of its servers; by the server's name, 'log' too. */
+/**
+ * Intercepts a command that a coordinator sends to a server. `name` is the server's name, or 'log' for the decision
+ * log.
+ */
 type Between = (name: string, command: string, send: () => Promise<unknown>) => Promise<unknown>;
 
 function coordinator(
@@ -72,7 +75,7 @@ function coordinator(
   return { application, commit: new TwoPhaseCommit(name, databases, log), commands, databases, sever };
 }
 
-/** Resolves `retried` when a command is sent again that a server has refused. */
+/** Returns an interceptor, and a promise that resolves when a failed command is retried. */
 function refusals(): { readonly between: Between; readonly retried: Promise<void> } {
   const refused = new Set<string>();
   const { promise: retried, resolve } = Promise.withResolvers<void>();
@@ -90,7 +93,7 @@ function refusals(): { readonly between: Between; readonly retried: Promise<void
 
 let purchases = 0;
 
-/** An order, an article and its price. */
+/** Returns the branches of a purchase, which create an order, take one item from stock and charge the account. */
 function purchase(): Record<Name, Branch> {
   purchases += 1;
   const id = `order-${purchases}`;
@@ -101,10 +104,10 @@ function purchase(): Record<Name, Branch> {
   };
 }
 
-/** How many purchases each database has seen. */
+/** Counts the committed purchases in each database. */
 async function seen(): Promise<Record<Name, number>> {
   const number = async (name: Name, query: string): Promise<number> =>
-    Number((await beside[name].query<{ n: number }>(query)).rows[0]?.n);
+    Number((await control[name].query<{ n: number }>(query)).rows[0]?.n);
   const [orders, inventory, accounts] = await Promise.all([
     number('orders', 'SELECT count(*)::int AS n FROM orders'),
     number('inventory', `SELECT ${many} - count AS n FROM stock`),
@@ -117,19 +120,19 @@ async function assertSeen(count: number, when = ''): Promise<void> {
   assert.deepEqual(await seen(), { orders: count, inventory: count, accounts: count }, when);
 }
 
-/** What is prepared, everywhere. */
+/** Returns the IDs of the prepared transactions on all servers. */
 async function prepared(): Promise<string[]> {
-  const gids = names.map((name) => beside[name].query<{ gid: string }>('SELECT gid FROM pg_prepared_xacts'));
+  const gids = names.map((name) => control[name].query<{ gid: string }>('SELECT gid FROM pg_prepared_xacts'));
   return (await Promise.all(gids)).flatMap(({ rows }) => rows.map(({ gid }) => gid));
 }
 
 async function decisions(): Promise<{ commit: number; abort: number }> {
-  const { rows } = await beside.orders.query<{ outcome: string }>('SELECT outcome FROM decisions');
+  const { rows } = await control.orders.query<{ outcome: string }>('SELECT outcome FROM decisions');
   const of = (wanted: string): number => rows.filter(({ outcome }) => outcome === wanted).length;
   return { commit: of('commit'), abort: of('abort') };
 }
 
-/** Recovers until nothing is prepared. */
+/** Repeats recovery until no prepared transactions remain. */
 async function recoverAll(commit: TwoPhaseCommit, when = ''): Promise<void> {
   const until = performance.now() + 5000;
   for (;;) {
@@ -137,11 +140,11 @@ async function recoverAll(commit: TwoPhaseCommit, when = ''): Promise<void> {
     assert.deepEqual(untold, [], when);
     const left = await prepared();
     if (left.length === 0) return;
-    assert.ok(performance.now() < until, `prepared 5 s later, ${when}: ${left.join(', ')}`);
+    assert.ok(performance.now() < until, `still prepared after 5 s, ${when}: ${left.join(', ')}`);
   }
 }
 
-/** Whether it was committed; it must have an end, and no other than these two. */
+/** Returns whether the transaction committed. Fails the test unless it commits or aborts within 5 seconds. */
 async function outcomeOf({ TransactionAborted }: Pattern, transaction: Promise<Committed>): Promise<boolean> {
   const end = await Promise.race([
     transaction.then(
@@ -156,7 +159,7 @@ async function outcomeOf({ TransactionAborted }: Pattern, transaction: Promise<C
 
 interface Case {
   readonly name: string;
-  /** Each a twin. */
+  /** One list of bugs per mutant. */
   readonly bugs: readonly (readonly Bug[])[];
   run(pattern: Pattern): Promise<void>;
 }
@@ -167,25 +170,25 @@ const presumes = "const outcome = await this.#decide(id, 'abort');";
 
 const cases: readonly Case[] = [
   {
-    name: 'ends everywhere alike wherever its coordinator dies, within 5 s, and a second recovery finds nothing to do',
+    name: 'recovers atomically within 5 s of a coordinator crash at any point, and leaves nothing for a second recovery',
     bugs: [
-      // No decision is written down.
+      // The decision is never logged.
       [['const outcome = await this.#decided(id);', "const outcome = 'commit' as Outcome;"]],
-      // It is written down too late.
+      // The decision is logged only after the branches commit.
       [
         [
           decidesFirst,
           "const untold = await this.#tell(id, branches, 'commit');\n    const outcome = await this.#decided(id);",
         ],
       ],
-      // What is not in the log is left alone.
+      // Recovery ignores transactions that have no logged decision.
       [
         [
           presumes,
           `if ((await this.#log.query('SELECT FROM decisions WHERE id = $1', [id])).rowCount === 0) continue;\n      ${presumes}`,
         ],
       ],
-      // All is presumed to be aborted.
+      // Recovery aborts every transaction, regardless of the log.
       [[presumes, "const outcome = 'abort' as Outcome;"]],
     ],
     async run(pattern) {
@@ -193,7 +196,7 @@ const cases: readonly Case[] = [
       await whole.commit.transact(purchase());
       let committed = 1;
       for (let boundary = 1; boundary <= whole.commands.passed; boundary += 1) {
-        const when = `dead at boundary ${boundary}`;
+        const when = `crashed at boundary ${boundary}`;
         const { application, commit, commands, sever } = coordinator(pattern);
         const died = commands.dieAt(boundary, sever);
         commit.transact(purchase()).catch(() => {});
@@ -205,7 +208,7 @@ const cases: readonly Case[] = [
         const { orders } = await seen();
         committed = Math.max(orders, committed);
         await assertSeen(committed, when);
-        // Before the decision is sent there is none, and after its reply has come there is.
+        // A crash before the decision is sent to the log must abort. A crash after the log responds must commit.
         const decided = 2 * (3 * names.length) + 1;
         if (boundary <= decided) assert.equal(orders, 1, when);
         if (boundary > decided) assert.equal(orders, 1 + boundary - decided, when);
@@ -215,7 +218,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'has decided for good before it tells anybody: the log’s server may die',
+    name: 'makes its decision durable before committing any branch, so the decision survives a log server crash',
     bugs: [
       [
         [
@@ -225,7 +228,7 @@ const cases: readonly Case[] = [
       ],
     ],
     async run(pattern) {
-      // The log is slow, and then its server dies without warning.
+      // The log responds slowly, and then its server crashes.
       const way = Promise.withResolvers<void>();
       const asked = Promise.withResolvers<void>();
       const { commit, commands, sever } = coordinator(pattern, {
@@ -241,8 +244,8 @@ const cases: readonly Case[] = [
       const transaction = commit.transact(purchase());
       transaction.catch(() => {});
       await asked.promise;
-      const early = await Promise.race([stop.reached.then(() => 'told'), pause(200, 'nobody told')]);
-      assert.equal(early, 'nobody told');
+      const early = await Promise.race([stop.reached.then(() => 'committing'), pause(200, 'waiting for the log')]);
+      assert.equal(early, 'waiting for the log');
       way.resolve();
       await stop.reached;
       sever();
@@ -255,13 +258,13 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is aborted everywhere when one database votes against it at the last moment',
+    name: 'aborts all branches when one database votes no during PREPARE',
     bugs: [[['if (against) {', 'if (against && votes.length === 0) {']]],
     async run(pattern) {
       const { commit } = coordinator(pattern);
       const transaction = commit.transact({
         ...purchase(),
-        // A constraint that is looked at in PREPARE TRANSACTION.
+        // This violates a deferred constraint, which is checked during PREPARE TRANSACTION.
         accounts: (session) => session.query("INSERT INTO mandates VALUES ('nobody')"),
       });
       assert.equal(await outcomeOf(pattern, transaction), false);
@@ -271,7 +274,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is aborted everywhere when a server prepares no more',
+    name: 'aborts all branches when a server has reached max_prepared_transactions',
     bugs: [[['if (against) {', 'if (against && votes.length === 0) {']]],
     async run(pattern) {
       for (let i = 0; i < 64; i += 1) await prepareAs(`other:${i}`);
@@ -282,7 +285,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'waits for all votes, also after one against it',
+    name: 'waits for all votes, even after one branch has voted no',
     bugs: [
       [
         ['Promise.allSettled(Object', 'Promise.all(Object'],
@@ -315,7 +318,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'takes back what was prepared without its hearing of it',
+    name: 'rolls back a prepared branch when the response to PREPARE is lost',
     bugs: [
       [
         [
@@ -332,7 +335,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does not take a branch for prepared whose work has swallowed an error',
+    name: 'does not treat a branch as prepared if it swallowed an SQL error',
     bugs: [[['if (failure) throw', 'if (failure && !failure) throw']]],
     async run(pattern) {
       const { commit } = coordinator(pattern);
@@ -349,7 +352,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'commits a work that has returned to a savepoint',
+    name: 'commits a branch that recovered from an error by rolling back to a savepoint',
     bugs: [[['failure = undefined;\n      return result', 'return result']]],
     async run(pattern) {
       const { commit } = coordinator(pattern);
@@ -368,18 +371,18 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'may be recovered while its coordinator is at work, at any moment: one of them decides',
+    name: 'reaches a single decision when recovery runs at any point of a live transaction',
     bugs: [
-      // The recovery does not write down what it presumes.
+      // Recovery does not log its decision to abort.
       [
         [
           presumes,
           "const outcome = ((await this.#log.query<{ outcome: Outcome }>('SELECT outcome FROM decisions WHERE id = $1', [id])).rows[0]?.outcome ?? 'abort') as Outcome;",
         ],
       ],
-      // The last one to write decides.
+      // A later decision overwrites an earlier one.
       [['SET outcome = made.outcome', 'SET outcome = EXCLUDED.outcome']],
-      // The coordinator takes its own word for it.
+      // The coordinator uses its proposed outcome instead of the logged outcome.
       [
         [
           'return await this.#decide(id, ',
@@ -390,14 +393,14 @@ const cases: readonly Case[] = [
     async run(pattern) {
       let committed = 0;
       for (let boundary = 1; boundary <= 2 * (4 * names.length + 1); boundary += 1) {
-        const when = `stopped at boundary ${boundary}`;
+        const when = `paused at boundary ${boundary}`;
         const first = coordinator(pattern);
         const second = coordinator(pattern);
         const stop = first.commands.stopAt(boundary);
         const transaction = first.commit.transact(purchase());
         transaction.catch(() => {});
         await stop.reached;
-        // Whatever of the other branches goes on meanwhile has come to its end, or to the coordinator.
+        // Wait for any statements that the other branches are still running.
         await idle();
         await recoverAll(second.commit, when);
         stop.go();
@@ -411,7 +414,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'may be ended by its coordinator while a recovery is at work, at any moment',
+    name: 'stays atomic when the coordinator finishes at any point of a recovery',
     bugs: [
       [
         [
@@ -423,9 +426,9 @@ const cases: readonly Case[] = [
     ],
     async run(pattern) {
       let committed = 0;
-      // It looks at three databases, decides, tells three.
+      // Recovery queries three databases, logs a decision, and sends it to all three.
       for (let boundary = 1; boundary <= 2 * (names.length + 1 + names.length); boundary += 1) {
-        const when = `recovery stopped at boundary ${boundary}`;
+        const when = `recovery paused at boundary ${boundary}`;
         const first = coordinator(pattern);
         const undecided = first.commands.stopAt(['before', 'INSERT INTO decisions']);
         const transaction = first.commit.transact(purchase());
@@ -446,7 +449,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'may be recovered by two at once',
+    name: 'supports two concurrent recoveries',
     bugs: [[['if (code === notThere) return;', '']]],
     async run(pattern) {
       const first = coordinator(pattern);
@@ -468,7 +471,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'waits for another that is committing the same branch at the moment',
+    name: 'waits while another session is committing the same branch',
     bugs: [
       [['if (code !== busy || left <= 0) throw error;', 'throw error;']],
       [['if (code === notThere) return;', 'if (code === notThere || code === busy) return;']],
@@ -479,7 +482,7 @@ const cases: readonly Case[] = [
       first.commit.transact(purchase()).catch(() => {});
       await undecided.reached;
       first.sever();
-      // A commit there waits for a replica that does not exist, and keeps the prepared transaction to itself.
+      // Make COMMIT PREPARED wait for a nonexistent replica, which keeps the prepared transaction busy.
       await replica("'nobody'");
       try {
         const one = coordinator(pattern).commit.recover();
@@ -497,14 +500,15 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'leaves alone what others have prepared',
+    name: 'ignores prepared transactions that it does not own',
     bugs: [
       [[' AND starts_with(gid, $1)', " AND starts_with($1, 'shop')"]],
       [['gid.endsWith(end) ?', 'gid.length > 0 ?']],
-      [[':`, olderThan],\n    );\n    // A server', '`, olderThan],\n    );\n    // A server']],
+      [[':`, olderThan],\n    );\n    // Several participants', '`, olderThan],\n    );\n    // Several participants']],
     ],
     async run(pattern) {
-      // Other names, among them one that begins like ours, and a branch of ours of another database on this server.
+      // These include coordinator names that start with 'shop', and a 'shop' branch for another database on this
+      // server.
       const others = ['by hand', 'other:1:accounts', 'shop-2:1:accounts', 'shop2:1:accounts', 'shop:1:savings'];
       for (const gid of others) await prepareAs(gid);
       const { commit } = coordinator(pattern);
@@ -514,7 +518,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is left to its coordinator while it is young',
+    name: 'does not recover transactions that are newer than `olderThan`',
     bugs: [[["AND prepared <= clock_timestamp() - $2 * interval '1 ms'", 'AND $2 >= 0']]],
     async run(pattern) {
       const { commit, commands } = coordinator(pattern);
@@ -530,7 +534,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'asks the log when it did not hear whether it has decided',
+    name: 'checks the log when the response to writing its decision is lost',
     bugs: [
       [[".catch(() => this.#decide(id, 'abort'))", '']],
       [[".catch(() => this.#decide(id, 'abort'))", ".catch(() => 'abort' as Outcome)"]],
@@ -542,7 +546,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'stays in doubt while the log is silent, and then is what it says',
+    name: 'stays in doubt while the log is unreachable, and then recovers the logged outcome',
     bugs: [
       [
         [
@@ -552,14 +556,14 @@ const cases: readonly Case[] = [
       ],
     ],
     async run(pattern) {
-      // The decision has arrived; nothing is heard of it, and nothing more arrives.
+      // The decision reaches the log, but the response and all later requests are lost.
       let arrived = 0;
       const { commit } = coordinator(pattern, {
         between: async (name, _, send) => {
           if (name !== 'log') return send();
           arrived += 1;
           if (arrived === 1) await send();
-          throw new Error('no answer');
+          throw new Error('no response');
         },
       });
       await assert.rejects(commit.transact(purchase()), pattern.TransactionInDoubt);
@@ -569,7 +573,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'is committed also where a database could not be told, and says so; a recovery tells it',
+    name: 'commits while a database is unreachable, reports that database, and completes its branch during recovery',
     bugs: [
       [["told[i]?.status === 'rejected'", "told[i]?.status !== 'rejected' && i < 0"]],
       [['Promise.allSettled(branches', 'Promise.all(branches']],
@@ -577,14 +581,14 @@ const cases: readonly Case[] = [
     async run(pattern) {
       const { commit } = coordinator(pattern, {
         between: (name, command, send) =>
-          name === 'accounts' && command.startsWith('COMMIT') ? Promise.reject(new Error('no way there')) : send(),
+          name === 'accounts' && command.startsWith('COMMIT') ? Promise.reject(new Error('unreachable')) : send(),
       });
       const { untold } = await commit.transact(purchase()).catch((error: Error) => assert.fail(error.message));
       assert.deepEqual(untold, ['accounts']);
       assert.deepEqual(await seen(), { orders: 1, inventory: 1, accounts: 0 });
-      // A recovery that does not reach it either does what it can, and says so, too.
+      // If recovery cannot reach the database either, it also reports the database instead of throwing.
       const half = coordinator(pattern, {
-        between: (name, _, send) => (name === 'accounts' ? Promise.reject(new Error('no way there')) : send()),
+        between: (name, _, send) => (name === 'accounts' ? Promise.reject(new Error('unreachable')) : send()),
       });
       assert.deepEqual(await half.commit.recover(), { committed: [], aborted: [], untold: ['accounts'] });
       await recoverAll(coordinator(pattern).commit);
@@ -592,66 +596,66 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'forgets decisions when all have been told, and those to abort never',
+    name: 'deletes commit decisions once all branches are finished, and never deletes abort decisions',
     bugs: [
       [['!open.has(id)', "id !== ''"]],
       [["outcome = 'commit' AND ", '']],
       [["AND decided < clock_timestamp() - $2 * interval '1 ms'", 'AND $2 >= 0']],
     ],
     async run(pattern) {
-      const [told, late] = [coordinator(pattern), coordinator(pattern)];
-      // One is given up by a recovery, which writes it down.
+      const [healthy, late] = [coordinator(pattern), coordinator(pattern)];
+      // Recovery aborts this transaction and logs that decision.
       const undecided = late.commands.stopAt(['before', 'INSERT INTO decisions']);
       const transaction = late.commit.transact(purchase());
       transaction.catch(() => {});
       await undecided.reached;
-      await recoverAll(told.commit);
-      await told.commit.transact(purchase());
+      await recoverAll(healthy.commit);
+      await healthy.commit.transact(purchase());
       const { commit } = coordinator(pattern, {
         between: (name, command, send) =>
-          name === 'accounts' && command.startsWith('COMMIT') ? Promise.reject(new Error('no way there')) : send(),
+          name === 'accounts' && command.startsWith('COMMIT') ? Promise.reject(new Error('unreachable')) : send(),
       });
       await commit.transact(purchase());
       assert.deepEqual(await decisions(), { commit: 2, abort: 1 });
-      await told.commit.forget(60_000);
+      await healthy.commit.forget(60_000);
       assert.deepEqual(await decisions(), { commit: 2, abort: 1 });
-      await told.commit.forget(0);
+      await healthy.commit.forget(0);
       assert.deepEqual(await decisions(), { commit: 1, abort: 1 });
       undecided.go();
       assert.equal(await outcomeOf(pattern, transaction), false);
-      await recoverAll(told.commit);
+      await recoverAll(healthy.commit);
       await assertSeen(2);
     },
   },
 ];
 
-/** The server carries the command out; its reply, and the connection, are lost. */
-function losesReply(server: string, words: string): Between {
+/** Lets the server execute the first matching command, and then replaces its response with a connection error. */
+function losesReply(server: string, fragment: string): Between {
   let lost = false;
   return async (name, command, send) => {
     const reply = await send();
-    if (lost || name !== server || !command.includes(words)) return reply;
+    if (lost || name !== server || !command.includes(fragment)) return reply;
     lost = true;
     throw new Error('Connection terminated unexpectedly');
   };
 }
 
-/** Prepares something at the accounts that locks nothing of ours. */
+/** Prepares a transaction on the accounts server that does not conflict with any purchase. */
 async function prepareAs(gid: string): Promise<void> {
-  await beside.accounts.session(async (session) => {
+  await control.accounts.session(async (session) => {
     await session.query('BEGIN');
     await session.query('SELECT pg_advisory_xact_lock(hashtext($1))', [gid]);
     await session.query(`PREPARE TRANSACTION '${gid}'`);
   });
 }
 
-/** Lets commits at the accounts wait for a replica of that name, or for none. */
+/** Makes commits on the accounts server wait for the named synchronous replica. An empty name disables the wait. */
 async function replica(name: string): Promise<void> {
-  await beside.accounts.query(`ALTER SYSTEM SET synchronous_standby_names = ${name}`);
-  await beside.accounts.query('SELECT pg_reload_conf()');
+  await control.accounts.query(`ALTER SYSTEM SET synchronous_standby_names = ${name}`);
+  await control.accounts.query('SELECT pg_reload_conf()');
   const wanted = name.slice(1, -1);
   for (;;) {
-    const { rows } = await beside.accounts.query<{ now: string }>(
+    const { rows } = await control.accounts.query<{ now: string }>(
       "SELECT current_setting('synchronous_standby_names') AS now",
     );
     if (rows[0]?.now === wanted) return;
@@ -660,33 +664,36 @@ async function replica(name: string): Promise<void> {
 }
 
 async function waitingForReplica(): Promise<number> {
-  return (await beside.accounts.query("SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'")).rowCount;
+  return (await control.accounts.query("SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'")).rowCount;
 }
 
-/** Resolves when no server has sessions of a dead process any more: what it had sent is carried out, or never will be. */
+/**
+ * Waits until no server has a session with the given application name, so that none of its statements can still
+ * execute.
+ */
 async function gone(application: string): Promise<void> {
   for (const name of names) {
     const sessions = 'SELECT FROM pg_stat_activity WHERE application_name = $1';
-    while ((await beside[name].query(sessions, [application])).rowCount > 0) await pause(1);
+    while ((await control[name].query(sessions, [application])).rowCount > 0) await pause(1);
   }
 }
 
-/** Resolves when no session of a coordinator has a statement under way. */
+/** Waits until no coordinator session is running a statement. */
 async function idle(): Promise<void> {
   for (const name of names) {
     const running =
       "SELECT FROM pg_stat_activity WHERE state = 'active' AND backend_type = 'client backend' AND pid <> pg_backend_pid()";
-    while ((await beside[name].query(running)).rowCount > 0) await pause(1);
+    while ((await control[name].query(running)).rowCount > 0) await pause(1);
   }
 }
 
 async function reopen(): Promise<void> {
-  beside = {
+  control = {
     orders: new TestDatabase(nodes.orders.endpoint),
     inventory: new TestDatabase(nodes.inventory.endpoint),
     accounts: new TestDatabase(nodes.accounts.endpoint),
   };
-  opened.push(...Object.values(beside));
+  opened.push(...Object.values(control));
 }
 
 describe('two-phase commit', function () {
@@ -716,9 +723,9 @@ describe('two-phase commit', function () {
   for (const { name, bugs, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/two-phase-commit.ts')));
     bugs.forEach((bug, i) => {
-      itOnMutant(`${name}: its twin does not${bugs.length > 1 ? ` (${i + 1})` : ''}`, async () => {
-        const twin = await mutantOf<Pattern>(file, bug);
-        await assert.rejects(run(twin), assert.AssertionError);
+      itOnMutant(`${name} (detects ${bugs.length > 1 ? `mutant ${i + 1}` : 'the mutant'})`, async () => {
+        const mutant = await mutantOf<Pattern>(file, bug);
+        await assert.rejects(run(mutant), assert.AssertionError);
       });
     });
   }

@@ -1,22 +1,24 @@
-/** A use of one or more patterns, as a caller has them. */
+/** A typical use of one or more patterns by application code. */
 export interface Use<Client> {
-  /** The files of the patterns, without their ending. */
+  /** The patterns' file names, without the extension. */
   readonly patterns: readonly string[];
-  /** What he does; after an error he may do the same again. */
+  /** Runs the use case. It must be safe to call again after an error. */
   use(client: Client, signal: AbortSignal): Promise<unknown>;
-  /** What has to be so when he has done it, however often. */
+  /** Checks the invariants, which must be true no matter how often `use` was called. */
   check(): Promise<void>;
-  /** As if nobody had been there. */
+  /** Resets the use case to its initial state. */
   clear(): Promise<void>;
 }
 
-/** So many errors are outlived; who hears of more has a client that does not come back, as a `pg.Client` that has broken. */
-const most = 3;
+/**
+ * The number of errors after which a worker is stopped. Some clients, such as a broken `pg.Client`, never reconnect.
+ */
+const maxErrors = 3;
 
 /**
- * Has something work until it has come to what is wanted, or the signal ends it.
- * @param run is told how to tell of its errors
- * @throws the last of too many errors
+ * Runs a worker until `isDone` returns true or the signal aborts.
+ * @param run starts the worker, which reports its errors through `failed`
+ * @throws the last error if the worker reaches `maxErrors`.
  */
 export async function workUntil(
   signal: AbortSignal,
@@ -26,13 +28,16 @@ export async function workUntil(
   const over = new AbortController();
   const errors: unknown[] = [];
   const running = run(AbortSignal.any([signal, over.signal]), (error) => errors.push(error));
-  while (!signal.aborted && errors.length < most && !(await isDone()));
+  while (!signal.aborted && errors.length < maxErrors && !(await isDone()));
   over.abort();
   await running;
-  if (errors.length >= most) throw errors.at(-1);
+  if (errors.length >= maxErrors) throw errors.at(-1);
 }
 
-/** Resolves as `work` does, which does not end with the signal by itself. @throws the signal's reason */
+/**
+ * Waits for `work`, which does not support cancellation itself.
+ * @throws the signal's reason if the signal aborts first.
+ */
 export function unlessAborted<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
   const { promise, reject } = Promise.withResolvers<never>();
   const giveUp = (): void => reject(signal.reason);

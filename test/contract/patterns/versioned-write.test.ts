@@ -1,4 +1,4 @@
-/** The cases that versioned writes have to handle, each on the pattern and on twins that do not. */
+/** Tests versioned writes. Each case must pass with the pattern and fail with its mutant. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { Write } from '../../../src/patterns/versioned-write.ts';
@@ -30,16 +30,16 @@ async function values(): Promise<Record<string, unknown>> {
   return Object.fromEntries(rows.map(({ key, value }) => [key, value]));
 }
 
-/** Writes in this order, of one key: the version, and the value. */
+/** Writes `[version, value]` pairs to one key in order, and returns whether each write was accepted. */
 async function write({ writeNewer }: Pattern, ...writes: readonly (readonly [number, unknown])[]): Promise<boolean[]> {
-  const news: boolean[] = [];
-  for (const [version, value] of writes) news.push(await writeNewer(database, { key: 'a', version, value }));
-  return news;
+  const accepted: boolean[] = [];
+  for (const [version, value] of writes) accepted.push(await writeNewer(database, { key: 'a', version, value }));
+  return accepted;
 }
 
 const cases: readonly Case[] = [
   {
-    name: 'refuses a write that is older than what it has',
+    name: 'rejects a write that is older than the stored version',
     bug: [['WHERE e.version < EXCLUDED.version', '']],
     async run(pattern) {
       assert.deepEqual(await write(pattern, [2, 'new'], [1, 'old']), [true, false]);
@@ -47,22 +47,22 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'says of a write that comes again that it is done already',
+    name: 'returns false for a duplicate write',
     bug: [['e.version < EXCLUDED.version', 'e.version <= EXCLUDED.version']],
     async run(pattern) {
       assert.deepEqual(await write(pattern, [1, 'one'], [1, 'one']), [true, false]);
     },
   },
   {
-    name: 'does not let an insert that comes late bring back what was deleted',
+    name: 'does not let a late insert resurrect a deleted key',
     bug: [
       [
-        'return rowCount === 1;\n}\n\n/**\n * Changes',
-        "await session.query('DELETE FROM entry WHERE value IS NULL');\n  return rowCount === 1;\n}\n\n/**\n * Changes",
+        'return rowCount === 1;\n}\n\n/**\n * Applies',
+        "await session.query('DELETE FROM entry WHERE value IS NULL');\n  return rowCount === 1;\n}\n\n/**\n * Applies",
       ],
     ],
     async run(pattern) {
-      // Also where there was nothing to delete yet.
+      // The first delete arrives before the key exists, and must still leave a tombstone.
       assert.deepEqual(await write(pattern, [2, null], [1, 'late'], [4, 'again'], [5, null], [4, 'again']), [
         true,
         false,
@@ -75,7 +75,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'has the newest of 20 writes that come at once',
+    name: 'keeps the newest of 20 concurrent writes',
     bug: [
       [
         'const { rowCount } = await session.query(newer, [key, version, json(value)]);',
@@ -92,7 +92,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'ends 1,000 writes of 20 keys, shuffled, doubled and delayed, in the state of the serial run',
+    name: 'matches a serial run after 1,000 writes to 20 keys are shuffled, duplicated and delayed',
     bug: [['WHERE e.version < EXCLUDED.version', '']],
     async run({ writeNewer }) {
       const { sent, delivered } = deliveries(1);
@@ -101,7 +101,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'makes changes that build on one another only in sequence, and each once',
+    name: 'applies relative changes once and in sequence',
     bug: [["if (version > known + 1) return 'early';", '']],
     async run({ writeNext }) {
       const append = (version: number): Promise<string> =>
@@ -116,7 +116,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'makes a change once that is asked for ten times at once',
+    name: 'applies a change once for ten concurrent requests',
     bug: [
       [
         'SELECT version, value FROM entry WHERE key = $1 FOR UPDATE',
@@ -133,7 +133,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does in sequence what comes shuffled, doubled and delayed, when what is early comes again',
+    name: 'applies shuffled, duplicated and delayed changes in sequence when early changes are retried',
     bug: [["if (version > known + 1) return 'early';", '']],
     async run({ writeNext }) {
       const { sent, delivered } = deliveries(2, 10);
@@ -150,7 +150,7 @@ const cases: readonly Case[] = [
         if (waiting) await act(waiting);
       };
       await inFlight(delivered, act);
-      // What came just after the one before it had looked for it.
+      // Retry any write that was added to `early` just after its predecessor checked for it.
       for (let before = early.size + 1; early.size > 0 && early.size < before; ) {
         before = early.size;
         await inFlight([...early.values()], act);
@@ -159,7 +159,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'goes on in sequence with a key that was deleted long ago',
+    name: "continues a deleted key's sequence after old tombstones are purged",
     bug: [["CASE WHEN $3::jsonb IS NULL THEN 'infinity' ELSE now() END", 'now()']],
     async run({ writeNext, purgeTombstones }) {
       for (const [i, value] of ['made', null].entries()) {
@@ -171,7 +171,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'takes away tombstones that are old enough, and nothing else',
+    name: 'purges only tombstones that are old enough',
     bug: [['value IS NULL AND version > 0 AND', 'version > 0 AND']],
     async run(pattern) {
       const { writeNewer, purgeTombstones } = pattern;
@@ -184,7 +184,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'counts the age of a tombstone from the delete',
+    name: "measures a tombstone's age from the time of the delete",
     bug: [[', written_at = now()\nWHERE', '\nWHERE']],
     async run(pattern) {
       await write(pattern, [1, 'one']);
@@ -195,12 +195,12 @@ const cases: readonly Case[] = [
   },
 ];
 
-/** A change that builds on the one before: it keeps what it found. */
+/** Computes an order-dependent change, whose result includes the previous value. */
 function follow(before: unknown, value: unknown): unknown {
   return value === null ? null : { value, after: (before as { value: unknown } | null)?.value ?? null };
 }
 
-/** Eight at a time. */
+/** Calls `act` for every item, with up to eight calls running concurrently. */
 async function inFlight<T>(all: readonly T[], act: (one: T) => Promise<unknown>): Promise<void> {
   const left = [...all];
   await Promise.all(
@@ -210,7 +210,7 @@ async function inFlight<T>(all: readonly T[], act: (one: T) => Promise<unknown>)
   );
 }
 
-describe('a versioned write', function () {
+describe('versioned write', function () {
   this.timeout(120_000);
 
   before(async () => {
@@ -233,10 +233,10 @@ describe('a versioned write', function () {
       await fill(pattern);
       await run(pattern);
     });
-    itOnMutant(`${name}: its twin does not`, async () => {
-      const twin = await mutantOf<Pattern>(file, bug);
-      await fill(twin);
-      await assert.rejects(run(twin), assert.AssertionError);
+    itOnMutant(`${name} (detects the mutant)`, async () => {
+      const mutant = await mutantOf<Pattern>(file, bug);
+      await fill(mutant);
+      await assert.rejects(run(mutant), assert.AssertionError);
     });
   }
 });

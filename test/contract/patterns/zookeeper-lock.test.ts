@@ -1,4 +1,4 @@
-/** The cases that the lock on ZooKeeper has to handle, each on the pattern, on both clients, and on a twin that does not. */
+/** Tests the ZooKeeper lock. Each case must pass with both client libraries and fail with its mutant. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { ZooKeeper } from '../../../src/learner-api/api.ts';
@@ -11,47 +11,50 @@ type Pattern = typeof import('../../../src/patterns/zookeeper-lock.ts');
 
 const file = join(import.meta.dirname, '../../../src/patterns/zookeeper-lock.ts');
 const path = '/locks/order-42';
-/** Of sessions that a test has end, ms. */
+/** Session timeout in milliseconds for tests that let a session expire. */
 const short = 2000;
 
 const ensemble = new Ensemble();
 let library: Library;
-/** The test's own, which nothing disturbs and which watches nothing. */
-let beside: ZooKeeper;
+/** The test's own client, which no fault affects. It sets no watches. */
+let control: ZooKeeper;
 
-const queue = (): Promise<string[]> => beside.children(path).catch(() => []);
+const queue = (): Promise<string[]> => control.children(path).catch(() => []);
 const queued = (count: number): Promise<void> =>
-  until(async () => (await queue()).length === count, `${count} nodes in the queue`);
+  until(async () => (await queue()).length === count, `the queue length is ${count}`);
 
-/** A client that counts what is asked of it. */
-async function counting(): Promise<{ client: ZooKeeper; asked: Record<string, number> }> {
-  const asked: Record<string, number> = {};
+/** Connects a client that counts the calls to each of its methods. */
+async function counting(): Promise<{ client: ZooKeeper; calls: Record<string, number> }> {
+  const calls: Record<string, number> = {};
   const client = new Proxy(await ensemble.client(library), {
     get(target, name: keyof ZooKeeper) {
       const value = target[name];
       if (typeof value !== 'function') return value;
       return (...args: unknown[]) => {
-        asked[name] = (asked[name] ?? 0) + 1;
+        calls[name] = (calls[name] ?? 0) + 1;
         return Reflect.apply(value, target, args);
       };
     },
   });
-  return { client, asked };
+  return { client, calls };
 }
 
-/** The answers of the server are lost from now on; the connection breaks, and comes back when `mend` is called. */
-function loseReplies(link: Link): { mend(): void } {
+/**
+ * Starts holding back the server's responses. `heal` drops them by resetting the connection, and lets the client
+ * reconnect.
+ */
+function loseReplies(link: Link): { heal(): void } {
   link.hold('replies');
   return {
-    mend: () => {
+    heal: () => {
       link.sever();
       link.flow();
     },
   };
 }
 
-/** A client some of whose requests go by `around`. */
-function instead(
+/** Wraps a client so that calls to the named methods go through `around`. */
+function intercept(
   client: ZooKeeper,
   names: readonly (keyof ZooKeeper)[],
   around: (ask: () => Promise<unknown>) => Promise<unknown>,
@@ -74,22 +77,22 @@ interface Case {
 
 const cases: readonly Case[] = [
   {
-    name: 'makes one node though the answer to its making is lost',
+    name: 'creates only one node when the response to `create` is lost',
     bug: [["=== 'ConnectionLoss') this.#unsure = true;", "=== 'ConnectionLoss') continue;"]],
     async run({ acquireZooKeeperLock }) {
-      await beside.create('/locks', '', 'persistent');
-      await beside.create(path, '', 'persistent');
+      await control.create('/locks', '', 'persistent');
+      await control.create(path, '', 'persistent');
       const { client, link } = await ensemble.linked(library);
-      const { mend } = loseReplies(link);
+      const { heal } = loseReplies(link);
       const acquiring = acquireZooKeeperLock(client, path);
       await queued(1);
-      mend();
-      await soon(acquiring, 'the lock is found to be ours', 3000);
+      heal();
+      await soon(acquiring, 'the client recognizes its own lock', 3000);
       assert.equal((await queue()).length, 1);
     },
   },
   {
-    name: 'makes the queue though the connection broke before that was asked for',
+    name: 'creates the parent node when the connection breaks before the first request arrives',
     bug: [["if (codeOf(error) !== 'NoNode') throw error;", 'throw error;']],
     async run({ acquireZooKeeperLock }) {
       const { client, link } = await ensemble.linked(library);
@@ -100,15 +103,15 @@ const cases: readonly Case[] = [
       link.flow();
       await soon(
         acquiring.catch((error) => assert.fail(`${error}`)),
-        'the lock is ours',
+        'the client acquires the lock',
         3000,
       );
       assert.equal((await queue()).length, 1);
     },
   },
   {
-    name: 'keeps the order, and lets nobody in early, when a waiter in the middle dies',
-    bug: [['      // Whoever was before us', '      return this.#at(ours);\n      // Whoever was before us']],
+    name: 'preserves FIFO order and mutual exclusion when a waiter in the middle of the queue crashes',
+    bug: [['      // List the queue again', '      return this.#at(ours);\n      // List the queue again']],
     async run({ acquireZooKeeperLock }) {
       const entered: string[] = [];
       const locks = new Map<string, Awaited<ReturnType<Pattern['acquireZooKeeperLock']>>>();
@@ -124,51 +127,51 @@ const cases: readonly Case[] = [
           () => {},
         );
         await queued(clients.size);
-        // It waits: what is before it has been asked for.
-        await until(() => name === 'A' || counted.asked['get'] === 1, `${name} waits`);
+        // A client is waiting once it has called `get` to watch its predecessor.
+        await until(() => name === 'A' || counted.calls['get'] === 1, `${name} is waiting`);
       }
-      await until(() => entered.length > 0, 'A has the lock');
+      await until(() => entered.length > 0, 'A holds the lock');
       await clients.get('C')?.client.close();
-      const { asked } = clients.get('D') ?? assert.fail();
-      await until(() => entered.includes('D') || asked['get'] === 2, 'D has looked again');
+      const { calls } = clients.get('D') ?? assert.fail();
+      await until(() => entered.includes('D') || calls['get'] === 2, 'D has rechecked the queue');
       assert.deepEqual(entered, ['A']);
       for (const next of ['A', 'B', 'D', 'E']) {
-        await until(() => locks.has(next), `${next} has the lock`);
+        await until(() => locks.has(next), `${next} holds the lock`);
         assert.equal(await locks.get(next)?.release(), true);
       }
       assert.deepEqual(entered, ['A', 'B', 'D', 'E']);
     },
   },
   {
-    name: 'wakes one of 50 waiters at a release, for at most five requests an acquisition',
+    name: 'wakes only one of 50 waiters on release, and uses at most five requests per acquisition',
     bug: [['this.#change(this.#at(before)', 'this.#change(this.#at(queue[0] ?? before)']],
     async run({ acquireZooKeeperLock }) {
       const first = await acquireZooKeeperLock(await ensemble.client(library), path);
       const waiters = await Promise.all(Array.from({ length: 50 }, () => counting()));
       const acquired: Record<string, number>[] = [];
-      for (const { client, asked } of waiters) {
+      for (const { client, calls } of waiters) {
         acquireZooKeeperLock(client, path).then(
-          () => acquired.push(asked),
+          () => acquired.push(calls),
           () => {},
         );
       }
       await until(
         async () => (await ensemble.counted('watch_count')) > 0 && (await queue()).length === 51,
-        'all queue',
+        'all clients are queued',
       );
-      await until(() => waiters.every(({ asked }) => (asked['get'] ?? 0) > 0), 'all wait');
-      await until(() => watching(50), 'all watch');
+      await until(() => waiters.every(({ calls }) => (calls['get'] ?? 0) > 0), 'all clients are waiting');
+      await until(() => watching(50), 'all watches are set');
       const before = await ensemble.watchEvents();
       assert.equal(await first.release(), true);
-      await until(() => acquired.length > 0, 'the next has the lock');
+      await until(() => acquired.length > 0, 'the next client holds the lock');
       assert.equal((await ensemble.watchEvents()) - before, 1);
-      const [asked = {}] = acquired;
-      const requests = ['create', 'children', 'get', 'exists'].map((name) => asked[name] ?? 0);
-      assert.ok(requests.reduce((sum, count) => sum + count) <= 5, JSON.stringify(asked));
+      const [calls = {}] = acquired;
+      const requests = ['create', 'children', 'get', 'exists'].map((name) => calls[name] ?? 0);
+      assert.ok(requests.reduce((sum, count) => sum + count) <= 5, JSON.stringify(calls));
     },
   },
   {
-    name: 'stops the work while the connection is broken',
+    name: 'reports the lock as not held while disconnected',
     bug: [
       ["this.#place.client.state === 'connected' && this.#place.alive", 'this.#place.alive'],
       ["this.#sure = false;\n      if (state === 'lost')", "if (state === 'lost')"],
@@ -180,12 +183,12 @@ const cases: readonly Case[] = [
       const heldThen: boolean[] = [];
       client.onState((state) => state === 'suspended' && heldThen.push(lock.held));
       link.sever();
-      await until(() => heldThen.length > 0, 'the broken connection is noticed');
+      await until(() => heldThen.length > 0, 'the client detects the disconnection');
       assert.deepEqual(heldThen, [false]);
     },
   },
   {
-    name: 'goes on after a broken connection, in the same session and with the same node',
+    name: 'keeps the same session and node after reconnecting',
     bug: [["if (state === 'lost') this.#lose();", "if (state !== 'connected') this.#lose();"]],
     async run({ acquireZooKeeperLock }) {
       const { client, link } = await ensemble.linked(library);
@@ -193,8 +196,8 @@ const cases: readonly Case[] = [
       const [states, { session }] = [[] as string[], client];
       client.onState((state) => states.push(state));
       link.sever();
-      await until(() => states.includes('suspended'), 'the broken connection is noticed');
-      assert.equal(await soon(lock.confirm(), 'it is known again whose the lock is'), true);
+      await until(() => states.includes('suspended'), 'the client detects the disconnection');
+      assert.equal(await soon(lock.confirm(), 'the client confirms that it holds the lock'), true);
       assert.equal(lock.held, true);
       assert.equal(client.session, session);
       assert.deepEqual(states, ['suspended', 'connected']);
@@ -203,40 +206,40 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'does not go on when its node is gone after a broken connection',
+    name: 'reports the lock as lost when its node is gone after reconnecting',
     bug: [['if (!this.#sure) this.#lose();', '']],
     async run({ acquireZooKeeperLock }) {
       const { client, link } = await ensemble.linked(library);
       const lock = await acquireZooKeeperLock(client, path);
       link.hold('requests');
       link.sever();
-      await until(() => client.state === 'suspended', 'the broken connection is noticed');
-      await beside.delete(lock.node);
+      await until(() => client.state === 'suspended', 'the client detects the disconnection');
+      await control.delete(lock.node);
       link.flow();
-      await until(() => lock.lost.aborted, 'the holder is told', 3000);
+      await until(() => lock.lost.aborted, 'the holder is notified', 3000);
       assert.equal(lock.held, false);
     },
   },
   {
-    name: 'says that it is lost before another is in, when it is cut off for twice the session',
+    name: 'reports the loss before another client acquires the lock, when partitioned for twice the session timeout',
     bug: [["if (state === 'lost') this.#lose();", '']],
     async run({ acquireZooKeeperLock }) {
-      const said: string[] = [];
+      const events: string[] = [];
       const a = await ensemble.linked(library, short);
       const lock = await acquireZooKeeperLock(a.client, path);
-      lock.lost.addEventListener('abort', () => said.push('A: lost'));
-      const b = acquireZooKeeperLock(await ensemble.client(library), path).then(() => said.push('B: in'));
+      lock.lost.addEventListener('abort', () => events.push('A: lost'));
+      const b = acquireZooKeeperLock(await ensemble.client(library), path).then(() => events.push('B: acquired'));
       await queued(2);
       const cut = performance.now();
       a.link.cut();
-      await soon(b, 'B has the lock');
-      await until(() => performance.now() > cut + 2 * a.client.sessionTimeout, 'twice the session');
-      assert.deepEqual(said, ['A: lost', 'B: in']);
+      await soon(b, 'B holds the lock');
+      await until(() => performance.now() > cut + 2 * a.client.sessionTimeout, 'twice the session timeout has passed');
+      assert.deepEqual(events, ['A: lost', 'B: acquired']);
       assert.equal(lock.held, false);
     },
   },
   {
-    name: 'touches no other’s node when it is released after it was lost',
+    name: "does not delete another client's node when releasing a lost lock",
     bug: [
       ['if (!this.alive) throw new SessionOver();', ''],
       [
@@ -250,136 +253,137 @@ const cases: readonly Case[] = [
       const b = acquireZooKeeperLock(await ensemble.client(library), path);
       await queued(2);
       a.link.cut();
-      const { node } = await soon(b, 'B has the lock');
+      const { node } = await soon(b, 'B holds the lock');
       a.link.flow();
-      await until(() => a.client.state === 'connected', 'A has another session');
+      await until(() => a.client.state === 'connected', 'A has a new session');
       assert.equal(await lock.release(), false);
-      assert.ok(await beside.exists(node), 'B’s node is gone');
+      assert.ok(await control.exists(node), "B's node was deleted");
     },
   },
   {
-    name: 'waits on in its next session when the one it waited in is lost',
+    name: 'rejoins the queue with a new session when its session expires while waiting',
     bug: [["if (!signal?.aborted && codeOf(error) === 'SessionExpired') continue;", '']],
     async run({ acquireZooKeeperLock }) {
       const lock = await acquireZooKeeperLock(await ensemble.client(library), path);
       const b = await ensemble.linked(library, short);
       const waiting = acquireZooKeeperLock(b.client, path).then(
-        () => 'the lock',
+        () => 'acquired',
         (error: Error) => error.name,
       );
       await queued(2);
       b.link.cut();
       await until(() => b.client.state === 'lost', 'B has lost its session');
       b.link.flow();
-      await until(() => b.client.state === 'connected', 'B has another session');
+      await until(() => b.client.state === 'connected', 'B has a new session');
       await lock.release();
-      assert.equal(await soon(waiting, 'B has the lock'), 'the lock');
+      assert.equal(await soon(waiting, 'B holds the lock'), 'acquired');
     },
   },
   {
-    name: 'leaves no node when the wait is given up',
+    name: 'leaves no node behind when the wait is aborted',
     bug: [['place.abandon().catch(() => {});', '']],
     async run({ acquireZooKeeperLock }) {
       const lock = await acquireZooKeeperLock(await ensemble.client(library), path);
       const giveUp = new AbortController();
       const waiting = acquireZooKeeperLock(await ensemble.client(library), path, { signal: giveUp.signal });
       await queued(2);
-      giveUp.abort(new Error('given up'));
-      await rejected(waiting, 'given up');
+      giveUp.abort(new Error('caller aborted'));
+      await rejected(waiting, 'caller aborted');
       await queued(1);
       assert.deepEqual(await queue(), [lock.node.slice(path.length + 1)]);
     },
   },
   {
-    name: 'leaves no node when the wait is given up before its making is answered',
+    name: 'leaves no node behind when the wait is aborted before the response to `create` arrives',
     bug: [
       [
-        'const names = await this.#listAll().catch((error) => {\n      // No queue, or',
-        'const names = await Promise.resolve([]).catch((error) => {\n      // No queue, or',
+        'const names = await this.#listAll().catch((error) => {\n      // If the parent node',
+        'const names = await Promise.resolve([]).catch((error) => {\n      // If the parent node',
       ],
     ],
     async run({ acquireZooKeeperLock }) {
-      await beside.create('/locks', '', 'persistent');
-      await beside.create(path, '', 'persistent');
+      await control.create('/locks', '', 'persistent');
+      await control.create(path, '', 'persistent');
       const { client, link } = await ensemble.linked(library);
-      const { mend } = loseReplies(link);
+      const { heal } = loseReplies(link);
       const giveUp = new AbortController();
       const waiting = acquireZooKeeperLock(client, path, { signal: giveUp.signal });
       await queued(1);
-      giveUp.abort(new Error('given up'));
-      // It does not wait for the server, which is silent.
-      await rejected(waiting, 'given up');
-      mend();
+      giveUp.abort(new Error('caller aborted'));
+      // The call must reject without waiting for the unresponsive server.
+      await rejected(waiting, 'caller aborted');
+      heal();
       await queued(0);
     },
   },
   {
-    name: 'leaves none of its nodes behind, though it has made two',
+    name: 'deletes both nodes on release when a retry created a duplicate',
     bug: [['if (this.#unsure) await this.abandon();', '']],
     async run({ acquireZooKeeperLock }) {
       const { client, link } = await ensemble.linked(library);
-      await beside.create('/locks', '', 'persistent');
-      await beside.create(path, '', 'persistent');
+      await control.create('/locks', '', 'persistent');
+      await control.create(path, '', 'persistent');
       let lags = false;
-      // The server that it comes to after the lost answer does not have the node yet: the first list is without it.
-      const lagging = instead(client, ['children'], async (ask) => {
+      // Simulate reconnecting to a lagging server after the lost response. Its first listing does not include the new
+      // node.
+      const lagging = intercept(client, ['children'], async (ask) => {
         const names = await ask();
         if (!lags) return names;
         lags = false;
         return [];
       });
-      const { mend } = loseReplies(link);
+      const { heal } = loseReplies(link);
       const acquiring = acquireZooKeeperLock(lagging, path);
       await queued(1);
       lags = true;
-      mend();
-      const lock = await soon(acquiring, 'the lock is found to be ours', 5000);
+      heal();
+      const lock = await soon(acquiring, 'the client recognizes its own lock', 5000);
       assert.equal((await queue()).length, 2);
       await lock.release();
       assert.deepEqual(await queue(), []);
     },
   },
   {
-    name: 'watches nothing that has gone before it looked',
+    name: 'leaves no watch on a predecessor that was already deleted',
     bug: [['if (!this.client.get)', 'if (this.client.get)']],
     async run({ acquireZooKeeperLock }) {
       const first = await acquireZooKeeperLock(await ensemble.client(library), path);
-      // The node before goes between the list and the look at it.
-      const look = instead(await ensemble.client(library), ['get', 'exists'], async (ask) => {
-        await beside.delete(first.node).catch(() => {});
+      // Delete the predecessor after the client lists the queue, but before it sets the watch.
+      const look = intercept(await ensemble.client(library), ['get', 'exists'], async (ask) => {
+        await control.delete(first.node).catch(() => {});
         return ask();
       });
-      await soon(acquireZooKeeperLock(look, path), 'the lock is ours');
+      await soon(acquireZooKeeperLock(look, path), 'the client acquires the lock');
       assert.equal(await ensemble.counted('watch_count'), 0);
     },
   },
   {
-    name: 'goes by the number at the end of a name, not by what is before it',
+    name: 'orders nodes by sequence number, not by name prefix',
     bug: [['.sort((a, b) => numberOf(a) - numberOf(b))', '.sort()']],
     async run({ acquireZooKeeperLock }) {
-      await beside.create('/locks', '', 'persistent');
-      await beside.create(path, '', 'persistent');
-      const first = await beside.create(`${path}/ffffffffffffffffffffffffffffffff-lock-`, '', 'ephemeral-sequential');
-      const { client, asked } = await counting();
+      await control.create('/locks', '', 'persistent');
+      await control.create(path, '', 'persistent');
+      const first = await control.create(`${path}/ffffffffffffffffffffffffffffffff-lock-`, '', 'ephemeral-sequential');
+      const { client, calls } = await counting();
       let entered = false;
       const acquiring = acquireZooKeeperLock(client, path).then(() => {
         entered = true;
       });
-      await until(() => entered || asked['get'] === 1, 'it waits');
+      await until(() => entered || calls['get'] === 1, 'the client is waiting');
       assert.equal(entered, false);
-      await beside.delete(first);
-      await soon(acquiring, 'the lock is ours');
+      await control.delete(first);
+      await soon(acquiring, 'the client acquires the lock');
     },
   },
   {
-    name: 'has the transaction that made its node for a fence, which grows',
+    name: "uses its node's creation zxid as an increasing fencing token",
     bug: [['return stat.czxid;', 'return BigInt(numberOf(this.node));']],
     async run({ acquireZooKeeperLock }) {
       const fences: bigint[] = [];
       for (const client of [await ensemble.client(library), await ensemble.client(library)]) {
         const lock = await acquireZooKeeperLock(client, path);
         const fence = await lock.fence();
-        assert.equal(fence, (await beside.exists(lock.node))?.czxid);
+        assert.equal(fence, (await control.exists(lock.node))?.czxid);
         assert.equal(await lock.release(), true);
         fences.push(fence);
       }
@@ -393,11 +397,11 @@ async function watching(count: number): Promise<boolean> {
   return (await ensemble.counted('watch_count')) === count;
 }
 
-/** Fails the test unless the wait ends with this message. */
+/** Asserts that the wait rejects with the given message. */
 async function rejected(waiting: Promise<unknown>, message: string): Promise<void> {
   const outcome = await soon(
     waiting.then(
-      () => 'the lock',
+      () => 'acquired',
       (error: Error) => error.message,
     ),
     'the wait ends',
@@ -405,7 +409,7 @@ async function rejected(waiting: Promise<unknown>, message: string): Promise<voi
   assert.equal(outcome, message);
 }
 
-describe('the lock on ZooKeeper', function () {
+describe('ZooKeeper lock', function () {
   this.timeout(40_000);
 
   before(() => ensemble.start());
@@ -413,18 +417,18 @@ describe('the lock on ZooKeeper', function () {
   afterEach(() => ensemble.clear());
 
   for (const [name, load] of Object.entries(libraries)) {
-    describe(`by ${name}`, () => {
+    describe(`with ${name}`, () => {
       beforeEach(async () => {
         library = await load();
-        beside = await ensemble.client(library);
+        control = await ensemble.client(library);
       });
 
       for (const { name: what, bug, run } of cases) {
         it(what, async () => run(await import('../../../src/patterns/zookeeper-lock.ts')));
         if (name !== 'node-zookeeper-client') continue;
-        itOnMutant(`${what}: its twin does not`, async () => {
-          const twin = await mutantOf<Pattern>(file, bug);
-          await assert.rejects(run(twin), assert.AssertionError);
+        itOnMutant(`${what} (detects the mutant)`, async () => {
+          const mutant = await mutantOf<Pattern>(file, bug);
+          await assert.rejects(run(mutant), assert.AssertionError);
         });
       }
     });

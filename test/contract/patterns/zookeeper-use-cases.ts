@@ -1,4 +1,4 @@
-/** The pattern on ZooKeeper, as a caller uses it. */
+/** A typical use of the ZooKeeper lock. */
 import assert from 'node:assert/strict';
 import type { ZooKeeper } from '../../../src/learner-api/api.ts';
 import { acquireZooKeeperLock } from '../../../src/patterns/zookeeper-lock.ts';
@@ -14,7 +14,7 @@ export const onZooKeeper: readonly Use<ZooKeeper>[] = [
       try {
         fences.push(await lock.fence(signal));
       } catch (error) {
-        // Nobody waits for that any more, either.
+        // Release in the background, because the caller may have aborted and must not wait for the server.
         lock.release().catch(() => {});
         throw error;
       }

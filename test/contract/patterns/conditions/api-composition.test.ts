@@ -46,7 +46,7 @@ describe('API composition under failure conditions', () => {
     assert.equal(tell(1, Boolean), true);
   });
 
-  it('refuses a batch size below 1', async () => {
+  it('rejects a batch size below 1', async () => {
     for (const most of [Number.NaN, 0, -1])
       await assert.rejects(lookUp([1], findAll, { ...options, most }), RangeError);
   });

@@ -27,7 +27,7 @@ describe('best-effort notification under production conditions', () => {
     limit: 60_000,
   });
 
-  /** Makes the next try at once, and checks that the notice has taken effect exactly once. */
+  /** Retries immediately, and checks that the notification has taken effect exactly once. */
   async function assertDeliveredByRetry(key: string): Promise<void> {
     await fixture.database.query('UPDATE notification SET next_try = now()');
     await sendDue(fixture.database, deliveryTo());
@@ -36,7 +36,7 @@ describe('best-effort notification under production conditions', () => {
   }
 
   for (const outcome of commitOutcomes) {
-    it(`applies a notice once when the receiver's connection breaks during a COMMIT that ends in ${outcome}`, async () => {
+    it(`applies a notification once when the receiver's connection breaks during a COMMIT that ends in ${outcome}`, async () => {
       const { lost, database } = await fixture.losingCommit('effect');
       const first = assert.rejects(receive(database, notice('a'), applyNotice));
       await lost.sever();
@@ -48,7 +48,7 @@ describe('best-effort notification under production conditions', () => {
       assert.deepEqual(await fixture.effects(), ['a/1']);
     });
 
-    for (const [i, write] of ['claim', 'acknowledgement'].entries()) {
+    for (const [i, write] of ['claim', 'acknowledgment'].entries()) {
       it(`delivers when the connection breaks while the sender's ${write} ends in ${outcome}`, async () => {
         await notify(fixture.database, notice('a'));
         const { lost, database } = await fixture.losingCommit('notification', i + 1);
@@ -61,7 +61,7 @@ describe('best-effort notification under production conditions', () => {
     }
   }
 
-  it('applies a notice once when the receiver outlasts the time limit and a second sender retries', async () => {
+  it('applies a notification once when the receiver exceeds the time limit and a second sender retries', async () => {
     const [entered, release] = [fixture.gate(), fixture.gate()];
     const slowly: typeof applyNotice = async (session, sent) => {
       entered.resolve();
@@ -99,7 +99,7 @@ describe('best-effort notification under production conditions', () => {
     assert.ok((await fixture.column('SELECT problem FROM notification')).includes('before\\0after'));
   });
 
-  it('keeps a notice receivable when `apply` or `ask` throws any value', async () => {
+  it('still accepts a notification after `apply` or `ask` has thrown any value', async () => {
     for (const { value, fail } of thrownValues) {
       await assert.rejects(receive(fixture.database, notice('a'), fail), (error) => error === value);
       assert.deepEqual(await reconcile(fixture.database, ['a'], fail, applyNotice), { healed: [], unknown: ['a'] });
@@ -107,14 +107,14 @@ describe('best-effort notification under production conditions', () => {
     assert.equal(await receive(fixture.database, notice('a'), applyNotice), true);
   });
 
-  it('applies a notice once after an abort at any point of the sender or receiver', async () => {
+  it('applies a notification once after the sender or receiver is aborted at any point', async () => {
     await fixture.abortEverywhere(async (_, database, key) => {
       await notify(fixture.database, notice(key));
       await sendDue(database, deliveryTo(database));
     }, assertDeliveredByRetry);
   });
 
-  it('sends each notice once with two senders behind PgBouncer', async () => {
+  it('sends each notification once with two senders behind PgBouncer', async () => {
     const database = await fixture.behindPgBouncer(3);
     for (const key of ['a', 'b', 'c']) await notify(database, notice(key));
     await Promise.all([1, 2].map(() => sendDue(database, deliveryTo(database))));

@@ -1,4 +1,4 @@
-/** The patterns that coordinate several participants, under each failure condition. */
+/** Tests the patterns that coordinate several participants under each failure condition. */
 import assert from 'node:assert/strict';
 import { databaseOfClient, databaseOfPool } from '../../../../src/patterns/postgres.ts';
 import { type Call, nextLeaseEnd, resumeSagas, runSaga, type SagaStep } from '../../../../src/patterns/saga.ts';
@@ -18,7 +18,7 @@ describe('coordinators under failure conditions', () => {
   const sql = new SqlFixture();
 
   for (const { name, commits, unfinished, run, recover } of coordinators) {
-    /** @param reported what the caller was told; undefined when it got an error that leaves the outcome unknown */
+    /** @param reported the outcome that the caller received, or undefined if an error left the outcome unknown */
     async function assertAtomic(reported: boolean | undefined): Promise<void> {
       assert.equal((await sql.database.query(unfinished)).rowCount, 0);
       const effects = await sql.effects();
@@ -53,12 +53,12 @@ describe('coordinators under failure conditions', () => {
           await until('there is work to take over', async () => (await sql.database.query(unfinished)).rowCount);
           await recover(sql.database);
         });
-        // A saga is resumed. The other two presume that an undecided transaction has failed.
+        // Recovery resumes a saga. Two-phase commit and TCC presume that an undecided transaction has failed.
         assert.equal(reported, name === 'saga');
         await assertAtomic(reported);
       });
 
-      it('undoes the other change whatever a participant throws', async () => {
+      it("undoes the other participant's change when a participant throws any value", async () => {
         for (const thrown of thrownValues) {
           await sql.clear();
           assert.equal(await run(sql.database, thrown.fail), false, thrown.name);
@@ -196,7 +196,7 @@ describe('coordinators under failure conditions', () => {
       });
     });
 
-    it('parks a saga whatever its compensation throws', async () => {
+    it('parks a saga when its compensation throws any value', async () => {
       for (const { name, fail } of thrownValues) {
         const { parked } = await runSaga(
           { log: sql.database, call: fail, tries: 1, parkAfter: 1 },

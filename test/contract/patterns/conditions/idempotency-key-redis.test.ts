@@ -1,4 +1,4 @@
-/** Redis idempotency keys with slow effects, failing effects, aborts and lost commits. */
+/** Tests Redis idempotency keys with slow effects, failing effects, aborts and lost commits. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import {
@@ -90,7 +90,7 @@ describe('Redis idempotency keys under production conditions', () => {
     assert.equal(charges, 1);
   });
 
-  it('rethrows any value unchanged, and refuses retries for as long as responses are kept', async () => {
+  it('rethrows any value unchanged, and rejects retries for as long as responses are kept', async () => {
     const redis = connect();
     const retries = new RedisIdempotencyKeys(redis, pay);
     for (const { value, fail } of thrownValues) {
@@ -114,13 +114,13 @@ describe('Redis idempotency keys under production conditions', () => {
     'resolves to false': async (): Promise<boolean> => false,
     throws: () => assert.fail(),
   })) {
-    it(`refuses retries when hadNoEffect ${what}`, async () => {
+    it(`rejects retries when hadNoEffect ${what}`, async () => {
       await assert.rejects(new RedisIdempotencyKeys(connect(), failing, { hadNoEffect }).answer('k', {}), failure);
       assertUnknown(await secondWorker());
     });
   }
 
-  it('refuses retries when the response cannot be stored as JSON', async () => {
+  it('rejects retries when the response cannot be stored as JSON', async () => {
     const keys = new RedisIdempotencyKeys(connect(), async () => ({ status: 201, body: 1n }), {
       hadNoEffect: () => true,
     });
@@ -143,7 +143,7 @@ describe('Redis idempotency keys under production conditions', () => {
     });
   }
 
-  it('resolves only an unknown outcome of the same account', async () => {
+  it('resolves a key only if its outcome is unknown and the account matches', async () => {
     const redis = connect();
     const keys = new RedisIdempotencyKeys(redis, failing);
     const ann = { account: 'ann' };
@@ -197,7 +197,7 @@ describe('Redis idempotency keys under production conditions', () => {
     const postgres = sharedPostgres();
 
     for (const outcome of ['commit', 'rollback'] as const) {
-      it(`refuses retries after a lost COMMIT, and charges once when it is resolved as a ${outcome}`, async () => {
+      it(`rejects retries after a lost COMMIT, and charges once when it is resolved as a ${outcome}`, async () => {
         await postgres.connect().query('CREATE TABLE charge (amount int)');
         const lost = await LostCommit.arm(postgres.endpoint, 'charge');
         try {

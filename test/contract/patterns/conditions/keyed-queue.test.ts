@@ -53,7 +53,7 @@ describe('keyed queue under production conditions', () => {
     ['one SQL statement', 1, (session) => session.query('SELECT pg_sleep(0.7)')],
   ];
   for (const [work, messages, delay] of slowWork) {
-    // In a pool of one, the handler leaves no connection for renewals.
+    // With a pool size of 1, the handler leaves no connection for renewals.
     for (const poolSize of [10, 1]) {
       it(`completes ${work} that outlasts the lease, with two workers and pools of ${poolSize}`, async () => {
         await publish(...numbered('a', 1, messages));
@@ -92,7 +92,7 @@ describe('keyed queue under production conditions', () => {
     assert.deepEqual(await fixture.effects('a'), numbered('a', 1, 250));
   });
 
-  it('rolls back a handler that exceeds the timeout, refuses its late query, and retries', async () => {
+  it('rolls back a handler that exceeds the timeout, rejects its late query, and retries', async () => {
     const errors: unknown[] = [];
     let lateWrite: (() => Promise<void>) | undefined;
     await publish('a/1');
@@ -129,7 +129,7 @@ describe('keyed queue under production conditions', () => {
     for (const { name, value } of thrownValues) assert.ok(errors.includes(value), name);
   });
 
-  it('commits the messages before one that always fails, and those of other keys', async () => {
+  it("commits earlier messages and other keys' messages when one message always fails", async () => {
     await publish(...numbered('a', 1, 250), 'b/1');
     start((session, message) => (message.number === 3 ? Promise.reject(null) : apply(session, message)));
     await fixture.untilApplied('a/2');
@@ -201,7 +201,7 @@ describe('keyed queue under production conditions', () => {
     assert.deepEqual((await fixture.effects()).sort(), names);
   });
 
-  it('reads past a message that arrives hundreds of numbers early', async () => {
+  it('reads past a message that arrives ahead of hundreds of its predecessors', async () => {
     await publish('a/251', ...numbered('a', 1, 250), 'b/1');
     const worker = new KeyedQueueWorker(fixture.redis, fixture.database, apply, { ...defaults, lease: 600_000 });
     await worker.open();
@@ -234,7 +234,7 @@ describe('keyed queue under production conditions', () => {
     assert.deepEqual(errors, ['out of stock']);
   });
 
-  it('refuses node-redis', async () => {
+  it('rejects a node-redis client', async () => {
     const redis = createClient() as never;
     assert.throws(() => new KeyedQueueWorker(redis, fixture.database, apply, defaults), /node-redis/);
     await assert.rejects(send(redis, messageNamed('a/1'), defaults), /node-redis/);

@@ -17,7 +17,7 @@ import { until } from './support/until.ts';
 const defaults = { stream: 'messages', look: 10, silence: 60_000 } as const;
 const claims = "SELECT pid FROM pg_locks WHERE locktype = 'advisory'";
 
-describe('local message table under production conditions', () => {
+describe('transactional outbox under production conditions', () => {
   const fixture = new MessagingFixture(outboxTables);
   const published = (): Promise<string[]> => payloadsIn(fixture.redis, 'messages');
   const untilSent = (): Promise<unknown> =>
@@ -140,7 +140,7 @@ describe('local message table under production conditions', () => {
     await until('the relay has unsubscribed', () => !listening);
   });
 
-  it('passes neither its settings nor its lock to other clients of PgBouncer', async () => {
+  it('does not leak its settings or its lock to other PgBouncer clients', async () => {
     const database = await fixture.behindPgBouncer(1);
     const state = `SELECT current_setting('synchronous_commit') AS durability, current_setting('idle_session_timeout') AS idle,
       current_setting('idle_in_transaction_session_timeout') AS idle_in_transaction, EXISTS (${claims}) AS locked`;
@@ -179,7 +179,7 @@ describe('local message table under production conditions', () => {
     assert.deepEqual(passes.slice(0, 2), [5, 1]);
   });
 
-  it('refuses node-redis', async () => {
+  it('rejects a node-redis client', async () => {
     const redis = createClient() as never;
     await assert.rejects(publishUnsent(fixture.database, redis, defaults), /node-redis/);
     await assert.rejects(relay(fixture.database, redis, { ...defaults, signal: AbortSignal.abort() }), /node-redis/);

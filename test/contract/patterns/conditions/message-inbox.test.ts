@@ -58,7 +58,7 @@ describe('inbox and stream consumer under production conditions', () => {
     await entered.promise;
     for (const name of ['B', 'C']) start(take, { name, idle: 0 });
     await until(
-      'both have taken it over',
+      'both consumers have taken the message over',
       async () => (await fixture.column<number>('SELECT tries FROM inbox_trouble'))[0] === 3,
     );
     release.resolve();
@@ -66,7 +66,7 @@ describe('inbox and stream consumer under production conditions', () => {
     assert.deepEqual(await parked(), []);
     await publish('a/2');
     await fixture.untilApplied('a/2');
-    await until('the counted tries are removed', async () => (await troubled()).length === 0);
+    await until('the attempt counts are deleted', async () => (await troubled()).length === 0);
     assert.deepEqual(await fixture.effects(), ['a/1', 'a/2']);
   });
 
@@ -99,7 +99,7 @@ describe('inbox and stream consumer under production conditions', () => {
   }
 
   for (const cause of ['a transient error', 'a missing message', 'a stuck handler']) {
-    it(`serves other keys while ${cause} blocks a backlog, and applies the backlog afterwards`, async () => {
+    it(`serves other keys while ${cause} blocks a backlog, and applies the backlog afterward`, async () => {
       const release = fixture.gate();
       let blocked = true;
       const handle: Handle = async (session, message) => {
@@ -183,7 +183,7 @@ describe('inbox and stream consumer under production conditions', () => {
     assert.deepEqual(await fixture.effects(), ['a/1', 'a/2', 'bad/1', 'bad/2']);
   });
 
-  it('rejects `turn` with the error of `take`', async () => {
+  it('rejects `turn` with the error that `take` threw', async () => {
     await publish('a/1');
     const consumer = new StreamConsumer(fixture.redis, () => Promise.reject(new Error('Out of stock.')), defaults);
     await consumer.open();
@@ -238,7 +238,7 @@ describe('inbox and stream consumer under production conditions', () => {
     assert.equal(await pending(), 0);
   });
 
-  it('refuses node-redis', () => {
+  it('rejects a node-redis client', () => {
     assert.throws(() => new StreamConsumer(createClient() as never, async () => [], defaults), /node-redis/);
   });
 });

@@ -1,4 +1,6 @@
-/** The `pg` adapters: no statement runs outside its transaction, and no transaction outlives its session. */
+/**
+ * Tests the `pg` adapters. No statement may run outside its transaction, and no transaction may outlive its session.
+ */
 import assert from 'node:assert/strict';
 import { type Database, databaseOfClient, databaseOfPool, type Session } from '../../../../src/patterns/postgres.ts';
 import { effect } from '../control-connections.ts';
@@ -33,21 +35,21 @@ describe('the Postgres adapters', () => {
         assert.deepEqual(await sql.effects(), ['later']);
       }
 
-      it('refuses a branch of Promise.all that continues after another has thrown', async () => {
+      it('rejects queries from a branch of Promise.all after another branch has thrown', async () => {
         let branch: Promise<unknown> = Promise.resolve();
         const transaction = open().transaction((session) => {
           branch = effect(session, 'a').then(() => effect(session, 'b'));
           return Promise.all([branch, Promise.reject(new Error('declined'))]);
         });
         await assert.rejects(transaction, /declined/);
-        await assert.rejects(branch, /session is over/);
+        await assert.rejects(branch, /session has ended/);
         await assertOnlyLaterWriteCommits();
       });
 
-      it('refuses a session that is used after its callback has returned', async () => {
+      it('rejects queries on a session whose callback has returned', async () => {
         for (const method of ['session', 'transaction'] as const) {
           const session = await open()[method](async (session) => session);
-          await assert.rejects(effect(session, 'a'), /session is over/);
+          await assert.rejects(effect(session, 'a'), /session has ended/);
         }
       });
 
@@ -149,7 +151,7 @@ describe('the Postgres adapters', () => {
     const [client, blocker] = [await sql.client(), await sql.client()];
     await blocker.query('SELECT pg_advisory_lock(1)');
     let timeout = 0;
-    // Without getTransactionStatus, like older versions of pg.
+    // This client has no getTransactionStatus, like older versions of pg.
     const database = databaseOfClient({
       query: (text, values = []) => client.query({ text, values, ...{ query_timeout: timeout } }),
       on: (event, listener) => client.on(event, listener),

@@ -1,4 +1,4 @@
-/** The Redis locks under aborts, expired leases, other clients, lost commits and PgBouncer. */
+/** Tests the Redis locks with aborts, expired leases, other client libraries, lost commits and PgBouncer. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type pg from 'pg';
@@ -118,7 +118,7 @@ describe('Redis locks under production conditions', () => {
   });
 
   for (const [kind, create] of Object.entries({ client: createClient, pool: createClientPool })) {
-    it(`every pattern refuses a node-redis ${kind} before writing`, async () => {
+    it(`every pattern rejects a node-redis ${kind} before writing`, async () => {
       const { host, port, password } = server.endpoint;
       const client = (create as typeof createClient)({ socket: { host, port }, password });
       await client.connect();

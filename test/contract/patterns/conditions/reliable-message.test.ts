@@ -15,7 +15,7 @@ import { thrownValues } from './support/thrown-values.ts';
 
 const immediately = { name: 'A', first: 0, interval: 0, patience: 60_000 } as const;
 
-describe('reliable message under production conditions', () => {
+describe('reliable messaging under production conditions', () => {
   const fixture = new MessagingFixture(transactionTable);
   const ask: Ask = (id) => checkTransaction(fixture.database, id);
   const undecided = (): Promise<number> => fixture.redis.xlen('{orders}:half');
@@ -28,7 +28,10 @@ describe('reliable message under production conditions', () => {
     await broker.open();
   });
 
-  /** Runs a check, and asserts that exactly the committed messages are delivered. @returns their payloads */
+  /**
+   * Runs a transaction status check, and asserts that exactly the committed messages are delivered.
+   * @returns the delivered payloads
+   */
   async function settle(): Promise<string[]> {
     await broker.check(ask, immediately);
     const delivered = (await payloadsIn(fixture.redis, 'orders')).sort();
@@ -153,7 +156,7 @@ describe('reliable message under production conditions', () => {
     assert.equal(await undecided(), 0);
   });
 
-  it('refuses node-redis', () => {
+  it('rejects a node-redis client', () => {
     assert.throws(() => new TransactionBroker(createClient() as never, 'orders'), /node-redis/);
   });
 });

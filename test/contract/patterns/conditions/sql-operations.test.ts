@@ -1,4 +1,4 @@
-/** The patterns that write to one Postgres, under each failure condition. */
+/** Tests the patterns that write to a single Postgres database under each failure condition. */
 import assert from 'node:assert/strict';
 import { writeFenced } from '../../../../src/patterns/fenced-write.ts';
 import { IdempotencyKeys } from '../../../../src/patterns/idempotency-key.ts';
@@ -115,12 +115,12 @@ describe('Postgres patterns under failure conditions', () => {
     });
   }
 
-  it('idempotency-key: answers 400 to a key that Postgres cannot store', async () => {
+  it('idempotency-key: returns 400 for a key that Postgres cannot store', async () => {
     const keys = new IdempotencyKeys(sql.database, () => assert.fail('The handler ran.'));
     assert.equal((await keys.answer('a\0b', null)).status, 400);
   });
 
-  it("fenced-write: refuses an expired holder while the next holder's COMMIT is still running", async () => {
+  it("fenced-write: rejects a stale holder's write while the next holder's COMMIT is still running", async () => {
     await sql.database.query("INSERT INTO orders VALUES ('a', 'new', 0)");
     const lost = await LostCommit.arm(sql.endpoint, 'orders');
     try {
@@ -165,7 +165,7 @@ describe('Postgres patterns under failure conditions', () => {
       ['confirm', 'confirmed'],
       ['cancel', 'cancelled'],
     ] as const) {
-      it(`calls ${end} as a method of the resource, also for a branch without a request`, async () => {
+      it(`calls ${end} as a method of the resource, even for a branch without a request`, async () => {
         const participant = new TccParticipant(sql.database, resource);
         await participant.try({ branch: 'a', request: undefined });
         await participant[end]({ branch: 'a' });
@@ -175,7 +175,7 @@ describe('Postgres patterns under failure conditions', () => {
 
     it('makes a confirmation durable before it stops reporting the branch as open', async () => {
       const participant = new TccParticipant(sql.database, { confirm: handler });
-      // Several rounds, because the background WAL writer can hide a missing flush.
+      // Run several rounds, because the background WAL writer can hide a missing flush.
       for (const branch of ['shop:a:0', 'shop:b:0', 'shop:c:0']) {
         await participant.try({ branch, request: null });
         await participant.confirm({ branch });

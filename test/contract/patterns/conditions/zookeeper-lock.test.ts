@@ -1,4 +1,4 @@
-/** The ZooKeeper lock under aborts and session expiry. */
+/** Tests the ZooKeeper lock with aborts and session expiration. */
 import assert from 'node:assert/strict';
 import type { ZooKeeper } from '../../../../src/learner-api/api.ts';
 import { acquireZooKeeperLock } from '../../../../src/patterns/zookeeper-lock.ts';

@@ -104,7 +104,7 @@ describe('upgrades of the messaging patterns', () => {
           assert.deepEqual(channels, ['outbox', 'outbox']);
         });
 
-        it('honors handled, pending and parked messages of an inbox', async () => {
+        it("honors an inbox's handled, pending and parked messages", async () => {
           const current = { ...inbox, ...consumer };
           const old = {
             ...(await releasedPattern<typeof inbox>(release, 'message-inbox')),
@@ -158,7 +158,7 @@ describe('upgrades of the messaging patterns', () => {
       });
     }
 
-    it(`keeps the parked messages and check counts of ${release}`, async () => {
+    it(`keeps the parked messages and check counts from ${release}`, async () => {
       const old = await releasedPattern<typeof reliable>(release, 'reliable-message');
       const before = new old.TransactionBroker(fixture.redis, '{shop}:orders');
       await before.open();
@@ -174,7 +174,7 @@ describe('upgrades of the messaging patterns', () => {
       assert.deepEqual(await broker.parked(), halves);
     });
 
-    it(`recognizes a running transaction of ${release}`, async () => {
+    it(`recognizes a running transaction started by ${release}`, async () => {
       const old = await releasedPattern<typeof reliable>(release, 'reliable-message');
       await createTables(old.transactionTable, reliable.transactionTable);
       const check = (): Promise<string> => reliable.checkTransaction(fixture.database, 'id');
@@ -183,7 +183,7 @@ describe('upgrades of the messaging patterns', () => {
       assert.equal(await check(), 'committed');
     });
 
-    it(`continues the notifications of ${release}`, async () => {
+    it(`keeps retrying notifications created by ${release}`, async () => {
       const old = await releasedPattern<typeof notification>(release, 'best-effort-notification');
       const { database } = fixture;
       await createTables(old.notificationSchema, notification.notificationSchema);
@@ -208,7 +208,7 @@ describe('upgrades of the messaging patterns', () => {
   it('does not confuse a new half message with a legacy one from the same millisecond', async () => {
     const { redis } = fixture;
     const old = await releasedPattern<typeof reliable>('70e1d91', 'reliable-message');
-    // After an ID in the future, Redis assigns IDs in that millisecond.
+    // Once a stream has an ID in the future, Redis assigns new IDs within that same millisecond.
     for (const key of ['{{shop}:orders}:half', '{shop}:orders:half'])
       await redis.xadd(key, 'MAXLEN', 0, '9999999999999-0', 'key', '');
     const broker = new reliable.TransactionBroker(redis, '{shop}:orders');

@@ -70,7 +70,7 @@ describe('upgrading the Postgres patterns', () => {
     });
   }
 
-  it('replays the account keys and keyed rows of a46d6ca0', async () => {
+  it('replays the account keys and keyed rows written by a46d6ca0', async () => {
     const old = await releasedPattern<typeof idempotency>('a46d6ca0', 'idempotency-key');
     await database.query(old.idempotencyKeys);
     const table: idempotency.KeyedTable<object> = {
@@ -103,7 +103,7 @@ describe('upgrading the Postgres patterns', () => {
       assert.equal(await after.forget(0), 2);
     });
 
-    it(`honors the versions and tombstones of ${release}`, async () => {
+    it(`honors the versions and tombstones written by ${release}`, async () => {
       const old = await releasedPattern<typeof versioned>(release, 'versioned-write');
       await database.query(old.entryTable);
       await old.writeNewer(database, { key: 'kept', version: 2, value: 'new' });
@@ -120,7 +120,7 @@ describe('upgrading the Postgres patterns', () => {
       assert.equal(await versioned.writeNext(database, { key: 'counter', version: 2 }, () => 1), 'written');
     });
 
-    it(`finishes running, compensating and parked sagas of ${release}`, async () => {
+    it(`finishes running, compensating and parked sagas left by ${release}`, async () => {
       const old = await releasedPattern<typeof saga>(release, 'saga');
       let service = await releasedPattern<typeof step>(release, 'saga-step');
       await database.query(old.sagaSchema + service.sagaStepSchema);
@@ -167,7 +167,7 @@ describe('upgrading the Postgres patterns', () => {
       ]);
     });
 
-    it(`recovers decided and undecided TCC branches of ${release}`, async () => {
+    it(`recovers decided and undecided TCC branches left by ${release}`, async () => {
       const old = await releasedPattern<typeof coordinator>(release, 'tcc-coordinator');
       const oldParticipant = await releasedPattern<typeof participant>(release, 'tcc-participant');
       await database.query(`${old.tccLog}; ${oldParticipant.tccFence}`);
@@ -200,7 +200,7 @@ describe('upgrading the Postgres patterns', () => {
       [release, 'current'],
       ['current', release],
     ] as const) {
-      it(`${to} recovers decided and undecided prepared transactions of ${from}`, async () => {
+      it(`${to} recovers decided and undecided prepared transactions left by ${from}`, async () => {
         const writer = await patternOf<typeof twoPhase>(from, 'two-phase-commit');
         const reader = await patternOf<typeof twoPhase>(to, 'two-phase-commit');
         await database.query(writer.decisionLog);
@@ -222,7 +222,7 @@ describe('upgrading the Postgres patterns', () => {
       });
     }
 
-    it(`accepts the api-composition call of ${release}, which stores nothing`, async () => {
+    it(`accepts the same api-composition call as ${release}`, async () => {
       for (const { lookUp } of [await releasedPattern<typeof composition>(release, 'api-composition'), composition]) {
         const { tell } = await lookUp([1, 2], async () => [{ id: 1 }], { limit: 30_000, most: 2 });
         assert.deepEqual([tell(1, Boolean), tell(2, Boolean)], [true, false]);

@@ -21,7 +21,7 @@ async function tokens(name: LockName, connect: () => AnyRedis, key: string, vers
   return fences;
 }
 
-describe('upgrading fencing counters on one Redis', () => {
+describe('upgrading fencing counters on standalone Redis', () => {
   const { connect } = sharedRedis();
 
   for (const name of countingLocks) {
@@ -104,7 +104,7 @@ describe('upgrading fencing counters on one Redis', () => {
   it('acquires the queue lock after a 70e1d91 holder, which does not see the current queue', async () => {
     const redis = connect();
     const held = await (await lockOf('70e1d91', 'redis-queue-lock', connect))(tagged);
-    // Without an expiry, the waiter checks again after its own ttl.
+    // If the lock has no expiration, the waiter retries after its own TTL.
     await redis.persist(tagged);
     const waiting = (await lockOf('current', 'redis-queue-lock', connect))(tagged, { ttl: 500 });
     await until('the waiter is queued', () => redis.llen('{order}:42:queue'));

@@ -16,7 +16,7 @@ describe('upgrading idempotency keys in Redis', () => {
   const server = sharedRedis();
   const cluster = sharedCluster();
   let charges: number;
-  /** The first charge finishes only after this promise. */
+  /** The first charge finishes only after this promise resolves. */
   let firstCharge: Promise<void> | undefined;
 
   beforeEach(() => {
@@ -39,8 +39,8 @@ describe('upgrading idempotency keys in Redis', () => {
   }
 
   const clients: Record<string, () => AnyRedis> = {
-    'one Redis': () => server.connect(),
-    'one Redis with keyPrefix': () => server.connect({ keyPrefix: 'app:' }),
+    'standalone Redis': () => server.connect(),
+    'standalone Redis with keyPrefix': () => server.connect({ keyPrefix: 'app:' }),
     'Redis Cluster': () => cluster.connect(),
     'Redis Cluster with keyPrefix': () => cluster.connect({ keyPrefix: 'app:' }),
   };
@@ -71,7 +71,7 @@ describe('upgrading idempotency keys in Redis', () => {
   }
 
   for (const outcome of ['no-effect', receipt(7)] as const) {
-    it(`all versions refuse an unknown outcome until it is resolved as ${JSON.stringify(outcome)}`, async () => {
+    it(`all versions reject retries until an unknown outcome is resolved as ${JSON.stringify(outcome)}`, async () => {
       const redis = cluster.connect();
       const { RedisIdempotencyKeys } = await patternOf<typeof Pattern>('current', 'idempotency-key-redis');
       const writer = new RedisIdempotencyKeys(redis, () => Promise.reject(new Error('lost')), { legacyKeys: 'write' });
@@ -177,7 +177,7 @@ describe('upgrading idempotency keys in Redis', () => {
       }
     });
 
-    it(`does not cross scopes when a key spells a scoped name, in ${legacyKeys} mode`, async () => {
+    it(`does not cross scopes when a key looks like a scoped name, in ${legacyKeys} mode`, async () => {
       const redis = server.connect();
       const current = await service('current', redis, { legacyKeys });
       await current.answer('k1', payment, { account: 'ann' });

@@ -45,7 +45,7 @@ export class AbortPoint {
     return reply;
   };
 
-  /** A view of any client (ioredis, pg, ZooKeeper) in which every method that returns a promise has abort points. */
+  /** Wraps any client (ioredis, pg, ZooKeeper), adding abort points to every method that returns a promise. */
   client<Client extends object>(client: Client): Client {
     return new Proxy(client, {
       get: (target, name) => {
@@ -60,7 +60,7 @@ export class AbortPoint {
     });
   }
 
-  /** A view of a `pg.Pool` in which `connect` and every query have abort points. */
+  /** Wraps a `pg.Pool`, adding abort points to `connect` and to every query. */
   pool(pool: PgPool): PgPool {
     return {
       connect: () =>
@@ -85,7 +85,10 @@ export class AbortPoint {
   }
 }
 
-/** Calls `run` for each point in turn, until a run completes without an abort. @returns the number of aborted runs */
+/**
+ * Calls `run` for each point in turn, until a run completes without an abort.
+ * @returns the number of aborted runs
+ */
 export async function atEveryAbortPoint(run: (point: AbortPoint) => Promise<void>): Promise<number> {
   for (let index = 0; index < maxPoints; index += 1) {
     const point = new AbortPoint(index);

@@ -9,16 +9,17 @@ import { effect } from '../../control-connections.ts';
 
 export interface Coordinator {
   readonly name: string;
-  /** Commits to interrupt: a table, and which of the transactions that change it. */
+  /** The commits to interrupt. Each is identified as the nth transaction that changes a table. */
   readonly commits: readonly (readonly [table: string, nth: number])[];
   /** A query that returns a row for each piece of unfinished work. */
   readonly unfinished: string;
   /**
+   * Runs a transaction that makes both changes.
    * @param beforeB runs before the change `b` is requested
-   * @returns true if the caller was told that it committed, false if it was told that it did not, undefined if another worker is still at work
+   * @returns whether the coordinator reported a commit, or undefined if another worker is still running the transaction
    */
   run(database: Database, beforeB?: () => Promise<unknown>): Promise<boolean | undefined>;
-  /** A second worker that takes over without waiting for the first. */
+  /** Runs a second worker, which takes over without waiting for the first. */
   recover(database: Database): Promise<unknown>;
 }
 
@@ -31,7 +32,7 @@ export const sagaSteps: readonly SagaStep[] = services.map((service) => ({
   compensation: 'undo',
 }));
 
-/** Services whose step inserts the service's name into `effect`, and whose compensation deletes it. */
+/** Creates services whose step inserts the service's name into `effect`, and whose compensation deletes it. */
 export function sagaServices(database: Database): Call {
   return (service, operation, request) => {
     const id = request as unknown as StepId;

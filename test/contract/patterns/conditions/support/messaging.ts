@@ -10,17 +10,17 @@ import { LostCommit } from './lost-commit.ts';
 import { startPgBouncer } from './pgbouncer.ts';
 import { until } from './until.ts';
 
-/** A handler whose effect is one row with the message's payload. */
+/** Handles a message by inserting one row with its payload. */
 export async function apply(session: Session, { payload }: { readonly payload: string }): Promise<void> {
   await session.query('INSERT INTO effect (payload) VALUES ($1)', [payload]);
 }
 
-/** The names `key/from` to `key/to`. */
+/** Returns the message names from `key/from` through `key/to`. */
 export function numbered(key: string, from: number, to: number): string[] {
   return Array.from({ length: to - from + 1 }, (_, i) => `${key}/${from + i}`);
 }
 
-/** The message named `key/number`. Its payload is its name. */
+/** Builds a message from a name of the form `key/number`. The name is also the payload. */
 export function messageNamed(name: string): { key: string; number: number; payload: string } {
   const [key = '', number] = name.split('/');
   return { key, number: Number(number), payload: name };
@@ -97,21 +97,21 @@ export class MessagingFixture {
     return client;
   }
 
-  /** A database behind PgBouncer with `poolSize` server connections. */
+  /** Returns a database behind PgBouncer with `poolSize` server connections. */
   async behindPgBouncer(poolSize: number): Promise<Database> {
     const bouncer = await startPgBouncer(this.#postgres, poolSize);
     this.#cleanups.push(() => bouncer.close());
     return databaseOfPool(this.openPool(bouncer.endpoint));
   }
 
-  /** A database whose `nth` commit that changes `table` is paused. */
+  /** Returns a database that pauses the `nth` commit that changes `table`. */
   async losingCommit(table: string, nth = 1): Promise<{ lost: LostCommit; database: Database }> {
     const lost = await LostCommit.arm(this.#postgres, table, nth);
     this.#cleanups.push(() => lost.close());
     return { lost, database: databaseOfPool(this.openPool(lost.endpoint)) };
   }
 
-  /** Starts a worker. @returns a function that stops it and waits for it */
+  /** Starts a worker, and returns a function that stops the worker and waits for it to finish. */
   start(run: (signal: AbortSignal) => Promise<void>): () => Promise<void> {
     const controller = new AbortController();
     const running = run(controller.signal);
@@ -123,7 +123,7 @@ export class MessagingFixture {
     return stop;
   }
 
-  /** A promise for handlers to wait on. It resolves at the end of the test at the latest. */
+  /** Creates a promise for handlers to wait on. It resolves automatically when the test ends. */
   gate(): PromiseWithResolvers<void> {
     const gate = Promise.withResolvers<void>();
     this.#cleanups.push(gate.resolve);
@@ -152,13 +152,13 @@ export class MessagingFixture {
     });
   }
 
-  /** The first column of a query's result. */
+  /** Returns the first column of a query's result. */
   async column<T = string>(statement: string): Promise<T[]> {
     const { rows } = await this.database.query<Record<string, T>>(statement);
     return rows.map((row) => Object.values(row)[0] as T);
   }
 
-  /** The committed effects in their order, optionally of one key. */
+  /** Returns the committed effects in order, optionally filtered by key. */
   async effects(key?: string): Promise<string[]> {
     const all = await this.column('SELECT payload FROM effect ORDER BY id');
     return all.filter((name) => key === undefined || name.startsWith(`${key}/`));
@@ -176,7 +176,7 @@ export class MessagingFixture {
   }
 }
 
-/** The payloads in a stream, in order. */
+/** Returns the payloads in a stream, in order. */
 export async function payloadsIn(redis: Pick<Redis, 'xrange'>, stream: string): Promise<string[]> {
   return (await redis.xrange(stream, '-', '+')).map(([, fields]) => fields[5] ?? '');
 }

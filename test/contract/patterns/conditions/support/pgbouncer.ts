@@ -14,7 +14,7 @@ export interface PgBouncer {
   close(): Promise<void>;
 }
 
-/** The path of the PgBouncer executable. Debian installs it outside an ordinary user's PATH. */
+/** Finds the PgBouncer executable. Debian installs it outside an ordinary user's PATH. */
 export function findPgBouncer(): Promise<string | undefined> {
   return firstExecutable([...onPath('pgbouncer'), '/usr/sbin/pgbouncer']);
 }

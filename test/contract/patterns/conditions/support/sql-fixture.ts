@@ -1,4 +1,4 @@
-/** One Postgres for a suite, with the patterns' tables emptied before each test. */
+/** A Postgres server shared by a suite. The patterns' tables are emptied before each test. */
 import pg from 'pg';
 import { idempotencyKeys } from '../../../../../src/patterns/idempotency-key.ts';
 import { type Database, databaseOfPool } from '../../../../../src/patterns/postgres.ts';
@@ -45,14 +45,14 @@ export class SqlFixture {
     after(() => place.close());
   }
 
-  /** A pool that is closed after the test. */
+  /** Opens a pool that is closed after the test. */
   pool(config: pg.PoolConfig = {}): pg.Pool {
     const pool = new pg.Pool({ ...this.endpoint, ...config });
     this.#opened.push(pool);
     return pool;
   }
 
-  /** A connected client that is closed after the test. */
+  /** Connects a client that is closed after the test. */
   async client(config: pg.ClientConfig = {}): Promise<pg.Client> {
     const client = new pg.Client({ ...this.endpoint, ...config });
     this.#opened.push(client);
@@ -65,7 +65,7 @@ export class SqlFixture {
     await this.database.query(deletes.join(';'));
   }
 
-  /** The committed rows of `effect`, sorted. */
+  /** Returns the committed rows of `effect`, sorted. */
   async effects(): Promise<string[]> {
     const { rows } = await this.database.query<{ what: string }>('SELECT what FROM effect ORDER BY what');
     return rows.map(({ what }) => what);

@@ -1,4 +1,4 @@
-/** The write operations of the Postgres patterns, in a form that every condition can run. */
+/** The Postgres patterns' write operations, in a common form that can be run under every failure condition. */
 import assert from 'node:assert/strict';
 import { writeFenced } from '../../../../../src/patterns/fenced-write.ts';
 import { answerByRow, type Effect, IdempotencyKeys } from '../../../../../src/patterns/idempotency-key.ts';
@@ -16,7 +16,7 @@ export interface Operation {
   readonly name: string;
   /** True when the operation is one statement and calls no handler. */
   readonly isStatement?: boolean;
-  /** The table that it changes (default: `effect`). */
+  /** The table that the operation changes (default: `effect`). */
   readonly table?: string;
   /** A query that returns one row for each time the operation took effect (default: all rows of the table). */
   readonly applied?: string;
@@ -24,7 +24,7 @@ export interface Operation {
   run(database: Database, handler: Handler): Promise<unknown>;
   /** The result of the call that takes effect. */
   readonly result: unknown;
-  /** The result of later calls, where it differs. */
+  /** The result of later calls, if it differs from `result`. */
   readonly duplicate?: unknown;
 }
 

@@ -1,6 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Polls until `probe` returns a truthy value, and returns that value. @throws after 30 s, naming `what` */
+/**
+ * Polls until `probe` returns a truthy value, and returns that value.
+ * @throws Error if 30 seconds pass first. The message includes `what`.
+ */
 export async function until<T>(what: string, probe: () => T | Promise<T>): Promise<NonNullable<T>> {
   const deadline = performance.now() + 30_000;
   do {

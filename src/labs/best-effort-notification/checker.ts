@@ -12,7 +12,7 @@ import { findFalseSuccess } from './false-success-checker.ts';
 import { receiver, sender } from './harness.ts';
 import { attemptsOf, checkRetries } from './retry-checker.ts';
 import { checkShipments } from './shipment-checker.ts';
-import { orderIn, paymentIn, statusLabels } from './tables.ts';
+import { orderIn, paymentIn, statusLabel } from './tables.ts';
 
 export function checkNotifications(events: readonly HistoryEvent[]): CheckResult {
   return findFalseSuccess(events) ?? allOf(checkAgreement(events), checkShipments(events));
@@ -60,7 +60,7 @@ function checkAgreement(events: readonly HistoryEvent[]): CheckResult {
   }
   const all = payments.map(({ id, status }) => ({
     en: `${id} is ${status}`,
-    'zh-cn': `${id} ${statusLabels[status]['zh-cn']}`,
+    'zh-cn': `${id} ${statusLabel(status)['zh-cn']}`,
   }));
   const [en, zh] = [all.map((one) => one.en).join(' and '), all.map((one) => one['zh-cn']).join('，')];
   const sentence = text(`${receiver} has recorded that ${en}.`, `${receiver} 的记录正确：${zh}。`);
@@ -75,7 +75,7 @@ type Paid = NonNullable<ReturnType<typeof paymentIn>>;
  */
 function explain(events: readonly HistoryEvent[], { id, status }: Paid, orderState: ServerState): CheckResult {
   const operations = operationsOf(events);
-  const [actual, recorded] = [statusLabels[status], statusLabels[orderIn(orderState)?.status ?? 'placed']];
+  const [actual, recorded] = [statusLabel(status), statusLabel(orderIn(orderState)?.status ?? 'placed')];
   const sentence = text(
     `${id} is ${actual.en} in the accounts database, but its status in the orders database is '${recorded.en}'.`,
     `${id} 在 accounts 里${actual['zh-cn']}，在 orders 里却是${recorded['zh-cn']}。`,

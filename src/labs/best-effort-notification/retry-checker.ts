@@ -7,7 +7,7 @@ import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { notifyCall, receiver, sender } from './harness.ts';
 import type { Notice } from './naive.ts';
-import { statusLabels } from './tables.ts';
+import { statusLabel } from './tables.ts';
 
 /** A sender that makes more attempts than this is considered to retry forever. */
 const maxAttempts = 10;
@@ -42,7 +42,7 @@ export function checkRetries(events: readonly HistoryEvent[]): CheckResult {
   const [count, length] = [longest.length, formatDuration(to - from)];
   const last = longest.at(-1)?.invoke;
   const { key = '?', body = 'paid' } = (last?.value ?? {}) as Partial<Notice>;
-  const what = text(`that ${key} is ${body}`, `“${key} ${statusLabels[body]['zh-cn']}”`);
+  const what = text(`that ${key} is ${body}`, `“${key} ${statusLabel(body)['zh-cn']}”`);
   const proof = { ...blameCommands(operations, longest.at(-1)), interval: { from, to } };
   if (count > maxAttempts) {
     const sentence = text(

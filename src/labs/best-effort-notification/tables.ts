@@ -52,12 +52,16 @@ export function payment(number: 1 | 2): Payment {
 
 export type Status = 'placed' | 'paid' | 'refunded';
 
-/** The order status labels used in verdicts. */
-export const statusLabels: Readonly<Record<Status, Text>> = {
+const statusLabels: Readonly<Record<Status, Text>> = {
   placed: text('placed', '未付款'),
   paid: text('paid', '已付款'),
   refunded: text('refunded', '已退款'),
 };
+
+/** Returns the label of a status for a verdict. The learner's code can use any value, which is then shown unchanged. */
+export function statusLabel(status: string): Text {
+  return Object.hasOwn(statusLabels, status) ? statusLabels[status as Status] : text(status, status);
+}
 
 /** Reads an order from a row of the `orders` table. */
 export function orderIn(state: ServerState): { readonly id: string; readonly status: Status } | undefined {

@@ -16,7 +16,7 @@ const violated: Verdict = {
   expected: false,
   sentence: text('B and C both held lock:order-42 for 386 ms.', 'B 和 C 同时持有 lock:order-42，长达 386 ms。'),
   cause: text(
-    "A's DEL at 2.01 s removed B's lock: A's own lease had run out 498 ms before, while A was frozen.",
+    "A's DEL at 2.01 s removed B's lock. A's own lease had expired 498 ms earlier, while A was frozen.",
     'A 在 2.01 s 执行的 DEL 删掉了 B 的锁：A 自己的租约早在 498 ms 前就已到期（当时 A 正处于冻结状态）。',
   ),
   operations: [3, 5, 7],

@@ -153,7 +153,7 @@ describe('architecture', () => {
   });
 
   it('is documented with paths that exist', () => {
-    const paths = findFiles('{ARCHITECTURE,CONTRIBUTING,README}.md', 'docs/*.md').flatMap(
+    const paths = findFiles('{ARCHITECTURE,CONTRIBUTING,README}.md', 'docs/**/*.md').flatMap(
       (page) => read(page).match(/(?<=`)(src|test|scripts|webview|docs)\/[\w./-]+(?=`)/g) ?? [],
     );
     assert.ok(paths.length > 20, `${paths.length} paths`);

@@ -49,11 +49,11 @@ export class ProgramProcess {
     this.#child.once('error', (error) => this.#end(new InvalidClientError(notStarted(program, file, error))));
     // Unlike 'exit', 'close' fires only after all output has been read.
     this.#child.once('close', (code, signal) =>
-      this.#end(new Error(`The program has ended (${signal ?? `exit code ${code}`}). ${this.#lastOutput}`.trim())),
+      this.#end(new Error(`The program exited (${signal ?? `exit code ${code}`}). ${this.#lastOutput}`.trim())),
     );
     this.#watch = setInterval(() => {
       if (memoryOf(this.#child.pid ?? 0) > memoryLimit)
-        this.#end(new Error(`The program took more than ${memoryLimit / 2 ** 20} MB of memory and was killed.`));
+        this.#end(new Error(`The program used more than ${memoryLimit / 2 ** 20} MB of memory and was killed.`));
     }, memoryCheckInterval);
   }
 

@@ -58,5 +58,5 @@ export function readLine(line: string): ProgramResponse | 'lost' | undefined {
 
 export function invalidLineError(line: string, why: string): Error {
   const shown = line.length > 100 ? `${line.slice(0, 100)}…` : line;
-  return new Error(`The program answered ${shown}, ${why}. Write log output to standard error.`);
+  return new Error(`The program responded with ${shown}, ${why}. Write log output to standard error.`);
 }

@@ -19,10 +19,10 @@ export const outputAdvice: Text = text('Print less, especially inside loops.', '
 
 /** The first match wins. */
 const rules: readonly (readonly [patterns: readonly RegExp[], advice: Text])[] = [
-  [[/^The program took more than \d+ MB|MemoryError\b|out of memory/], memoryAdvice],
+  [[/^The program used more than \d+ MB|MemoryError\b|out of memory/], memoryAdvice],
   [[/^The program wrote more than/], outputAdvice],
   [
-    [/^The program answered /],
+    [/^The program responded with /],
     text(
       'Respond to each request with one line of JSON that contains its id. See docs/programs.md.',
       '请用一行 JSON 响应每个请求，并带上该请求的 id。详见 docs/programs.md。',
@@ -43,7 +43,7 @@ const rules: readonly (readonly [patterns: readonly RegExp[], advice: Text])[] =
     ),
   ],
   [
-    [/^The program has ended/],
+    [/^The program exited/],
     text(
       'Check the output of the program for the cause. It must keep running until its standard input closes.',
       '请根据程序的输出查找原因。程序必须一直运行到标准输入关闭为止。',

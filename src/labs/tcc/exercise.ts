@@ -70,7 +70,7 @@ async function pay({ query }: Session, { id, customer, amount }: Order): Promise
 
 /** Releases the reserved money back to the customer's balance. */
 /**zh-cn 退回预留的钱。 */
-async function giveBack({ query }: Session, { customer, amount }: Order): Promise<void> {
+async function unreserve({ query }: Session, { customer, amount }: Order): Promise<void> {
   await query('UPDATE account SET balance = balance + $2, reserved = reserved - $2 WHERE owner = $1', [
     customer,
     amount,
@@ -88,7 +88,7 @@ export const accountService = ({ database }: ServiceTools) => ({
   },
 
   async cancel({ request }: Message) {
-    await giveBack(database, request);
+    await unreserve(database, request);
     return { state: 'cancelled' };
   },
 });

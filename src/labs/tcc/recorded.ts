@@ -28,7 +28,7 @@ async function pay({ query }: Session, { id, customer, amount }: Order): Promise
 }
 
 /** Releases the reserved money back to the customer's balance. */
-async function giveBack({ query }: Session, { customer, amount }: Order): Promise<void> {
+async function unreserve({ query }: Session, { customer, amount }: Order): Promise<void> {
   await query('UPDATE account SET balance = balance + $2, reserved = reserved - $2 WHERE owner = $1', [
     customer,
     amount,
@@ -61,7 +61,7 @@ export const accountService = ({ database }: ServiceTools) => ({
 
   async cancel({ branch, request }: Message) {
     await database.transaction(async (session) => {
-      if (await end(session, branch, 'cancelled')) await giveBack(session, request);
+      if (await end(session, branch, 'cancelled')) await unreserve(session, request);
     });
     return { state: 'cancelled' };
   },

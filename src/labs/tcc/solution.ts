@@ -28,7 +28,7 @@ async function pay({ query }: Session, { id, customer, amount }: Order): Promise
 }
 
 /** Releases the reserved money back to the customer's balance. */
-async function giveBack({ query }: Session, { customer, amount }: Order): Promise<void> {
+async function unreserve({ query }: Session, { customer, amount }: Order): Promise<void> {
   await query('UPDATE account SET balance = balance + $2, reserved = reserved - $2 WHERE owner = $1', [
     customer,
     amount,
@@ -81,7 +81,7 @@ export const accountService = ({ database }: ServiceTools) => ({
         `UPDATE tcc_fence SET state = 'cancelled' WHERE branch = $1 AND state = 'tried'`,
         [branch],
       );
-      if (updated === 1) await giveBack(session, request);
+      if (updated === 1) await unreserve(session, request);
       return { state: await stateOf(session, branch) };
     });
   },

@@ -32,7 +32,7 @@ const branches = ({ id, customer, item, quantity, amount }: Order): [Name, State
 ];
 
 /** The SQLSTATE that Postgres returns when a prepared transaction does not exist. */
-const notThere = '42704';
+const notFound = '42704';
 
 /** Logs each commit decision before sending it. Recovery rolls back undecided orders without logging the abort. */
 export const coordinator = ({ databases }: DatabasesTools<Name>) => {
@@ -51,7 +51,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
       await databases[name].query(`${verb} PREPARED '${id}:${name}'`);
     } catch (error) {
       // A missing transaction has already been resolved.
-      if ((error as { code?: string }).code !== notThere) throw error;
+      if ((error as { code?: string }).code !== notFound) throw error;
     }
   }
 

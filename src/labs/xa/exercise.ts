@@ -45,7 +45,7 @@ const branches = ({ id, customer, amount }: Order): Record<Name, Statement[]> =>
 
 /** MariaDB's error code for an unknown branch ("Unknown XID"). */
 /**zh-cn 没有这个分支时，MariaDB 报的错。 */
-const notThere = 'ER_XAER_NOTA';
+const notFound = 'ER_XAER_NOTA';
 
 export const coordinator = ({ databases }: DatabasesTools<Name>) => {
   const names = ['orders', 'accounts'] as const;
@@ -74,7 +74,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
     try {
       await query(`XA ${outcome === 'commit' ? 'COMMIT' : 'ROLLBACK'} ${xid}`);
     } catch (error) {
-      if ((error as { code?: string }).code !== notThere) throw error;
+      if ((error as { code?: string }).code !== notFound) throw error;
     }
   }
 

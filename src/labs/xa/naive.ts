@@ -21,7 +21,7 @@ const branches = ({ id, customer, amount }: Order): Record<Name, Statement[]> =>
 });
 
 /** MariaDB's error code for an unknown branch ("Unknown XID"). */
-const notThere = 'ER_XAER_NOTA';
+const notFound = 'ER_XAER_NOTA';
 
 /** Recovers the Postgres way: resolves each prepared branch, and assumes that an unknown one is already resolved. */
 export const coordinator = ({ databases }: DatabasesTools<Name>) => {
@@ -50,7 +50,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
     try {
       await query(`XA ${outcome === 'commit' ? 'COMMIT' : 'ROLLBACK'} ${xid}`);
     } catch (error) {
-      if ((error as { code?: string }).code !== notThere) throw error;
+      if ((error as { code?: string }).code !== notFound) throw error;
     }
   }
 

@@ -21,7 +21,7 @@ const branches = ({ id, customer, amount }: Order): Record<Name, Statement[]> =>
 });
 
 /** MariaDB's error code for an unknown branch ("Unknown XID"). */
-const notThere = 'ER_XAER_NOTA';
+const notFound = 'ER_XAER_NOTA';
 
 /** Tags each branch's connection with a named lock, so that recovery can find and kill it. */
 export const coordinator = ({ databases, pause }: DatabasesTools<Name>) => {
@@ -52,7 +52,7 @@ export const coordinator = ({ databases, pause }: DatabasesTools<Name>) => {
     try {
       await query(`XA ${outcome === 'commit' ? 'COMMIT' : 'ROLLBACK'} ${xid}`);
     } catch (error) {
-      if ((error as { code?: string }).code !== notThere) throw error;
+      if ((error as { code?: string }).code !== notFound) throw error;
     }
   }
 

@@ -16,7 +16,7 @@ describe('the advice for a thrown error', () => {
       'redis.clients.jedis.exceptions.JedisConnectionException: Failed to create socket.',
       'EOF',
       "stock did not answer 'reserve' (no reply within 500 ms): nobody knows whether it was done.",
-      'The program has ended (exit code 1). redis.exceptions.ConnectionError: Error 111',
+      'The program exited (exit code 1). redis.exceptions.ConnectionError: Error 111',
     ]) {
       assert.match(advice(error), /connection breaks/, error);
     }
@@ -27,10 +27,10 @@ describe('the advice for a thrown error', () => {
       ['stop', /^Fix the cause/],
       ['ReferenceError: connection is not defined', /^Fix the cause/],
       ["TypeError: Cannot read properties of undefined (reading 'connection')", /^Fix the cause/],
-      ['The program took more than 640 MB of memory, and was ended.', /grows without limit/],
+      ['The program used more than 640 MB of memory, and was ended.', /grows without limit/],
       ['The program wrote more than 1 MB in one line, and was ended.', /^Print less/],
-      ['The program has ended (exit code 3).', /keep running/],
-      ['The program answered {id, which is no JSON.', /one line of JSON/],
+      ['The program exited (exit code 3).', /keep running/],
+      ['The program responded with {id, which is no JSON.', /one line of JSON/],
       ['ReplyError: ERR syntax error', /rejected a command/],
       ['ZooKeeperError: SessionExpired: /a', /ephemeral nodes/],
       ["ModuleNotFoundError: No module named 'redis'", /pip install redis/],

@@ -1,9 +1,11 @@
-/** What a kind of server is, apart from where it runs: how ready is known, how it is emptied, read and observed. */
+/** Operations on a server that do not depend on its runtime: checking readiness, resetting, reading and observing. */
 import type { Address } from '../../network/link.ts';
 import type { ServerState, Unrecorded } from '../../protocol/history.ts';
 import type { ServerKind } from '../../protocol/server-kinds.ts';
 
-/** Where a server listens and how to get in. Made by a runtime; `host` is loopback except for external servers. */
+/**
+ * A server's address and credentials, provided by a runtime. `host` is a loopback address except for external servers.
+ */
 export interface Endpoint extends Address {
   readonly user?: string;
   readonly password?: string;
@@ -11,17 +13,20 @@ export interface Endpoint extends Address {
   readonly database?: string;
 }
 
-/** One thing that an observer saw; the engine stamps the time and knows which process a value belongs to. */
+/** A state report from an observer. The engine adds the timestamp and works out which process owns the value. */
 export interface ObservedState extends Omit<Unrecorded<ServerState>, 'type' | 'time' | 'service' | 'owner' | 'since'> {
-  /** Name of the connection that it belongs to; null: to none. Absent: the session or the value tells. */
+  /**
+   * Name of the owning connection, or null if there is none. If absent, the owner is inferred from the session or
+   * value.
+   */
   readonly whose?: string | null;
-  /** How long it has been so, by the server's clock, ns. */
+  /** Age of this state in nanoseconds, measured by the server's clock. */
   readonly age?: number;
 }
 
-/** An observer at work. */
+/** A running observer. */
 export interface Observation {
-  /** Looks at every watched key now, whether or not something changed. */
+  /** Reads every watched key immediately, whether or not it has changed. */
   look(): Promise<void>;
   close(): Promise<void>;
 }
@@ -40,31 +45,42 @@ export type Observe = (
 export interface ClaimedRun {
   /** The lab's clients connect here. Only data written through this address belongs to the lab. */
   readonly address: Address;
-  /** Closes the run's connections and records what they created. @throws HumanError if foreign data disturbed the run */
+  /**
+   * Closes the run's connections and records what they created.
+   * @throws HumanError if foreign data interfered with the run.
+   */
   end(): Promise<void>;
 }
 
 /** An external server, reserved for one window. It deletes only data that the lab is known to have created. */
 export interface Claim {
-  /** Where the lab's data is. For Postgres this is usually a scratch database. */
+  /** Location of the lab's data. For Postgres, this is usually a scratch database. */
   readonly endpoint: Endpoint;
-  /** Deletes the lab's data. @throws HumanError 'not-empty' if foreign data is mixed with it */
+  /**
+   * Deletes the lab's data.
+   * @throws HumanError 'not-empty' if foreign data is mixed with it.
+   */
   reset(): Promise<void>;
-  /** Resets the server, applies the lab's setup SQL, and starts tracking what the lab writes. @throws as `reset` */
+  /**
+   * Resets the server, applies the lab's setup SQL, and starts tracking what the lab writes.
+   * @throws the same errors as `reset`.
+   */
   beginRun(setup?: string): Promise<ClaimedRun>;
-  /** Calls the listener once if the claim cannot be kept: the server is gone, or another window has it now. */
+  /**
+   * Calls the listener once if the claim is lost because the server is unreachable or another window has claimed it.
+   */
   onLost(listener: (reason: string) => void): void;
   /** Deletes the lab's data and ends the reservation. */
   release(): Promise<void>;
 }
 
-/** A server's place in its group. */
+/** A server's role in its cluster. */
 export interface ClusterRole {
-  /** 'undecided': it knows of no leader, and serves nobody. */
+  /** 'undecided' means that the server has no known leader and is not serving clients. */
   readonly role: 'leader' | 'follower' | 'undecided';
 }
 
-/** A name to log in with, and what proves it. */
+/** Credentials for an account on a server. */
 export interface Login {
   readonly user: string;
   readonly password: string;
@@ -73,45 +89,48 @@ export interface Login {
 export interface ServerAdmin {
   readonly kind: ServerKind;
   /**
-   * Resolves once the server answers a real request; rejects when `signal` aborts. Tries again until then.
-   * @throws HumanError 'access-denied' when the server refuses the user or the password: trying again would not help
+   * Retries until the server responds to a real request. Rejects when `signal` aborts.
+   * @throws HumanError 'access-denied', without retrying, if the server rejects the credentials.
    */
   ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }>;
   /** Wipes a server that we started. External servers are reset through their {@link Claim} instead. */
   reset(endpoint: Endpoint): Promise<void>;
   /**
-   * Has a server of ours know a login that may do nothing yet; what is filled in grants it something, and `reset` removes it.
-   * Absent: this kind knows none.
+   * Creates an account with no privileges on a server that we started. The setup SQL passed to `fill` grants its
+   * privileges, and `reset` removes the account. Absent if the server type does not support this.
    */
   createLogin?(endpoint: Endpoint, login: Login): Promise<void>;
-  /** Puts in what a lab begins with, written in the server's own language (SQL). Absent: this kind begins empty. */
+  /** Loads a lab's initial data by running its setup SQL. Absent if the server type always starts empty. */
   fill?(endpoint: Endpoint, content: string): Promise<void>;
-  /** A digest of everything a lab can have written: equal digests, equal state. */
+  /** Returns a digest of all data that a lab could have written. Equal digests mean equal state. */
   fingerprint(endpoint: Endpoint): Promise<string>;
   /**
-   * Reports what the server itself says of keys with one of these prefixes: at once, at each change (pushed by the server,
-   * not polled, where the server can), until closed. Over its own connection, not through the lab's proxies.
-   * Reconnects when that connection is lost; changes in between may go unreported.
+   * Reports the state of the keys that match the prefixes, first immediately and then on every change, until closed.
+   * Uses server notifications where they are available, and polling otherwise.
+   * The observer has its own connection, which bypasses the lab's proxies. It reconnects if that connection is lost,
+   * but may miss changes made while it was disconnected.
    */
   observe: Observe;
   /**
-   * What a server says of its place in its group, which others may know to be over. Absent: this kind has no groups.
-   * @param limit ms
-   * @throws when it does not answer within the limit
+   * Returns the cluster role that the server reports, which may be stale. Absent if the server type has no cluster
+   * roles.
+   * @param limit Timeout in milliseconds.
+   * @throws if the server does not respond in time.
    */
   standing?(endpoint: Endpoint, limit?: number): Promise<ClusterRole>;
   /**
-   * Makes a server that follows another lead, whatever has become of the other. Present: of a group of this kind the first
-   * leads and the others follow it, until one is promoted; clients are led to whoever leads, and to nobody else.
+   * Promotes a follower to leader, regardless of the old leader's state. For server types with this method, the first
+   * server of a cluster is the leader until a follower is promoted, and clients are routed only to the current leader.
    */
   promote?(endpoint: Endpoint): Promise<void>;
 }
 
-/** A kind that a server of the user's own can be of. */
+/** The admin for a server type that users can supply as an external server. */
 export interface ClaimableAdmin extends ServerAdmin {
   /**
    * Reserves an external server for `owner`.
-   * @throws HumanError 'not-empty' when it holds data that is not Distributed Lab's; 'in-use' when another window has it
+   * @throws HumanError 'not-empty' if the server contains data that does not belong to Distributed Lab.
+   * @throws HumanError 'in-use' if another window has claimed the server.
    */
   claim(endpoint: Endpoint, owner: string): Promise<Claim>;
 }

@@ -4,28 +4,31 @@ import { closeOnError } from '../../platform/close-resource.ts';
 import type { ClusterRole, Endpoint, Observation, Observe, ObservedState } from './admin.ts';
 import { readWithRetries, repeatUntilAborted } from './polling.ts';
 
-/** Observing this prefix reports the role, under this key. */
+/** The prefix that enables role reports, and the key under which the role is reported. */
 export const clusterRoleKey = 'standing';
 
 const pollIntervalMs = 50;
 
 /** Extends an observer to report the server's role when {@link clusterRoleKey} is among the prefixes. */
-export function withClusterRole(observe: Observe, ask: (endpoint: Endpoint) => Promise<ClusterRole>): Observe {
+export function withClusterRole(observe: Observe, readRole: (endpoint: Endpoint) => Promise<ClusterRole>): Observe {
   return async (endpoint, prefixes, saw, onConnection) => {
     const data = await observe(endpoint, prefixes, saw, onConnection);
     if (!prefixes.includes(clusterRoleKey)) return data;
-    const role = observeRole(() => ask(endpoint), saw);
+    const role = observeRole(() => readRole(endpoint), saw);
     return combineObservations(data, role);
   };
 }
 
-/** Reports the role at once, and whenever it changes. A server that does not answer keeps its last role. */
-async function observeRole(ask: () => Promise<ClusterRole>, saw: (seen: ObservedState) => void): Promise<Observation> {
+/** Reports the role immediately and whenever it changes. An unresponsive server keeps its last reported role. */
+async function observeRole(
+  readRole: () => Promise<ClusterRole>,
+  saw: (seen: ObservedState) => void,
+): Promise<Observation> {
   let last = '';
   const closing = new AbortController();
   const { signal } = closing;
   const look = async (): Promise<void> => {
-    const { role } = await ask();
+    const { role } = await readRole();
     if (signal.aborted || role === last) return;
     last = role;
     saw({ key: clusterRoleKey, value: role, left: null, cause: 'seen' });

@@ -8,14 +8,17 @@ function credentials(user: string | undefined, password: string | undefined): st
   return `${encodeURIComponent(user)}${password ? `:${encodeURIComponent(password)}` : ''}@`;
 }
 
-/** The form that the server's usual clients accept. ZooKeeper and RocketMQ clients take `host:port` without a scheme. */
+/**
+ * Returns the URL that the server's usual clients accept. ZooKeeper and RocketMQ clients take `host:port` without a
+ * scheme.
+ */
 export function connectionUrl(kind: ServerKind, endpoint: Endpoint): string {
   const { user, password, database } = endpoint;
   const address = hostAndPort(endpoint);
   const path = database ? `/${encodeURIComponent(database)}` : '';
   switch (kind) {
     case 'redis':
-      // redis-cli 7.0 sends an empty user name as it is, and the server rejects it.
+      // redis-cli 7.0 sends an empty username unchanged, and the server rejects it.
       return `redis://${credentials(user || (password && 'default'), password)}${address}${path}`;
     case 'postgres':
       return `postgresql://${credentials(user, password)}${address}${path}`;
@@ -31,7 +34,7 @@ export function connectionUrl(kind: ServerKind, endpoint: Endpoint): string {
   }
 }
 
-/** Includes the endpoint's user and password, if it has them. Undefined for a server that is not an SQL database. */
+/** Returns a JDBC URL that includes any credentials, or undefined if the server is not a SQL database. */
 export function jdbcUrl(kind: ServerKind, endpoint: Endpoint): string | undefined {
   if (kind !== 'postgres' && kind !== 'mariadb') return undefined;
   const { user, password, database = '' } = endpoint;

@@ -1,28 +1,28 @@
-/** What the official image of a server is told: environment, arguments, files. */
+/** Configuration for a server's official image: environment variables, arguments and files. */
 
 import type { Endpoint } from './admin.ts';
 import type { Purpose } from './executable.ts';
 
 export interface ContainerSpec {
-  /** The port inside. */
+  /** The server's port inside the container. */
   readonly port: number;
   readonly environment?: Readonly<Record<string, string>>;
-  /** Arguments for the image's entry point; undefined: its own. */
+  /** Arguments for the image's entry point. Defaults to the image's own command. */
   readonly command?: readonly string[];
   readonly files?: readonly { readonly target: string; readonly content: string }[];
-  /** Of this machine, copied into it. */
+  /** Host folders to copy into the container. */
   readonly folders?: readonly { readonly source: string; readonly target: string }[];
-  /** How to get in, apart from the address. */
+  /** Connection settings other than the address. */
   readonly access: Omit<Endpoint, 'host' | 'port'>;
 }
 
-/** The group of a container: who is in it, and where each is on the network between them. */
+/** The members of a container's cluster and their addresses on the cluster network. */
 export interface ContainerPeers {
   readonly id: string;
   readonly addresses: ReadonlyMap<string, string>;
-  /** Random; the password among them, where the image has one. */
+  /** Random secret that the members use to authenticate to each other, if the image supports it. */
   readonly secret: string;
 }
 
-/** @param own random; the password, where the server has one */
-export type ContainerFactory = (own: string, peers?: ContainerPeers, purpose?: Purpose) => ContainerSpec;
+/** @param secret A random string, used as the password if the server has one. */
+export type ContainerFactory = (secret: string, peers?: ContainerPeers, purpose?: Purpose) => ContainerSpec;

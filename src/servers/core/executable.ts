@@ -1,53 +1,58 @@
-/** A server program of this machine: where it is and how it is run. */
+/** Types for finding and launching a locally installed server. */
 import type { Address } from '../../network/link.ts';
 import type { InstallSource } from '../../platform/executables/install-hints.ts';
 import type { Endpoint } from './admin.ts';
 
-/** The account a server runs under, where it refuses ours. */
+/** The OS account to use for a server that refuses to run as the current user. */
 export interface Account {
   readonly uid: number;
   readonly gid: number;
 }
 
-/** A program that is installed. */
+/** An installed server program. */
 export interface Installation {
-  /** The executable, or the jar, for people. */
+  /** Path of the executable or JAR, for display. */
   readonly path: string;
-  /** It is not there yet, and is fetched at its first start: so many MB. */
+  /** Download size in MB. Present if the program still has to be downloaded on its first start. */
   readonly toFetch?: number;
-  /** Asks it; may take 200 ms. '' where it does not tell. */
+  /** Returns the version that the program reports, or '' if it reports none. May take 200 ms. */
   version(): Promise<string>;
 }
 
-/** How to run it once. */
+/** The command and settings for one server launch. */
 export interface Launch {
   readonly command: string;
   readonly args: readonly string[];
   /** Overrides inherited environment variables. */
   readonly environment?: Readonly<Record<string, string>>;
   readonly account?: Account | undefined;
-  /** Killed, it leaves shared memory that has to be released. */
+  /** Set if killing the server leaves behind shared memory that must be released. */
   readonly leavesSharedMemory?: true;
-  /** Where it will listen, and how to get in. */
+  /** The address that the server will listen on, and its credentials. */
   readonly endpoint: Endpoint;
 }
 
-/** The other servers of a group, and how one of them reaches and is reached by these. */
+/** A server's cluster, and the connections between that server and the other members. */
 export interface Peers {
-  /** Its own id. */
+  /** This server's ID. */
   readonly id: string;
-  /** Ids of all, its own too, in an order that is the same for each. */
+  /** IDs of all members, including this server. Every member gets the same order. */
   readonly members: readonly string[];
-  /** Random; the password among them, where the program has one. */
+  /** Random secret that the members use to authenticate to each other, if the program supports it. */
   readonly secret: string;
-  /** Tells where it will listen for the others; `port` is a name that the program gives, for it may have several. */
+  /**
+   * Registers an address on which this server will accept peer connections. `port` is a name, since a server may have
+   * several.
+   */
   listens(port: string, at: Address): void;
-  /** The address at which it reaches a port of another: a link of ours, which stays where it is when the other moves. */
+  /**
+   * Returns the address of a link to another member's named port. It stays the same if that member's address changes.
+   */
   reach(member: string, port: string): Promise<Address>;
   /**
-   * Addresses for a program that listens at the same ports everywhere and tells the others where: one of its own, and those
-   * at which each member is reached, which are gates of ours; and those ports, by the names that the program gives.
-   * @throws HumanError 'one-address' where the machine has a single address of loopback
+   * Allocates addresses for a program whose members all use the same ports and advertise their addresses to each other.
+   * Returns this server's bind address, each member's gateway address, and the port number for each name.
+   * @throws HumanError 'one-address' if the machine has only one loopback address.
    */
   gateways<Name extends string>(
     names: readonly Name[],
@@ -56,7 +61,9 @@ export interface Peers {
     readonly of: (member: string) => string;
     readonly ports: Readonly<Record<Name, number>>;
   }>;
-  /** The port of a SOCKS proxy on loopback that leads to the others, also at addresses that they have told one another. */
+  /**
+   * Returns the port of a loopback SOCKS proxy that routes to the other members, including their advertised addresses.
+   */
   socksPort(): Promise<number>;
 }
 
@@ -65,14 +72,14 @@ export type Purpose = 'lab' | 'sandbox';
 
 export interface ServerExecutable {
   readonly origin: InstallSource;
-  /** @throws HumanError 'no-server-binary', with the command that installs it */
+  /** @throws HumanError 'no-server-binary' if the program is missing. The error includes the install command. */
   find(): Promise<Installation>;
   /**
-   * Prepares the server's folder for a start at this port of loopback. The folder is empty the first time; later it holds
-   * the server's data, which stay.
-   * @param secret random; the password, where the program does not have another
-   * @param peers the group that it belongs to; absent: it stands alone
-   * @throws anything, soon, when the signal aborts
+   * Prepares the server's folder for a launch on the given loopback port. The folder is empty on the first launch. On
+   * later launches it contains the server's data, which is preserved.
+   * @param secret A random string, used as the password unless the program already has one.
+   * @param peers The server's cluster. Absent for a standalone server.
+   * @throws promptly if the signal aborts. The error type is unspecified.
    */
   prepare(
     folder: string,
@@ -82,6 +89,6 @@ export interface ServerExecutable {
     peers?: Peers,
     purpose?: Purpose,
   ): Promise<Launch>;
-  /** Takes what can be used again out of the folder of a server that has ended, before all else in it is deleted. */
+  /** Moves reusable data out of a stopped server's folder before the folder is deleted. */
   recycleData?(folder: string): Promise<void>;
 }

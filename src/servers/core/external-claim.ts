@@ -1,4 +1,4 @@
-/** What all kinds of servers have in common when a server of the user's is taken for a window. */
+/** Shared code for claiming an external server, which reserves it for one editor window. */
 import { HumanError } from '../../protocol/errors.ts';
 import { hostAndPort } from '../../protocol/inspector/server-url.ts';
 import { text } from '../../protocol/text.ts';
@@ -7,7 +7,7 @@ import type { Endpoint } from './admin.ts';
 /** Prefix of the keys, znodes and connection names that Distributed Lab uses for itself. */
 export const claimMark = 'distributed-lab';
 
-/** The server contains data that the lab is not known to have created. The first few names are listed. */
+/** Creates the error for a server with data that the lab is not known to have created. Lists the first few names. */
 export function notEmpty(name: string, endpoint: Endpoint, found: readonly string[]): HumanError {
   const at = hostAndPort(endpoint) + (endpoint.database ? `/${endpoint.database}` : '');
   const shown = found.slice(0, 3).map((item) => `"${item.slice(0, 80).replace(/[\p{C}[\]<>`]/gu, '?')}"`);
@@ -25,40 +25,40 @@ export function notEmpty(name: string, endpoint: Endpoint, found: readonly strin
   );
 }
 
-/** Another window, perhaps on another machine, is using the server. */
+/** Creates the error for a server that is in use by another window, possibly on another machine. */
 export function inUse(name: string, endpoint: Endpoint, owner: string): HumanError {
   const at = hostAndPort(endpoint);
   return new HumanError(
     'in-use',
     text(
-      `The ${name} at ${at} is in use by another window (${owner}).`,
+      `${name} at ${at} is in use by another window (${owner}).`,
       `${at} 上的 ${name} 正被另一个窗口（${owner}）使用。`,
     ),
-    text('Close the lab there, or give another address.', '请先关闭那边的实验，或换一个地址。'),
+    text('Close the lab in that window, or use a different address.', '请先关闭该窗口中的实验，或换一个地址。'),
   );
 }
 
-/** The server does not let us in. */
+/** Creates the error for a server that rejects the credentials. */
 export function accessDenied(name: string, endpoint: Endpoint, cause: Error): HumanError {
   const at = hostAndPort(endpoint);
   return new HumanError(
     'access-denied',
     text(
-      `The ${name} at ${at} refuses the user or the password: ${cause.message}`,
+      `${name} at ${at} rejected the username or password: ${cause.message}`,
       `${at} 上的 ${name} 拒绝了用户名或密码：${cause.message}`,
     ),
-    text('Check the user and the password in the address.', '请检查地址中的用户名和密码。'),
+    text('Check the username and password in the server address.', '请检查地址中的用户名和密码。'),
     { cause },
   );
 }
 
-/** The loss of a claim: told once, to all that want to know, also to those that ask afterwards. */
+/** Notifies each listener once when a claim is lost, including listeners that are added afterward. */
 export class ClaimLoss {
   #reason: string | undefined;
   #over = false;
   readonly #listeners: ((reason: string) => void)[] = [];
 
-  /** The claim cannot be kept. Nothing happens if it is over already. */
+  /** Marks the claim as lost. Does nothing if it has already been lost or released. */
   lose(reason: string): void {
     if (this.#over) return;
     this.#over = true;
@@ -66,7 +66,7 @@ export class ClaimLoss {
     for (const listener of this.#listeners) listener(reason);
   }
 
-  /** The claim is given up; nothing is lost any more. @returns whether it was still held */
+  /** Marks the claim as released, so that no loss is reported later. Returns whether the claim was still held. */
   giveUp(): boolean {
     const held = !this.#over;
     this.#over = true;

@@ -1,4 +1,7 @@
-/** Servers that are jars: fetched once, and started by a few lines of Java, on this machine's Java or in an image that has one. */
+/**
+ * Runs servers that are distributed as JARs. The JARs are downloaded once and launched by a small Java main class,
+ * either on the local JVM or in an image that includes Java.
+ */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { access, writeFile } from 'node:fs/promises';
@@ -17,7 +20,7 @@ import type { ServerExecutable } from './executable.ts';
 import type { ServerDefinition } from './server.ts';
 import { cachedTemplate, templateError } from './template-cache.ts';
 
-/** For a quick start rather than a long life: the first compiler alone, classes shared where they are, a small heap. */
+/** JVM options that favor fast startup: the C1 compiler only, class data sharing if available, and a small heap. */
 export const quickStart: readonly string[] = [
   '-XX:TieredStopAtLevel=1',
   '-Xshare:auto',
@@ -26,13 +29,13 @@ export const quickStart: readonly string[] = [
   '-Xmx256m',
 ];
 
-/** Where a server is, and where the others of its group are. */
+/** The location of a server and of the other members of its cluster. */
 export interface JarLaunchContext {
   readonly host: string;
   readonly port: number;
-  /** For its data and logs. */
+  /** Folder for the server's data and logs. */
   readonly folder: string;
-  /** 'host:port' */
+  /** Addresses of the other members, as 'host:port'. */
   readonly peers: readonly string[];
 }
 
@@ -40,26 +43,32 @@ interface JarServer {
   readonly admin: ServerAdmin;
   readonly version: string;
   readonly jars: Jars;
-  /** Of all of them. */
+  /** Total size of the JARs. */
   readonly megabytes: number;
-  /** Its own, in a container. */
+  /** The server's port inside a container. */
   readonly port: number;
-  /** Where its official image has its own jars, which go before the fetched ones. */
+  /** Folder of the JARs bundled with the official image. They precede the downloaded JARs on the classpath. */
   readonly inImage?: string;
-  /** Source of the class `Main`. */
+  /** Source code of the `Main` class. */
   readonly main: string;
   readonly flags?: readonly string[];
-  /** System properties. */
+  /** Returns the Java system properties for a launch. */
   properties(site: JarLaunchContext): Readonly<Record<string, string | number | boolean>>;
 }
 
-/** What it makes runs on any Java that is new enough, whichever has made it. */
+/**
+ * Targets the oldest supported Java version, so the output runs on any supported JVM regardless of the JDK that built
+ * it.
+ */
 const compiler = ['com.sun.tools.javac.Main', '-proc:none', '-source', `${oldestJava}`, '-target', `${oldestJava}`];
 
 const digestOf = (content: unknown): string =>
   createHash('sha256').update(JSON.stringify(content)).digest('hex').slice(0, 12);
 
-/** An image may have Java 8, which runs no file of source, has its compiler in tools.jar, and knows no `--add-opens`. */
+/**
+ * Returns the container's start script. It must work on Java 8, which cannot run source files directly, keeps its
+ * compiler in tools.jar, and does not recognize `--add-opens`.
+ */
 const startScript = (inImage?: string): string => `set -e
 jars="${inImage ? `${inImage}/*:` : ''}/jars/*"
 [ -f /tmp/compiled ] || java ${quickStart.join(' ')} -cp "$JAVA_HOME/lib/tools.jar:$jars" com.sun.tools.javac.Main -proc:none -encoding UTF-8 -d /tmp /Main.java
@@ -72,7 +81,7 @@ export function jarServer({
   version,
   jars,
   megabytes,
-  port: usual,
+  port: containerPort,
   inImage,
   main,
   flags = [],
@@ -84,13 +93,13 @@ export function jarServer({
   const missing = (): [string, string][] =>
     Object.entries(jars).filter(([path]) => !existsSync(join(home(), basename(path))));
   const argumentsAt = (site: JarLaunchContext): string[] => [
-    // Pools of threads grow with the processors, beyond what a container may have.
+    // Thread pools scale with the processor count and could exceed the container's limits.
     ...[...quickStart, '-XX:ActiveProcessorCount=2', ...flags],
     ...Object.entries(properties(site)).map(([key, value]) => `-D${key}=${value}`),
   ];
   const serially = serialQueue();
 
-  /** The folder of the class `Main`: compiled once, and not at each start. */
+  /** Compiles the `Main` class, unless it is cached, and returns its folder. */
   const compiled = (command: string): Promise<string> =>
     cachedTemplate({
       of: [kind, digestOf([jars, main])],
@@ -117,8 +126,8 @@ export function jarServer({
       const { path: command } = await findJdk(name);
       const endpoint = { host: '127.0.0.1', port };
       group?.listens('peer', endpoint);
-      const ways = group?.members.filter((id) => id !== group.id).map((id) => group.reach(id, 'peer'));
-      const peers = (await Promise.all(ways ?? [])).map((way) => `${way.host}:${way.port}`);
+      const links = group?.members.filter((id) => id !== group.id).map((id) => group.reach(id, 'peer'));
+      const peers = (await Promise.all(links ?? [])).map((link) => `${link.host}:${link.port}`);
       const path = [await unlessAborted(signal, compiled(command)), join(home(), '*')].join(delimiter);
       return { command, args: [...argumentsAt({ ...endpoint, folder: '.', peers }), '-cp', path, 'Main'], endpoint };
     },
@@ -127,11 +136,13 @@ export function jarServer({
   return {
     admin: admin,
     executable: program,
-    container(_own, group) {
-      const peers = [...(group?.addresses ?? [])].flatMap(([id, host]) => (id === group?.id ? [] : `${host}:${usual}`));
+    container(_secret, group) {
+      const peers = [...(group?.addresses ?? [])].flatMap(([id, host]) =>
+        id === group?.id ? [] : `${host}:${containerPort}`,
+      );
       return {
-        port: usual,
-        command: ['sh', '/start.sh', ...argumentsAt({ host: '0.0.0.0', port: usual, folder: '/tmp', peers })],
+        port: containerPort,
+        command: ['sh', '/start.sh', ...argumentsAt({ host: '0.0.0.0', port: containerPort, folder: '/tmp', peers })],
         files: [
           { target: '/Main.java', content: main },
           { target: '/start.sh', content: startScript(inImage) },
@@ -141,10 +152,13 @@ export function jarServer({
       };
     },
     fetch(signal, progress) {
-      const words = text(`Fetching ${name} (${megabytes} MB, once)`, `正在下载 ${name}（${megabytes} MB，仅此一次）`);
-      // One after the other: the second server of a group finds all there.
+      const message = text(
+        `Downloading ${name} (${megabytes} MB, first use only)`,
+        `正在下载 ${name}（${megabytes} MB，仅此一次）`,
+      );
+      // Downloads run one at a time, so the second server of a cluster finds the JARs already cached.
       const fetched = serially(() =>
-        fetchJars(Object.fromEntries(missing()), home(), signal, (fraction) => progress({ text: words, fraction })),
+        fetchJars(Object.fromEntries(missing()), home(), signal, (fraction) => progress({ text: message, fraction })),
       );
       return unlessAborted(signal, fetched);
     },

@@ -1,8 +1,11 @@
-/** Servers that refuse to run as root run as somebody with fewer rights. */
+/** Finds an unprivileged account for servers that refuse to run as root. */
 import { readFile } from 'node:fs/promises';
 import type { Account } from './executable.ts';
 
-/** The account of the first of these names that this machine has, when we are root; otherwise our own, undefined. */
+/**
+ * Returns the first of the named accounts that exists, or undefined if none exists or this process is not running as
+ * root.
+ */
 export async function accountFor(...names: readonly string[]): Promise<Account | undefined> {
   if (process.getuid?.() !== 0) return undefined;
   const lines = (await readFile('/etc/passwd', 'utf8')).split('\n').map((line) => line.split(':'));

@@ -1,4 +1,6 @@
-/** Carries a run's connections to an external server, so that they can be distinguished from everyone else's. */
+/**
+ * Relays a run's connections to an external server, so that they can be distinguished from other clients' connections.
+ */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import type { Address } from '../../network/link.ts';

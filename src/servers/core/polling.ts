@@ -4,14 +4,15 @@ import { NoResponseError } from '../../platform/timeouts.ts';
 import type { ConnectionListener, Observation } from './admin.ts';
 import { reconnectPauseMs, reconnectTimeoutMs } from './reconnecting-observer.ts';
 
-/** Between two readings, ms. */
+/** Milliseconds between reads. */
 const pause = 100;
-/** A single failure only delays a reading: the next one uses a new connection. */
+/** A single failure only delays the result, because the next read uses a new connection. */
 const failuresUntilLost = 2;
 
 /**
  * Retries a read that opens a new connection when the previous one has broken.
- * @throws NoResponseError if the server stays unreachable; the read's own error once the signal has aborted
+ * @throws NoResponseError if the server stays unreachable.
+ * @throws the read's own error if the signal has aborted.
  */
 export async function readWithRetries(read: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
   for (const deadline = performance.now() + reconnectTimeoutMs; ; await delay(reconnectPauseMs)) {
@@ -25,7 +26,9 @@ export async function readWithRetries(read: () => Promise<unknown>, signal: Abor
   }
 }
 
-/** Pauses and reads, until the signal aborts. Failures are ignored, because a frozen or busy server may answer later. */
+/**
+ * Calls `read` after each pause until the signal aborts. Ignores failures, because a frozen or busy server may recover.
+ */
 export async function repeatUntilAborted(signal: AbortSignal, ms: number, read: () => Promise<void>): Promise<void> {
   while (!signal.aborted) {
     await delay(ms, undefined, { signal }).catch(() => {});
@@ -33,7 +36,10 @@ export async function repeatUntilAborted(signal: AbortSignal, ms: number, read: 
   }
 }
 
-/** Reads now and then again and again, one reading after the other. @throws what the first one throws */
+/**
+ * Calls `read` immediately and then periodically. Reads never overlap.
+ * @throws if the first read fails.
+ */
 export async function poll(
   read: (signal: AbortSignal) => Promise<void>,
   onConnection?: ConnectionListener,

@@ -8,7 +8,7 @@ export type OpenObservation = (saw: (seen: ObservedState) => void, onBroken: () 
 
 export interface ReconnectOptions {
   readonly onConnection?: ConnectionListener | undefined;
-  /** The event for a key that disappeared while the observer was disconnected. By default its cause is 'seen'. */
+  /** Creates the event for a key that disappeared while the observer was disconnected. The default cause is 'seen'. */
   readonly removalOf?: (last: ObservedState) => ObservedState;
 }
 
@@ -112,9 +112,9 @@ class ReconnectingObservation implements Observation {
 }
 
 /**
- * Starts an observation and reconnects it until it is closed. After reconnecting it reports the current state, including
- * keys that have disappeared. Intermediate changes are lost.
- * @throws what `begin` throws the first time
+ * Starts an observation and reconnects it until it is closed. After reconnecting, it reports the current state,
+ * including keys that have disappeared. Intermediate changes are lost.
+ * @throws if the first call to `begin` fails.
  */
 export function observeWithReconnect(
   begin: OpenObservation,

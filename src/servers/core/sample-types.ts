@@ -10,7 +10,7 @@ export interface RedisEntry extends RedisKey {
   readonly type: string;
   /** Null when the key has no expiry. */
   readonly ttlMs: number | null;
-  /** The beginning of a string. */
+  /** The first part of a string value. */
   readonly value?: string;
   /** The fields of a small hash, or the members and scores of a small sorted set. */
   readonly fields?: Readonly<Record<string, string>>;
@@ -40,19 +40,22 @@ export interface ZooKeeperSample {
   readonly complete: boolean;
 }
 
-/** A session that has a transaction, runs a statement or holds an advisory lock. The sampler's own session is excluded. */
+/**
+ * A session that has an open transaction, is running a statement or holds an advisory lock. Excludes the sampler's own
+ * session.
+ */
 export interface SampledSession {
   /** The Postgres backend pid or MariaDB thread ID. */
   readonly id: string;
-  /** The application name, or else the user. */
+  /** The application name, or the username if there is none. */
   readonly name: string;
-  /** 'unknown' when the account may not read the session's state. */
+  /** 'unknown' if the account lacks permission to read the session's state. */
   readonly state: 'active' | 'idle-in-transaction' | 'idle' | 'unknown';
   /** The current or last statement; empty when unknown. */
   readonly statement: string;
   readonly transactionAge: number | undefined;
   readonly stateAge: number | undefined;
-  /** Tables on which it holds write or row locks. */
+  /** Tables on which the session holds write or row locks. */
   readonly tables: readonly string[];
   readonly wait?: {
     readonly type: 'row' | 'table' | 'advisory' | 'other';
@@ -66,7 +69,7 @@ export interface SampledPrepared {
   readonly gid: string;
   readonly age: number | undefined;
   readonly tables: readonly string[];
-  /** MariaDB: the session that is still attached to the XA branch, where known. */
+  /** The session that is still attached to the XA branch, if known. MariaDB only. */
   readonly session?: string;
 }
 
@@ -89,10 +92,10 @@ export interface SqlSample {
 
 export type Sample = RedisSample | ZooKeeperSample | SqlSample;
 
-/** Tells a Redis or ZooKeeper sampler what to read. ZooKeeper paths use database 0. */
+/** Selects the keys that a Redis or ZooKeeper sampler reads. ZooKeeper paths use database 0. */
 export interface SampleScope {
   /** Keys to read in every sample. */
   tracked(): readonly RedisKey[];
-  /** Judges a key by its name alone. 'likely' keys are read first, and 'ignored' keys never. */
+  /** Classifies a key by its name alone. 'likely' keys are read first, and 'ignored' keys are never read. */
   priority(key: string): 'declared' | 'likely' | 'possible' | 'ignored';
 }

@@ -3,7 +3,7 @@ import type { Text } from '../../protocol/text.ts';
 import type { Sample, SampleScope } from './sample-types.ts';
 import type { SecureEndpoint } from './tls-socket.ts';
 
-/** Statements are cut to this many characters. */
+/** Statements are truncated to this many characters. */
 export const maxStatementLength = 2000;
 
 export interface Limitation {
@@ -24,9 +24,11 @@ export interface Sampler {
   readonly version: string;
   /** True until an incremental scan has covered the server once. */
   readonly inFirstPass?: boolean;
-  /** How long a caller that waits for the first pass must pause before the next sample, to spare the server. */
+  /**
+   * Minimum pause before the next sample while a caller is waiting for the first pass. Limits the load on the server.
+   */
   readonly scanPauseMs?: number;
-  /** Work before each `read` that does not count towards the sample's time span. */
+  /** Runs before each `read`. Its duration does not count toward the sample's time span. */
   prepare?(): Promise<void>;
   read(): Promise<Sample>;
   limitations(): Limitation[];

@@ -11,6 +11,9 @@ export interface ServerDefinition<Admin extends ServerAdmin = ServerAdmin> {
   readonly executable: ServerExecutable;
   /** Configures the server's image. */
   readonly container: ContainerFactory;
-  /** Downloads additional files, unless they are cached. @throws HumanError 'not-fetched' */
+  /**
+   * Downloads additional files, unless they are cached.
+   * @throws HumanError 'not-fetched' if a download fails.
+   */
   fetch?(signal: AbortSignal, progress: (progress: { text: Text; fraction: number }) => void): Promise<void>;
 }

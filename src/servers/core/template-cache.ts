@@ -1,7 +1,7 @@
 /**
- * Data directories that are prepared once for each version of a server and then copied: making one takes seconds, a copy some
- * tens of milliseconds. Two that prepare at once do no harm: each works apart, and the first to rename its result into place
- * has won.
+ * Caches one template data directory per server version. Initializing a directory takes seconds, while copying it takes
+ * tens of milliseconds. Concurrent initialization is safe, because each process works in its own folder and the first
+ * to rename its result into place wins.
  */
 import { randomBytes } from 'node:crypto';
 import { chown, cp, mkdir, readdir, rename, rm } from 'node:fs/promises';
@@ -13,21 +13,27 @@ import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
 import type { Account } from './executable.ts';
 
-/** How a folder is prepared. */
+/** Instructions for building and loading a template. */
 export interface Preparation<Prepared> {
-  /** Names it in the cache: the server and its version. */
+  /** The cache key, made up of the server type and version. */
   readonly of: readonly [kind: string, version: string];
-  /** Who is to own what is in it. */
+  /** The account that will own the files. */
   readonly account: Account | undefined;
-  /** Reads what is there. @throws when it is not whole */
+  /**
+   * Loads an existing template.
+   * @throws if the template is missing or incomplete.
+   */
   load(folder: string): Promise<Prepared>;
-  /** Fills an empty folder, which belongs to the account. */
+  /** Builds the template in an empty folder owned by `account`. */
   make(folder: string): Promise<void>;
 }
 
 const preparing = new Map<string, Promise<unknown>>();
 
-/** The prepared folder, made when there is none yet. @throws what `make` throws */
+/**
+ * Loads a template, building it first if it is not cached.
+ * @throws if `make` fails.
+ */
 export function cachedTemplate<Prepared>(preparation: Preparation<Prepared>): Promise<Prepared> {
   const { of, account, load } = preparation;
   const [kind, version] = of;
@@ -36,7 +42,7 @@ export function cachedTemplate<Prepared>(preparation: Preparation<Prepared>): Pr
   if (known) return known;
   const folder = load(path).catch(() => make(path, preparation));
   preparing.set(path, folder);
-  // Not kept: the folder may be removed while we run.
+  // The result is not memoized, because the folder may be deleted while this process is running.
   folder.finally(() => preparing.delete(path)).catch(() => {});
   return folder;
 }
@@ -53,20 +59,23 @@ async function make<Prepared>(path: string, { of, account, load, make }: Prepara
   return load(path);
 }
 
-/** Copies into the cache beside the final place first, which may be on another disk, and renames: all of it or nothing. */
+/**
+ * Adds a template to the cache atomically. The cache may be on another disk, so the files are first copied next to
+ * their destination and then renamed.
+ */
 async function publish(work: string, path: string, load: (folder: string) => Promise<unknown>): Promise<void> {
-  const near = `${path}.${randomBytes(6).toString('hex')}`;
+  const staging = `${path}.${randomBytes(6).toString('hex')}`;
   try {
-    await mkdir(near, { recursive: true, mode: 0o700 });
-    for (const name of await readdir(work)) await copyTree(join(work, name), join(near, name));
-    // What is there is either half removed, or just as good and made by somebody else meanwhile.
+    await mkdir(staging, { recursive: true, mode: 0o700 });
+    for (const name of await readdir(work)) await copyTree(join(work, name), join(staging, name));
+    // An existing folder is either partly deleted, or an equivalent template that another process has just built.
     if (!(await load(path).catch(() => undefined))) await rm(path, { recursive: true, force: true });
-    await rename(near, path);
+    await rename(staging, path);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code !== 'ENOTEMPTY' && code !== 'EEXIST' && code !== 'EPERM') throw error;
   } finally {
-    await rm(near, { recursive: true, force: true });
+    await rm(staging, { recursive: true, force: true });
   }
 }
 
@@ -76,14 +85,17 @@ export async function copyTree(from: string, to: string, signal?: AbortSignal): 
   else await runCommand('cp', ['-Rp', from, to], { timeout: 60_000, ...(signal && { signal }) });
 }
 
-/** The program that makes a server's data directory has failed. @param command to try by hand */
+/**
+ * Creates the error for a failed attempt to initialize a data directory.
+ * @param command The command that the user can run manually.
+ */
 export function templateError(code: string, name: string, command: string, cause: unknown): HumanError {
   const { stderr = '', message = '' } = cause as { stderr?: string; message?: string };
-  const said = stderr.trim() || message;
+  const output = stderr.trim() || message;
   return new HumanError(
     code,
-    text(`${name}'s data directory could not be prepared: ${said}`, `无法初始化 ${name} 数据目录：${said}`),
-    text(`Try by hand: ${command}`, `可手动尝试：${command}`),
+    text(`Could not initialize the ${name} data directory: ${output}`, `无法初始化 ${name} 数据目录：${output}`),
+    text(`Try running the command manually: ${command}`, `可手动尝试：${command}`),
     { cause },
   );
 }

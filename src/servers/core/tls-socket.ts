@@ -26,7 +26,7 @@ export function tlsOptions(host: string, { verify, ...certificates }: TlsSetting
   };
 }
 
-/** `onReady` runs once the connection is open and, with TLS, the certificate is accepted. */
+/** Opens a socket, and calls `onReady` once it is connected and any TLS certificate has been accepted. */
 export function openSocket({ host, port, tls }: SecureEndpoint, onReady: () => void): Socket {
   const socket = tls ? connectTls({ ...tlsOptions(host, tls), port }, onReady) : connect({ host, port }, onReady);
   return socket.setNoDelay();

@@ -1,14 +1,15 @@
-/** How old a server may be for a lab. */
+/** Minimum server versions for labs. */
 import type { ServerKind } from '../../protocol/server-kinds.ts';
 
 /**
- * What every lab needs, for what we ask servers ourselves: of Postgres, snapshots as `pg_current_snapshot` tells them and
- * `DROP DATABASE … WITH (FORCE)`. Source: https://postgresql.org/docs/13/sql-dropdatabase.html, and
- * commit 4c04be9 of Postgres, "Introduce xid8-based functions to replace txid_XXX"
+ * Minimum versions required by Distributed Lab's own queries, and therefore by every lab. Postgres must support
+ * `pg_current_snapshot` and `DROP DATABASE … WITH (FORCE)`.
+ * Sources: https://postgresql.org/docs/13/sql-dropdatabase.html and Postgres commit 4c04be9, "Introduce xid8-based
+ * functions to replace txid_XXX".
  */
 export const oldestVersions: Readonly<Partial<Record<ServerKind, string>>> = { postgres: '13' };
 
-/** Whether '6.0.16' is older than '6.2'. A version that is not known is not taken for an old one. */
+/** Compares versions numerically, so '6.0.16' is older than '6.2'. Returns false if the version is unknown. */
 export function isOlder(version: string, than: string): boolean {
   return version !== '' && version.localeCompare(than, 'en', { numeric: true }) < 0;
 }

@@ -21,7 +21,7 @@ function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly vers
   );
 }
 
-/** Databases that are not the system's. */
+/** Lists all databases except the system databases. */
 async function databases(client: Connection): Promise<string[]> {
   const system = `('mysql', 'sys', 'information_schema', 'performance_schema')`;
   const rows = await rowsOf<{ name: string }>(
@@ -31,7 +31,10 @@ async function databases(client: Connection): Promise<string[]> {
   return rows.map(({ name }) => name);
 }
 
-/** Ends all connections but observers', first of all: what one has prepared nobody else can end while it is open. */
+/**
+ * Wipes the server. First kills the lab's connections, except observers, because a prepared branch cannot be rolled
+ * back from another connection while its own connection is open.
+ */
 async function reset(endpoint: Endpoint): Promise<void> {
   await withMariaDb({ ...endpoint, database: 'mysql' }, async (client) => {
     const others = await rowsOf<{ id: number }>(
@@ -39,7 +42,7 @@ async function reset(endpoint: Endpoint): Promise<void> {
       `SELECT id FROM information_schema.processlist
        WHERE id <> CONNECTION_ID() AND user = SUBSTRING_INDEX(USER(), '@', 1) AND IS_USED_LOCK(${observerLock('id')}) IS NULL`,
     );
-    // It may just have ended by itself.
+    // The connection may have just closed.
     for (const { id } of others) await client.query(`KILL ${id}`).catch(() => {});
     await rollBackPrepared(client);
     for (const name of await databases(client)) await client.query('DROP DATABASE ??', [name]);
@@ -67,7 +70,7 @@ async function fingerprint(endpoint: Endpoint): Promise<string> {
   });
 }
 
-/** MariaDB: all databases of one server but the system's, and what is prepared there. */
+/** Manages a MariaDB server's non-system databases and prepared XA branches. */
 export const mariaDbAdmin: ServerAdmin = {
   kind: 'mariadb',
   ready,

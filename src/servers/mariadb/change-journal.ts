@@ -1,4 +1,4 @@
-/** The journal in which a lab's triggers write down each change of its tables. */
+/** Reads the journal in which a lab's triggers record every change to the lab's tables. */
 import type { Connection } from 'mysql2/promise';
 import type { ObservedState } from '../core/admin.ts';
 import { rowsOf } from './connection.ts';
@@ -12,16 +12,19 @@ interface Entry {
   readonly value: string | null;
 }
 
-/** What has been committed since the last time. */
+/** The changes committed since the previous read. */
 export interface Changes {
   readonly seen: readonly ObservedState[];
-  /** Some of it was made before the last time already, and kept back until now. */
+  /** True if any change was made before the previous read but committed after it. */
   readonly held: boolean;
 }
 
 export class Journal {
   readonly #client: Connection;
-  /** An entry is numbered when its change is made, and seen when that is committed, which may be much later. */
+  /**
+   * Sequence numbers already read. An entry is numbered when the change is made, but becomes visible only on commit,
+   * which may be much later.
+   */
   readonly #read = new Set<number>();
   #last = performance.now();
 
@@ -29,10 +32,10 @@ export class Journal {
     this.#client = client;
   }
 
-  /** The journal from now on; undefined: the lab keeps none. */
+  /** Opens the journal, skipping existing entries. Returns undefined if the lab has no journal. */
   static async open(client: Connection): Promise<Journal | undefined> {
-    const there = await rowsOf(client, `SHOW TABLES LIKE 'distributed\\_lab\\_journal'`);
-    if (there.length === 0) return undefined;
+    const tables = await rowsOf(client, `SHOW TABLES LIKE 'distributed\\_lab\\_journal'`);
+    if (tables.length === 0) return undefined;
     const journal = new Journal(client);
     await journal.read();
     return journal;

@@ -1,4 +1,4 @@
-/** One connection to a MariaDB, for the lab's own use: every wait is limited. */
+/** MariaDB connections with timeouts, for Distributed Lab's own queries. */
 import { connect, type Socket } from 'node:net';
 import type { Connection, ConnectionOptions, RowDataPacket } from 'mysql2/promise';
 import { withResource } from '../../platform/close-resource.ts';
@@ -17,8 +17,8 @@ function sslOptions(host: string, port: number, { verify, ...certificates }: Tls
 }
 
 /**
- * Connects once. The caller ends it with {@link disconnect}.
- * @throws the socket's or the server's error
+ * Connects without retrying. The caller must close the connection with {@link disconnect}.
+ * @throws the socket or server error if the connection fails.
  */
 export async function connectMariaDb({
   host,
@@ -44,28 +44,31 @@ export async function connectMariaDb({
     ...(password === undefined ? {} : { password }),
     ...(database === undefined ? {} : { database }),
   });
-  // A broken connection shows in the query that is under way, or in the next one.
+  // A connection error surfaces in the current query or the next one.
   client.on('error', () => {});
   return client;
 }
 
-/** The rows of a statement. @throws the server's error, or 'no answer' after a few seconds */
+/**
+ * Runs a statement and returns its rows.
+ * @throws the server's error if the statement fails, or NoResponseError if it times out.
+ */
 export async function rowsOf<Row>(
   client: Connection,
   statement: string,
   values: readonly (string | number)[] = [],
 ): Promise<Row[]> {
-  const answer = client.query<RowDataPacket[]>(statement, [...values]);
-  const [rows] = await within(limit, answer);
+  const response = client.query<RowDataPacket[]>(statement, [...values]);
+  const [rows] = await within(limit, response);
   return rows as Row[];
 }
 
-/** Runs `use` over a connection of its own. */
+/** Runs `use` on a dedicated connection. */
 export function withMariaDb<T>(endpoint: Endpoint, use: (client: Connection) => Promise<T>): Promise<T> {
   return withResource(connectMariaDb(endpoint), disconnect, use);
 }
 
-/** Says goodbye, but does not wait for a server that is frozen. */
+/** Closes the connection gracefully, but does not wait for a frozen server. */
 export async function disconnect(client: Connection): Promise<void> {
   await within(500, client.end()).catch(() => client.destroy());
   // mysql2 only half-closes the socket, which stays open for as long as a frozen server does not close its side.

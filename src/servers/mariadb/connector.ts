@@ -1,4 +1,4 @@
-/** A MariaDB as a service's code is handed it, through `mysql2`: each statement is told to the tracer, and none is ever sent twice. */
+/** The `mysql2`-based MariaDB client passed to the code under test. Every statement is traced and is never retried. */
 import type { Connection, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
 import {
   connectDatabase,
@@ -11,20 +11,20 @@ import type { Tracer } from '../../instrumentation/tracer.ts';
 import type { Database } from '../../learner-api/api.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
 
-/** Of the state that a server tells with each answer that has no rows: a transaction is open. */
+/** The server status flag for an open transaction. The status comes with every response that has no result set. */
 const inTransaction = 1;
 
 const open = new WeakSet<Connection>();
 
 const driver: SqlDriver<Connection> = {
   async open({ host, port, user, password, database }, { name }) {
-    // Loaded by the clients that need it.
+    // Imported lazily, so that only the clients that use MariaDB load the driver.
     const { createConnection } = (await import('mysql2/promise')).default;
     const access = Object.fromEntries(Object.entries({ user, password, database }).filter(([, value]) => value));
     const client = await createConnection({ host, port, ...access, disableEval: true, dateStrings: true });
-    // A broken connection shows in the statement that is under way, or in the next one.
+    // A connection error surfaces in the current statement or the next one.
     client.on('error', () => {});
-    // For the triggers of a lab that write down who has changed a row.
+    // A lab's triggers read this variable to record which client changed a row.
     await client.query('SET @distributed_lab_client = ?', [name]);
     return client;
   },
@@ -41,11 +41,12 @@ function runStatement<Row>(
   return tracer.command<StatementResult<Row>>(
     { operation: 'mariadb.query', service, args: [statement, ...values], line, told: recordedRows },
     async () => {
-      // Signed, for the server knows no names of connections, and is asked who waits for whom.
-      const signed = `/* ${tracer.name} */ ${statement}`;
-      const [answer] = await client.query<RowDataPacket[] | ResultSetHeader>(signed, [...values] as string[]);
-      if (Array.isArray(answer)) return { rows: answer as Row[], rowCount: answer.length, command: '' };
-      const { serverStatus = 0, affectedRows } = answer as ResultSetHeader & { readonly serverStatus?: number };
+      // MariaDB has no connection names, so the observer uses this comment to identify clients that are waiting for
+      // locks.
+      const tagged = `/* ${tracer.name} */ ${statement}`;
+      const [response] = await client.query<RowDataPacket[] | ResultSetHeader>(tagged, [...values] as string[]);
+      if (Array.isArray(response)) return { rows: response as Row[], rowCount: response.length, command: '' };
+      const { serverStatus = 0, affectedRows } = response as ResultSetHeader & { readonly serverStatus?: number };
       if (serverStatus & inTransaction) open.add(client);
       else open.delete(client);
       return { rows: [], rowCount: affectedRows, command: '' };
@@ -53,7 +54,10 @@ function runStatement<Row>(
   );
 }
 
-/** One of its sessions is made at once, so that a database that cannot be reached is known from the start. @throws the connection's error */
+/**
+ * Connects to the database. Opens one session immediately, so that an unreachable server is detected at startup.
+ * @throws if the connection fails.
+ */
 export function connect(link: ClientLink, tracer: Tracer, service: string): Promise<Database> {
   return connectDatabase(driver, link, tracer, service);
 }

@@ -11,16 +11,16 @@ import { cachedTemplate, copyTree, templateError } from '../core/template-cache.
 import { installArguments, platformArguments, usualPaths } from './installation.ts';
 
 /**
- * What differs from MariaDB's defaults, in a process and in a container: less memory, as labs hold a few rows. What a commit
- * costs on the disk stays as it is.
+ * Overrides of MariaDB's defaults, for both local processes and containers. They reduce memory use, since labs store
+ * only a few rows, but do not change the disk cost of a commit.
  */
 export const mariaDbArguments: readonly string[] = [
   '--skip-name-resolve',
   '--performance-schema=OFF',
   '--innodb-buffer-pool-size=32M',
   '--innodb-log-file-size=16M',
-  // As they are by default, 8 TB of addresses for a pool that may grow and io_uring, a whole machine went down when the server
-  // was frozen and killed in a container (Linux 7.3, cgroup v1).
+  // By default, MariaDB reserves 8 TB of address space for buffer pool growth and uses io_uring. With those defaults,
+  // freezing and then killing the server in a container can crash the host (seen on Linux 7.3 with cgroup v1).
   '--loose-innodb-buffer-pool-size-max=32M',
   '--innodb-use-native-aio=OFF',
 ];
@@ -40,7 +40,7 @@ const origin: InstallSource = {
   home: 'https://mariadb.org/download/',
 };
 
-/** The server, with the program that makes its data directory; packages put the two into different folders. */
+/** Finds the server and the program that initializes its data directory. Packages install them in different folders. */
 async function programs(): Promise<{ readonly server: string; readonly install: string }> {
   const find = (name: string): Promise<string | undefined> => firstExecutable([...onPath(name), ...usualPaths(name)]);
   const [server, install] = await Promise.all([find('mariadbd'), find('mariadb-install-db')]);
@@ -52,7 +52,10 @@ async function versionOf(server: string): Promise<string> {
   return /Ver ([\d.]+)/.exec(await outputOf(server, ['--version']))?.[1] ?? '';
 }
 
-/** @throws HumanError 'install-db-failed' */
+/**
+ * Returns the path of the template data directory.
+ * @throws HumanError 'install-db-failed' if the directory cannot be initialized.
+ */
 async function preparedData(server: string, install: string, account: Account | undefined): Promise<string> {
   const version = `${await versionOf(server)}-${Math.round((await stat(server)).mtimeMs)}`;
   return cachedTemplate({
@@ -73,7 +76,10 @@ async function preparedData(server: string, install: string, account: Account | 
   });
 }
 
-/** Replaces the initial accounts with 'lab'. One statement a line, as `--init-file` wants them; it runs at each start. */
+/**
+ * Returns SQL that replaces the initial accounts with 'lab' at every startup. `--init-file` requires one statement per
+ * line.
+ */
 function users(password: string, purpose: Purpose): string {
   // In a sandbox, accounts that were created later survive a restart.
   const unwanted = purpose === 'sandbox' ? `User IN ('', 'root', 'lab')` : `User <> 'mariadb.sys'`;
@@ -88,7 +94,7 @@ function users(password: string, purpose: Purpose): string {
     .join('');
 }
 
-/** `mariadbd` on a copy of a data directory that was prepared once. */
+/** Runs `mariadbd` on a copy of the template data directory. */
 export const mariaDbExecutable: ServerExecutable = {
   origin,
 
@@ -110,7 +116,7 @@ export const mariaDbExecutable: ServerExecutable = {
       await rename(`${data}.part`, data);
     }
     const args = [
-      // First, or it is not understood.
+      // This option is recognized only as the first argument.
       '--no-defaults',
       ...mariaDbArguments,
       `--datadir=${data}`,

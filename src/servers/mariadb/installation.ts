@@ -3,7 +3,10 @@ import { realpath } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { inHomebrew, inProgramFiles } from '../../platform/executables/find-executable.ts';
 
-/** Paths to try for a program that is not on the PATH. Neither the MSI installer nor a versioned formula adds it there. */
+/**
+ * Returns the paths to try if a program is not on the PATH. The MSI installer and versioned Homebrew formulas do not
+ * add it.
+ */
 export function usualPaths(program: string, platform: NodeJS.Platform = process.platform): string[] {
   if (platform === 'win32') return [inProgramFiles(`MariaDB*/bin/${program}.exe`)];
   const folders = ['/usr/sbin', '/usr/libexec', '/usr/bin', ...inHomebrew('bin'), ...inHomebrew('opt/mariadb*/bin')];
@@ -11,7 +14,8 @@ export function usualPaths(program: string, platform: NodeJS.Platform = process.
 }
 
 /**
- * Arguments of `mariadb-install-db`. On Windows it is a different program, which rejects the shell script's other options.
+ * Returns the arguments for `mariadb-install-db`. On Windows it is a different program, which rejects the shell
+ * script's other options.
  * Source: https://mariadb.com/kb/en/mysql_install_dbexe, and sql/mysql_install_db.cc in MariaDB/server
  */
 export async function installArguments(
@@ -32,7 +36,7 @@ export async function installArguments(
   ];
 }
 
-/** Arguments of `mariadbd`. */
+/** Returns the platform-specific arguments for `mariadbd`. */
 export function platformArguments(platform: NodeJS.Platform = process.platform): string[] {
   // Without this option, startup errors go to a file instead of standard error.
   if (platform === 'win32') return ['--console'];

@@ -1,4 +1,4 @@
-/** Who waits for whom in a MariaDB. */
+/** Reads which MariaDB sessions are waiting for locks, and what is blocking them. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection } from 'mysql2/promise';
 import type { ObservedState } from '../core/admin.ts';
@@ -8,10 +8,10 @@ import type { Branch } from './xa-branches.ts';
 export interface LockWait {
   readonly pid: number;
   readonly table: string;
-  /** Of the row, as the lock names it: "'ann'". */
+  /** The row's key as it appears in the lock data, such as "'ann'". */
   readonly row: string | null;
   readonly type: 'RECORD' | 'TABLE';
-  /** 0 for a prepared branch whose session has ended. */
+  /** Thread ID of the blocking session, or 0 for a prepared branch whose session has ended. */
   readonly blocker: number;
   readonly blockingTransaction: string;
 }
@@ -19,7 +19,7 @@ export interface LockWait {
 interface Running {
   readonly pid: number;
   readonly statement: string;
-  /** ms */
+  /** Milliseconds since the statement started. */
   readonly since: number;
 }
 
@@ -37,7 +37,7 @@ JOIN information_schema.innodb_trx b ON b.trx_id = w.blocking_trx_id AND b.trx_l
 JOIN information_schema.innodb_locks l ON l.lock_id = w.requested_lock_id
 ORDER BY pid`;
 
-/** InnoDB answers anew about waits only when nobody has asked for so long, ms. */
+/** InnoDB refreshes its cached lock information only after it has gone unread for this many milliseconds. */
 export const innoDbCacheMs = 105;
 
 /** Removes the database and the quotes from InnoDB's name for a table. */
@@ -49,45 +49,45 @@ const runningQuery = `
 SELECT id AS pid, LEFT(info, 200) AS statement, time_ms AS since FROM information_schema.processlist
 WHERE command = 'Query' AND id <> CONNECTION_ID()`;
 
-/** Clients say who they are in a comment before each statement: the server knows no names of connections. */
-const signed = /^\/\* (\S+) \*\/ ?/;
+/** Matches the comment with the client's name that precedes each statement. MariaDB has no connection names. */
+const clientTag = /^\/\* (\S+) \*\/ ?/;
 
 export class LockWaits {
   readonly #client: Connection;
   #waiting: readonly LockWait[] = [];
-  #asked = Number.NEGATIVE_INFINITY;
+  #readAt = Number.NEGATIVE_INFINITY;
 
   constructor(client: Connection) {
     this.#client = client;
   }
 
   /**
-   * Sessions that wait for a row, under 'waiting/<client>'. The server does not say which branch a lock belongs to; it is told
-   * where only one is prepared.
-   * @param now whoever has begun to wait is to be told, too, and not only from the next time on
+   * Returns the sessions that are waiting for a row lock, keyed by 'waiting/<client>'. The server does not report which
+   * branch holds a lock, so the blocking branch is named only if exactly one branch is prepared.
+   * @param now Whether to wait for InnoDB's cache to refresh, so that the result includes waits that have just begun.
    */
   async read(branches: readonly Branch[], now: boolean): Promise<ObservedState[]> {
     const running = await rowsOf<Running>(this.#client, runningQuery);
     if (running.length === 0) return [];
-    const left = this.#asked + innoDbCacheMs - performance.now();
+    const left = this.#readAt + innoDbCacheMs - performance.now();
     if (left > 0 && now) await delay(left);
     if (left <= 0 || now) {
       this.#waiting = await rowsOf<LockWait>(this.#client, waitsQuery);
-      this.#asked = performance.now();
+      this.#readAt = performance.now();
     }
     const [only, another] = branches;
-    // Whose statement is over does not wait, whatever InnoDB still says.
+    // A session whose statement has finished is no longer waiting, even if InnoDB's cache still lists it.
     const waits = this.#waiting.flatMap((wait) => {
       const own = running.find(({ pid }) => pid === wait.pid);
       return own ? [{ ...wait, ...own }] : [];
     });
-    const byClient = Map.groupBy(waits, ({ statement, pid }) => signed.exec(statement)?.[1] ?? String(pid));
+    const byClient = Map.groupBy(waits, ({ statement, pid }) => clientTag.exec(statement)?.[1] ?? String(pid));
     return Array.from(byClient, ([name, own]): ObservedState => {
       const value = own.map(({ pid, statement, table, row, blocker }) => ({
         pid,
         for: [tableName(table), row?.replaceAll("'", '')].filter(Boolean).join('/'),
         blockedBy: [only && !another ? { prepared: only.id } : { pid: blocker, name: '' }],
-        statement: statement.replace(signed, ''),
+        statement: statement.replace(clientTag, ''),
       }));
       const age = Math.max(...own.map(({ since }) => since)) * 1e6;
       return {

@@ -1,4 +1,4 @@
-/** What a MariaDB says of the rows of its tables, of the branches that are prepared, and of who waits for whom. It pushes nothing. */
+/** Polls MariaDB for table rows, prepared branches and lock waits. The server has no change notifications. */
 import type { Connection } from 'mysql2/promise';
 import { closeOnError } from '../../platform/close-resource.ts';
 import { serialQueue } from '../../platform/serial-queue.ts';
@@ -11,10 +11,13 @@ import { LockWaits } from './lock-waits.ts';
 import { readRows } from './rows.ts';
 import { preparedBranches } from './xa-branches.ts';
 
-/** `XA RECOVER` does not say since when a branch is prepared: what is seen first is all there is. */
-const askEvery = 25;
+/** `XA RECOVER` does not report when a branch was prepared, so that time is only as precise as the polling interval. */
+const pollIntervalMs = 25;
 
-/** The named lock by which an observer's connection is known, as SQL: the server keeps no names of connections. */
+/**
+ * Returns a SQL expression for the named lock that identifies an observer's connection. MariaDB has no connection
+ * names.
+ */
 export function observerLock(id: string): string {
   return `CONCAT('distributed-lab-observer-', ${id})`;
 }
@@ -26,7 +29,7 @@ class MariaDbObserver implements Observation {
   readonly #closed = new AbortController();
   readonly #waits: LockWaits;
   #journal: Journal | undefined;
-  /** Rows that were there at the last look, and branches and waits that were told last, by key. */
+  /** The rows found by the last `look`, and the last reported branches and lock waits, by key. */
   #rows: ReadonlyMap<string, ObservedState> = new Map();
   #transactions: ReadonlyMap<string, ObservedState> = new Map();
   readonly #serially = serialQueue();
@@ -40,16 +43,16 @@ class MariaDbObserver implements Observation {
 
   async begin(): Promise<void> {
     await rowsOf(this.#client, `SELECT GET_LOCK(${observerLock('CONNECTION_ID()')}, 0)`);
-    // Each question is to see what has been committed by then.
+    // Each query must see the latest committed data.
     await rowsOf(this.#client, 'SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED');
     this.#journal = await Journal.open(this.#client);
     await this.look();
-    void repeatUntilAborted(this.#closed.signal, askEvery, () => this.#serially(() => this.#ask(false)));
+    void repeatUntilAborted(this.#closed.signal, pollIntervalMs, () => this.#serially(() => this.#poll(false)));
   }
 
   look(): Promise<void> {
     return this.#serially(async () => {
-      await this.#ask(true);
+      await this.#poll(true);
       const rows = new Map((await readRows(this.#client, this.#prefixes)).map((seen) => [seen.key, seen]));
       this.#report(...rows.values(), ...without(rows, this.#rows, 'seen'));
       this.#rows = rows;
@@ -61,8 +64,11 @@ class MariaDbObserver implements Observation {
     await disconnect(this.#client);
   }
 
-  /** Transactions are asked about first and told last: when a branch is said to have ended, its changes have been told. */
-  async #ask(all: boolean): Promise<void> {
+  /**
+   * Polls the server. Reads transactions first but reports them last, so a branch's changes are reported before its
+   * end.
+   */
+  async #poll(all: boolean): Promise<void> {
     const branches = await preparedBranches(this.#client);
     const prepared = branches.map(({ id }): ObservedState => {
       const value = JSON.stringify({ gid: id });
@@ -71,11 +77,12 @@ class MariaDbObserver implements Observation {
     const waits = await this.#waits.read(branches, all);
     const now = new Map([...prepared, ...waits].map((seen) => [seen.key, seen]));
     const changes = (await this.#journal?.read()) ?? { seen: [], held: false };
-    // The server does not say what became of a branch: its changes do, which were made before and are seen only now.
+    // The server does not report a branch's outcome. If earlier changes have only just become visible, the branch
+    // committed.
     const gone = without(now, this.#transactions, changes.held ? 'committed' : 'aborted');
-    const there = [...now.values()].filter(({ key, value }) => all || this.#transactions.get(key)?.value !== value);
+    const present = [...now.values()].filter(({ key, value }) => all || this.#transactions.get(key)?.value !== value);
     this.#transactions = now;
-    this.#report(...changes.seen, ...gone, ...there);
+    this.#report(...changes.seen, ...gone, ...present);
   }
 
   #report(...seen: readonly ObservedState[]): void {
@@ -83,7 +90,7 @@ class MariaDbObserver implements Observation {
   }
 }
 
-/** What was there before and is not now. */
+/** Returns removal events for the keys that are in `before` but not in `now`. */
 function without(
   now: ReadonlyMap<string, ObservedState>,
   before: ReadonlyMap<string, ObservedState>,
@@ -96,9 +103,10 @@ function without(
 }
 
 /**
- * Rows by their table and primary key ('account/ann'), as JSON, at a look. Where the lab keeps a journal (`distributed_lab_journal`,
- * written by triggers) each change of them is told as well, with who made it. Prepared branches are told under 'prepared/<id>',
- * sessions that wait for a row under 'waiting/<client>'. It is asked every 25 ms.
+ * Observes MariaDB by polling every 25 ms. Each call to `look` reports rows as JSON, keyed by table and primary key
+ * ('account/ann'). If the lab has a journal (`distributed_lab_journal`, written by triggers), every row change is also
+ * reported, along with the client that made it.
+ * Prepared branches are reported under 'prepared/<id>', and sessions waiting for a row lock under 'waiting/<client>'.
  */
 export const observeMariaDb: Observe = reconnecting(async (endpoint, prefixes, saw, onBroken) => {
   const client = await connectMariaDb(endpoint);

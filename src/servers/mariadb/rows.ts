@@ -1,9 +1,9 @@
-/** Rows of a MariaDB by their table and primary key. */
+/** Reads MariaDB rows, keyed by table and primary key. */
 import type { Connection } from 'mysql2/promise';
 import type { ObservedState } from '../core/admin.ts';
 import { rowsOf } from './connection.ts';
 
-/** At most so many rows of a table are told. */
+/** Maximum number of rows reported per table. */
 const limit = 1000;
 
 interface Column {
@@ -12,7 +12,7 @@ interface Column {
   readonly isKey: number;
 }
 
-/** All rows of the tables whose name begins with one of the prefixes; a table without a primary key is not observed. */
+/** Reads the rows of every table whose name starts with one of the prefixes. Skips tables without a primary key. */
 export async function readRows(client: Connection, prefixes: readonly string[]): Promise<ObservedState[]> {
   const columns = await rowsOf<Column>(
     client,

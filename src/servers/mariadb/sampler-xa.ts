@@ -1,6 +1,6 @@
-/** Matches XA branches with InnoDB transactions. MariaDB lists both, but does not say which belongs to which. */
+/** Matches XA branches with InnoDB transactions. MariaDB lists both, but does not link them. */
 
-/** The IDs of the prepared transactions in the output of SHOW ENGINE INNODB STATUS. */
+/** Extracts the IDs of prepared transactions from the output of SHOW ENGINE INNODB STATUS. */
 export function preparedTransactionIds(status: string): string[] {
   return Array.from(status.matchAll(/^---TRANSACTION (\d+), ACTIVE \(PREPARED\)/gm), ([, id = '']) => id);
 }
@@ -11,7 +11,7 @@ export class BranchMatcher {
   #unmatchedBranches: readonly string[] = [];
   #transactions: readonly string[] = [];
 
-  /** A branch and a transaction are matched when each is the only one without a match. */
+  /** Matches a branch with a transaction when they are the only unmatched pair. */
   update(branches: readonly string[], transactions: readonly string[]): void {
     for (const [transaction, branch] of this.#matched) {
       if (!branches.includes(branch) || !transactions.includes(transaction)) this.#matched.delete(transaction);
@@ -28,7 +28,7 @@ export class BranchMatcher {
     return this.#matched.get(transaction);
   }
 
-  /** The branches that a transaction may belong to; none if it is not prepared. */
+  /** Returns the branches that a transaction may belong to, or an empty list if it is not prepared. */
   candidates(transaction: string): readonly string[] {
     const branch = this.branchOf(transaction);
     if (branch) return [branch];

@@ -1,4 +1,4 @@
-/** Samples the InnoDB transactions, lock waits and prepared XA branches of a MariaDB. */
+/** Samples a MariaDB server's InnoDB transactions, lock waits and prepared XA branches. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection } from 'mysql2/promise';
 import { HumanError } from '../../protocol/errors.ts';
@@ -31,7 +31,7 @@ const threadsQuery = `
 SELECT id AS pid, user, command, state, LEFT(info, ${maxStatementLength}) AS statement, time_ms * 1e6 AS age
 FROM information_schema.processlist WHERE id <> CONNECTION_ID() ORDER BY id`;
 
-/** InnoDB reports whole seconds in the system's time zone, whatever the session's is. */
+/** InnoDB reports whole seconds in the system time zone, regardless of the session time zone. */
 const transactionsQuery = `
 SELECT CAST(trx_id AS CHAR) AS id, trx_mysql_thread_id AS pid, trx_state AS state,
   GREATEST(0, TIMESTAMPDIFF(MICROSECOND, trx_started, CONVERT_TZ(UTC_TIMESTAMP(6), '+00:00', 'SYSTEM'))) * 1e3 AS age
@@ -41,7 +41,7 @@ function isRunning({ command }: Thread): boolean {
   return ['Query', 'Execute', 'Bulk_execute'].includes(command);
 }
 
-/** InnoDB lists only the locks that something waits for. */
+/** Returns the tables on which `holder` is blocking another transaction. InnoDB lists only contended locks. */
 function contendedTables(waits: readonly LockWait[], holder: Transaction | undefined): string[] {
   const blocked = waits.filter((wait) => wait.blockingTransaction === holder?.id && wait.blocker === holder.pid);
   return [...new Set(blocked.map(({ table }) => tableName(table)))];
@@ -53,7 +53,7 @@ class MariaDbSampler implements Sampler {
   readonly #matcher = new BranchMatcher();
   #account = '';
   #privileged = true;
-  /** Starts at the time of connection, since a previous sampler may have read InnoDB's cache just before. */
+  /** Initially the connection time, since a previous sampler may have just read InnoDB's cache. */
   #innoDbReadAt = performance.now();
 
   constructor(client: Connection) {

@@ -1,12 +1,15 @@
-/** The branches of distributed transactions that a MariaDB has prepared. */
+/** Lists and rolls back MariaDB's prepared XA branches. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection } from 'mysql2/promise';
 import { rowsOf } from './connection.ts';
 
 export interface Branch {
-  /** The transaction and the branch, as people write them: 'order-1,7'; the transaction alone where the branch has no name. */
+  /**
+   * The global transaction ID and branch qualifier in readable form, such as 'order-1,7'. An empty qualifier is
+   * omitted.
+   */
   readonly id: string;
-  /** As a statement has it. */
+  /** The XID in the syntax of an XA statement. */
   readonly xid: string;
 }
 
@@ -29,18 +32,18 @@ export async function preparedBranches(client: Connection): Promise<Branch[]> {
   });
 }
 
-/** Rolls back all that is prepared. The connections that have prepared it are closed, or are just being closed. */
+/** Rolls back all prepared branches. The connections that prepared them must be closed or closing. */
 export async function rollBackPrepared(client: Connection): Promise<void> {
   for (let left = 500; ; left -= 1) {
     const branches = await preparedBranches(client);
     if (branches.length === 0) return;
     for (const { xid } of branches) {
-      // Of a branch that has changed nothing it says that it was rolled back.
+      // For a branch that made no changes, the server returns an error reporting that it was rolled back.
       await client.query(`XA ROLLBACK ${xid}`).catch((error: { readonly sqlState?: string }) => {
         if (left === 0 || !error.sqlState?.startsWith('XA')) throw error;
       });
     }
-    if (left === 0) throw new Error(`${branches[0]?.id} stays prepared.`);
+    if (left === 0) throw new Error(`Could not roll back the prepared XA branch ${branches[0]?.id}.`);
     await delay(10);
   }
 }

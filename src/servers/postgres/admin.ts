@@ -6,7 +6,7 @@ import { claimPostgres } from './external/claim.ts';
 import { observePostgres } from './observer.ts';
 import { fingerprint, wipeServer } from './stored-data.ts';
 
-/** SQLSTATE class 28 is a refused authorization, and 3D000 is an unknown database. */
+/** SQLSTATE class 28 means invalid authorization, and 3D000 means an unknown database. */
 const refusedLogin = /^(28|3D000)/;
 
 function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
@@ -23,7 +23,7 @@ function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly vers
 }
 
 async function reset(endpoint: Endpoint): Promise<void> {
-  // Fails where a client has changed the password, which a connection that was kept does not notice.
+  // A new connection fails if a client has changed the password. A pooled connection would not detect the change.
   await withPostgres(endpoint, async () => {});
   await withPooledPostgres(endpoint, (client) => wipeServer(endpoint, client));
 }
@@ -31,12 +31,12 @@ async function reset(endpoint: Endpoint): Promise<void> {
 function fill(endpoint: Endpoint, content: string): Promise<void> {
   return withPooledPostgres(endpoint, async (client) => {
     await client.query(content);
-    // A role or a search path that it has set.
+    // Discard any role or search path that the setup SQL has set.
     await client.query('DISCARD ALL');
   });
 }
 
-/** A role is the whole server's, and a reset drops it only from a server of ours. */
+/** Creates a login role. Roles are server-wide, and a reset drops them only on servers that we started. */
 async function createLogin(endpoint: Endpoint, { user, password }: Login): Promise<void> {
   await withPostgres(endpoint, async (client) => {
     await client.query(`CREATE ROLE ${client.escapeIdentifier(user)} LOGIN PASSWORD ${client.escapeLiteral(password)}`);
@@ -44,9 +44,9 @@ async function createLogin(endpoint: Endpoint, { user, password }: Login): Promi
 }
 
 /**
- * Postgres: one database of one server, all schemas but the system's, and its prepared transactions; on a server that a
- * runtime of ours has started also all other databases and roles. Advisory locks end with their sessions, and `reset`
- * ends all sessions.
+ * Manages one Postgres database, including its non-system schemas and prepared transactions. On a server that we
+ * started, it also manages all other databases and roles. `reset` terminates all sessions, which releases their
+ * advisory locks.
  */
 export const postgresAdmin: ClaimableAdmin = {
   kind: 'postgres',

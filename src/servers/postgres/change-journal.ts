@@ -1,4 +1,4 @@
-/** The journal in which a lab's triggers write down each change of its tables. */
+/** Reads the journal in which a lab's triggers record every change to the lab's tables. */
 import type { Client } from 'pg';
 import type { ObservedState } from '../core/admin.ts';
 
@@ -9,15 +9,17 @@ interface Entry {
   readonly cause: string;
   readonly transaction: string;
   readonly by: string;
-  /** ns */
+  /** Nanoseconds since the change was made. */
   readonly age: string;
 }
 
 /**
- * Reads what has been committed to the table `distributed_lab.journal` since the last time. An entry is numbered when its
- * change is made and seen when that is committed, which for a prepared transaction is much later; so what is new is told
- * by snapshots and not by numbers: whatever the last one did not see. Changes come by transaction, and those of one row
- * in their order: its lock is kept until the commit, and so no transaction comes before another that it has waited for.
+ * Reads the entries committed to `distributed_lab.journal` since the previous read.
+ * An entry is numbered when the change is made but becomes visible only on commit, which is much later for a prepared
+ * transaction. Sequence numbers therefore cannot identify new entries. Instead, an entry is new if it was invisible to
+ * the previous snapshot.
+ * Changes are grouped by transaction. Changes to the same row stay in order, because row locks are held until commit,
+ * so a transaction never sorts before another that it waited for.
  * Source: https://www.postgresql.org/docs/current/functions-info.html#FUNCTIONS-PG-SNAPSHOT
  */
 export class Journal {
@@ -29,7 +31,7 @@ export class Journal {
     this.#snapshot = snapshot;
   }
 
-  /** The journal from now on; undefined: the lab keeps none. */
+  /** Opens the journal, skipping existing entries. Returns undefined if the lab has no journal. */
   static async open(client: Client): Promise<Journal | undefined> {
     const { rows } = await client.query<{ snapshot: string; there: boolean }>(
       `SELECT pg_current_snapshot()::text AS snapshot, to_regclass('distributed_lab.journal') IS NOT NULL AS there`,
@@ -37,7 +39,10 @@ export class Journal {
     return rows[0]?.there ? new Journal(client, rows[0].snapshot) : undefined;
   }
 
-  /** What has been committed since the last time, and is in the snapshot of the caller's transaction, if that has one. */
+  /**
+   * Returns the changes committed since the previous read, limited to the caller's transaction snapshot if there is
+   * one.
+   */
   async read(): Promise<ObservedState[]> {
     const { rows } = await this.#client.query<Entry>({
       name: 'journal',

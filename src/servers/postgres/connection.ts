@@ -1,4 +1,4 @@
-/** One connection to a Postgres, for the lab's own use: every wait is limited. */
+/** Postgres connections with timeouts, for Distributed Lab's own queries. */
 import type { Client, ClientConfig, Pool, PoolClient } from 'pg';
 import { closeOnError, withResource } from '../../platform/close-resource.ts';
 import { within } from '../../platform/timeouts.ts';
@@ -7,10 +7,10 @@ import { claimMark } from '../core/external-claim.ts';
 import { type SecureEndpoint, tlsOptions } from '../core/tls-socket.ts';
 
 const limit = 5000;
-/** A connection is kept so long for the next run, ms. */
-const kept = 10_000;
-/** A server that does not answer for so long when we leave is taken to be frozen, ms. */
-const goodbye = 500;
+/** Milliseconds that an idle connection stays open for the next run. */
+const idleTimeoutMs = 10_000;
+/** Milliseconds to wait when closing or releasing a connection before assuming that the server is frozen. */
+const closeTimeoutMs = 500;
 
 function settingsOf({ host, port, user, password, database, tls }: SecureEndpoint, name: string): ClientConfig {
   const limits = { connectionTimeoutMillis: limit, query_timeout: limit };
@@ -18,36 +18,39 @@ function settingsOf({ host, port, user, password, database, tls }: SecureEndpoin
 }
 
 /**
- * Connects once. The caller ends it with {@link disconnect}.
- * @throws the socket's or the server's error
+ * Connects without retrying. The caller must close the connection with {@link disconnect}.
+ * @throws the socket or server error if the connection fails.
  */
 export async function connectPostgres(endpoint: SecureEndpoint, name = claimMark): Promise<Client> {
   const { Client } = (await import('pg')).default;
   const client = new Client(settingsOf(endpoint, name));
-  // A broken connection shows in the query that is under way, or in the next one.
+  // A connection error surfaces in the current query or the next one.
   client.on('error', () => {});
   // The driver leaves the socket open when it has no password to offer.
   await closeOnError(client.connect(), () => client.connection.stream.destroy());
   return client;
 }
 
-/** Runs `use` over a connection of its own. */
+/** Runs `use` on a dedicated connection. */
 export function withPostgres<T>(endpoint: Endpoint, use: (client: Client) => Promise<T>): Promise<T> {
   return withResource(connectPostgres(endpoint), disconnect, use);
 }
 
 /**
- * Connections that are kept for a while. A new backend reads the catalogues anew, which is half of what it costs to empty a database
- * and fill it again, or to observe a short run.
+ * One connection pool per endpoint. A new backend has to load the system catalogs, which accounts for half the cost of
+ * resetting and refilling a database, or of observing a short run.
  */
 export class ConnectionPools {
   readonly #pools = new WeakMap<Endpoint, Pool>();
 
-  /** The caller gives it back with {@link release}. @throws the socket's or the server's error */
+  /**
+   * Acquires a connection, which the caller must return with {@link release}.
+   * @throws the socket or server error if the connection fails.
+   */
   async take(endpoint: Endpoint): Promise<PoolClient> {
     const { Pool } = (await import('pg')).default;
-    const settings = { ...settingsOf(endpoint, claimMark), idleTimeoutMillis: kept, allowExitOnIdle: true };
-    // As above; one that breaks while it is idle leaves the pool.
+    const settings = { ...settingsOf(endpoint, claimMark), idleTimeoutMillis: idleTimeoutMs, allowExitOnIdle: true };
+    // Connection errors surface in queries. The pool discards connections that break while idle.
     const ignore = (): void => {};
     const pool =
       this.#pools.get(endpoint) ??
@@ -56,9 +59,13 @@ export class ConnectionPools {
     return pool.connect();
   }
 
-  /** @param tidy resolves when the connection is fit for the next; it is ended where that fails, or the server is frozen */
-  async release(client: PoolClient, tidy: Promise<unknown>): Promise<void> {
-    await within(goodbye, tidy).then(
+  /**
+   * Returns a connection to the pool.
+   * @param cleanup Resolves when the connection is ready for reuse. If it rejects or times out, the connection is
+   * closed.
+   */
+  async release(client: PoolClient, cleanup: Promise<unknown>): Promise<void> {
+    await within(closeTimeoutMs, cleanup).then(
       () => client.release(),
       () => {
         client.connection.stream.destroy();
@@ -70,16 +77,16 @@ export class ConnectionPools {
 
 const forContent = new ConnectionPools();
 
-/** Runs `use` over a connection that is kept for a while. */
+/** Runs `use` on a pooled connection. */
 export async function withPooledPostgres(endpoint: Endpoint, use: (client: Client) => Promise<unknown>): Promise<void> {
   const client = await forContent.take(endpoint);
   const used = use(client);
   await used.finally(() => forContent.release(client, used));
 }
 
-/** Says goodbye, but does not wait for a server that is frozen. */
+/** Closes the connection gracefully, but does not wait for a frozen server. */
 export async function disconnect(client: Client): Promise<void> {
-  await within(goodbye, client.end()).catch(() => client.connection.stream.destroy());
+  await within(closeTimeoutMs, client.end()).catch(() => client.connection.stream.destroy());
 }
 
 export async function serverVersion(client: Client): Promise<string> {

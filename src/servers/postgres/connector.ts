@@ -1,4 +1,4 @@
-/** `pg` as a client's code is handed it: each statement is told to the tracer, and none is ever sent twice. */
+/** The `pg`-based Postgres client passed to the code under test. Every statement is traced and is never retried. */
 import type { Client, QueryResult } from 'pg';
 import {
   connectDatabase,
@@ -12,9 +12,9 @@ import type { Database, Postgres } from '../../learner-api/api.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
 
 /**
- * Connects to Postgres through the lab's link. A connection that breaks is not made again: each statement after that is
- * refused.
- * @throws the connection's error
+ * Connects to Postgres through the lab's link. The client does not reconnect, so once the connection breaks, all later
+ * statements fail.
+ * @throws if the connection fails.
  */
 export async function connectPostgres(link: ClientLink, tracer: Tracer, service: string): Promise<Postgres> {
   const client = await openPostgres(link, tracer);
@@ -22,21 +22,24 @@ export async function connectPostgres(link: ClientLink, tracer: Tracer, service:
 }
 
 /**
- * Opens a connection, which the server knows by the client's name.
- * @throws the connection's error
+ * Opens a connection with the client's name as its `application_name`.
+ * @throws if the connection fails.
  */
 async function openPostgres(link: ClientLink, tracer: Tracer): Promise<Client> {
   const { host, port, user, password, database } = link;
-  // Loaded by the clients that need it.
+  // Imported lazily, so that only the clients that use Postgres load the driver.
   const { Client } = (await import('pg')).default;
   const client = new Client({ host, port, user, password, database, application_name: tracer.name });
-  // A broken connection shows in the statement that is under way, or in the next one.
+  // A connection error surfaces in the current statement or the next one.
   client.on('error', () => {});
   await client.connect();
   return client;
 }
 
-/** Runs a statement, or several in one, and tells the tracer of it. @throws the server's error, or the connection's */
+/**
+ * Runs and traces a query, which may contain several statements.
+ * @throws the server or connection error if the query fails.
+ */
 function runStatement<Row>(
   { client, tracer, service, line }: QueryContext<Client>,
   statement: string,
@@ -45,16 +48,16 @@ function runStatement<Row>(
   return tracer.command<StatementResult<Row>>(
     { operation: 'postgres.query', service, args: [statement, ...values], line, told: recordedRows, refused },
     async () => {
-      const answer: QueryResult | QueryResult[] = await client.query(statement, [...values]);
-      const results = [answer].flat();
-      // Of several the last that was about rows: a COMMIT after it is not.
+      const response: QueryResult | QueryResult[] = await client.query(statement, [...values]);
+      const results = [response].flat();
+      // Use the last result that has a row count, which skips a trailing COMMIT.
       const { rows = [], rowCount } = results.findLast((result) => result.rowCount !== null) ?? {};
       return { rows: rows as Row[], rowCount: rowCount ?? 0, command: results.at(-1)?.command ?? '' };
     },
   );
 }
 
-/** Over a connection that has broken before, `pg` sends nothing. */
+/** Returns whether the statement definitely failed. `pg` sends nothing on a connection that is already broken. */
 function refused(error: Error): boolean {
   return isRefusal(error) || error.message.endsWith('is not queryable');
 }
@@ -66,7 +69,10 @@ const driver: SqlDriver<Client> = {
   close: (client) => void client.end().catch(() => {}),
 };
 
-/** One of its sessions is made at once, so that a database that cannot be reached is known from the start. @throws the connection's error */
+/**
+ * Connects to the database. Opens one session immediately, so that an unreachable server is detected at startup.
+ * @throws if the connection fails.
+ */
 export function connectPostgresDatabase(link: ClientLink, tracer: Tracer, service: string): Promise<Database> {
   return connectDatabase(driver, link, tracer, service);
 }

@@ -1,15 +1,15 @@
 import type { ContainerFactory } from '../core/container.ts';
 import { postgresArguments, postgresSettings, settingsByPurpose } from './executable.ts';
 
-export const postgresContainer: ContainerFactory = (own, _peers, purpose = 'lab') => ({
+export const postgresContainer: ContainerFactory = (secret, _peers, purpose = 'lab') => ({
   port: 5432,
   environment: {
     POSTGRES_USER: 'lab',
-    POSTGRES_PASSWORD: own,
+    POSTGRES_PASSWORD: secret,
     POSTGRES_DB: 'postgres',
-    // Only for the preparation of the data, which ends with the container.
+    // These options affect only initialization, and the data is discarded with the container.
     POSTGRES_INITDB_ARGS: '--no-sync --wal-segsize=1',
   },
   command: ['postgres', ...postgresArguments({ ...postgresSettings, ...settingsByPurpose[purpose] })],
-  access: { user: 'lab', password: own, database: 'postgres' },
+  access: { user: 'lab', password: secret, database: 'postgres' },
 });

@@ -18,12 +18,12 @@ import { postgresEnvironment, preparedData } from './initdb.ts';
 import { recycleDataDirectory, takeDataDirectory } from './spare-data-directories.ts';
 
 /**
- * What differs from Postgres's defaults. Prepared transactions are off by default and a track of labs is about them.
- * fsync stays on: what a commit costs is part of what the labs show.
+ * Overrides of Postgres's defaults. Several labs need prepared transactions, which are disabled by default. fsync stays
+ * on, because the labs also demonstrate the cost of a commit.
  */
 export const postgresSettings: Readonly<Record<string, string>> = {
   max_prepared_transactions: '64',
-  // Says that the server is ours to empty, all of it. No meaning to Postgres.
+  // Marks the server as one that Distributed Lab may wipe completely. Postgres ignores this setting.
   'distributed_lab.own': 'on',
 };
 
@@ -40,7 +40,7 @@ export const settingsByPurpose: Readonly<Record<Purpose, Readonly<Record<string,
   },
 };
 
-/** `-c name=value` for each. */
+/** Converts settings to `-c name=value` arguments. */
 export function postgresArguments(settings: Readonly<Record<string, string>>): string[] {
   return Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
 }
@@ -71,7 +71,7 @@ async function executable(): Promise<string> {
     ...(await Promise.all(folders.map((folder) => expandGlob(`${folder}/${name}`)))).flat(),
   ];
   for (const candidate of candidates) {
-    // A client's package has neither, and a server without initdb is of no use.
+    // Both postgres and initdb are required. Client-only packages contain neither.
     const found = await firstExecutable([candidate]);
     if (found && (await firstExecutable([join(dirname(found), name.replace('postgres', 'initdb'))]))) return found;
   }
@@ -80,28 +80,29 @@ async function executable(): Promise<string> {
 
 const versions = new Map<string, Promise<string>>();
 
-/** Asked once for each program, as it is now. */
+/** Returns the executable's version, which is cached until the file changes. */
 async function versionOf(path: string): Promise<string> {
   const key = `${path} ${(await stat(path)).mtimeMs}`;
-  const known = versions.get(key) ?? outputOf(path, ['--version']).then((said) => /\) (\S+)/.exec(said)?.[1] ?? '');
+  const known = versions.get(key) ?? outputOf(path, ['--version']).then((output) => /\) (\S+)/.exec(output)?.[1] ?? '');
   versions.set(key, known);
   return known;
 }
 
-/** What a server is told that runs as a process of this machine. */
+/** Returns the settings for a server that runs as a local process. */
 export function processSettings(port: number, platform: NodeJS.Platform = process.platform): Record<string, string> {
   return {
     ...postgresSettings,
     listen_addresses: '127.0.0.1',
     port: String(port),
     unix_socket_directories: '',
-    // Files in the data directory rather than in /dev/shm, where a killed server would leave them. Windows has a way of its own,
-    // and no other. Source: dynamic_shared_memory_options in Postgres's src/backend/storage/ipc/dsm_impl.c
+    // Keep shared memory files in the data directory, because a killed server would leave them behind in /dev/shm.
+    // Windows supports only its native mechanism. Source: dynamic_shared_memory_options in Postgres's
+    // src/backend/storage/ipc/dsm_impl.c
     ...(platform === 'win32' ? {} : { dynamic_shared_memory_type: 'mmap' }),
   };
 }
 
-/** `postgres` on a copy of a data directory that was prepared once. Its password is random and belongs to that directory. */
+/** Runs `postgres` on a copy of the template data directory, with the random password generated for that template. */
 export const postgresExecutable: ServerExecutable = {
   origin,
 

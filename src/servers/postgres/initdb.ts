@@ -1,4 +1,4 @@
-/** Postgres's data directory, as initdb makes it. */
+/** Creates the template Postgres data directory with initdb. */
 import { randomBytes } from 'node:crypto';
 import { chown, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -13,17 +13,17 @@ import { cachedTemplate, templateError } from '../core/template-cache.ts';
 export const postgresEnvironment: Readonly<Record<string, string>> = { LC_ALL: 'C' };
 
 export interface PreparedData {
-  /** What belongs to it is kept here. */
+  /** The cache folder that contains the template and its related files. */
   readonly folder: string;
   /** The directory to copy. */
   readonly data: string;
-  /** Password of the user 'lab', a superuser. */
+  /** Password of the superuser 'lab'. */
   readonly secret: string;
 }
 
 /**
- * The prepared directory for this server.
- * @throws HumanError 'initdb-failed'
+ * Returns the template data directory for this server version, creating it if necessary.
+ * @throws HumanError 'initdb-failed' if the directory cannot be initialized.
  */
 export function preparedData(postgres: string, version: string, account: Account | undefined): Promise<PreparedData> {
   return cachedTemplate({

@@ -1,4 +1,4 @@
-/** What a Postgres says of the rows of its tables, of its prepared transactions, and of who waits for whom. */
+/** Observes table rows, prepared transactions and lock waits in Postgres. */
 import type { Notification, PoolClient } from 'pg';
 import { closeOnError } from '../../platform/close-resource.ts';
 import { serialQueue } from '../../platform/serial-queue.ts';
@@ -11,10 +11,10 @@ import { readRows, tablesOf } from './rows.ts';
 import { ownerPrefix, readOwners } from './table-owners.ts';
 import { preparedPrefix, Transactions, waitingPrefix } from './transactions.ts';
 
-/** Where a lab's triggers tell of changes. */
+/** The NOTIFY channel on which a lab's triggers publish changes. */
 const channel = 'distributed_lab';
-/** What Postgres does not push is asked for so often, ms. */
-const askEvery = 100;
+/** Polling interval for state that Postgres does not push. */
+const pollIntervalMs = 100;
 
 const connections = new ConnectionPools();
 
@@ -22,15 +22,15 @@ class PostgresObserver implements Observation {
   readonly #client: PoolClient;
   readonly #prefixes: readonly string[];
   readonly #saw: (seen: ObservedState) => void;
-  /** undefined: nobody has asked about transactions. */
+  /** Undefined unless the prefixes select prepared transactions or lock waits. */
   readonly #transactions: Transactions | undefined;
   readonly #reportsOwners: boolean;
   #journal: Journal | undefined;
-  #there = new Set<string>();
+  #rowKeys = new Set<string>();
   readonly #queue = serialQueue();
   readonly #closed = new AbortController();
   #closing: Promise<void> | undefined;
-  readonly #notified = ({ payload }: Notification): void => this.#report(toldBy(payload));
+  readonly #notified = ({ payload }: Notification): void => this.#report(parseNotification(payload));
   readonly #ended: () => void;
 
   constructor(
@@ -43,25 +43,28 @@ class PostgresObserver implements Observation {
     this.#client = client;
     this.#prefixes = prefixes;
     this.#saw = saw;
-    const asks = prefixes.some((prefix) => [preparedPrefix, waitingPrefix].some((one) => prefix.startsWith(one)));
+    const reportsTransactions = prefixes.some((prefix) =>
+      [preparedPrefix, waitingPrefix].some((one) => prefix.startsWith(one)),
+    );
     this.#reportsOwners = prefixes.some((prefix) => prefix.startsWith(ownerPrefix));
-    this.#transactions = asks ? new Transactions(client) : undefined;
+    this.#transactions = reportsTransactions ? new Transactions(client) : undefined;
     client.on('notification', this.#notified).on('end', this.#ended);
   }
 
   async begin(): Promise<void> {
-    // Or Postgres plans a named statement anew for its first five executions.
+    // By default, Postgres replans a named statement for each of its first five executions.
     await this.#client.query(`SET plan_cache_mode = force_generic_plan; LISTEN ${channel}`);
     this.#journal = await Journal.open(this.#client);
     await this.look();
     if (this.#journal || this.#transactions)
-      void repeatUntilAborted(this.#closed.signal, askEvery, () => this.#serially(() => this.#ask()));
+      void repeatUntilAborted(this.#closed.signal, pollIntervalMs, () => this.#serially(() => this.#poll()));
   }
 
   look(): Promise<void> {
     return this.#serially(async () => {
       const transactions = await this.#transactions?.read(true);
-      // Brings also what was notified before, and rows of one moment come after the changes that led to them.
+      // This round trip also delivers pending notifications, so the row snapshot is reported after the changes that
+      // produced it.
       const tables = await tablesOf(this.#client, this.#prefixes);
       await this.#client.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
       try {
@@ -69,9 +72,9 @@ class PostgresObserver implements Observation {
         const rows = await readRows(this.#client, tables, this.#journal !== undefined);
         if (this.#reportsOwners) rows.push(...(await readOwners(this.#client)));
         const now = new Set(rows.map(({ key }) => key));
-        const gone = [...this.#there].filter((key) => !now.has(key));
+        const gone = [...this.#rowKeys].filter((key) => !now.has(key));
         this.#report(...rows, ...gone.map((key) => ({ key, value: null, left: null, cause: 'seen' })));
-        this.#there = now;
+        this.#rowKeys = now;
       } finally {
         await this.#client.query('COMMIT');
       }
@@ -87,12 +90,15 @@ class PostgresObserver implements Observation {
   #close(): Promise<void> {
     this.#closed.abort();
     const client = this.#client.off('notification', this.#notified).off('end', this.#ended);
-    const tidy = this.#queue(() => client.query(`UNLISTEN ${channel}`));
-    return connections.release(client, tidy);
+    const cleanup = this.#queue(() => client.query(`UNLISTEN ${channel}`));
+    return connections.release(client, cleanup);
   }
 
-  /** Asked first and told last: when a transaction is said to be committed, its changes have been told. */
-  async #ask(): Promise<void> {
+  /**
+   * Polls the server. Reads transactions first but reports them last, so a transaction's changes are reported before
+   * its commit.
+   */
+  async #poll(): Promise<void> {
     const transactions = await this.#transactions?.read(false);
     this.#report(...((await this.#journal?.read()) ?? []), ...(transactions ?? []));
   }
@@ -104,7 +110,10 @@ class PostgresObserver implements Observation {
     }
   }
 
-  /** One thing at a time: a question within the transaction of a look would be answered with that one's moment. */
+  /**
+   * Runs tasks one at a time. Otherwise a poll could run inside the transaction that `look` opens and read its stale
+   * snapshot.
+   */
   #serially(task: () => Promise<void>): Promise<void> {
     if (this.#closing) return Promise.reject(new Error('The observation is closed.'));
     return this.#queue(task);
@@ -112,19 +121,20 @@ class PostgresObserver implements Observation {
 }
 
 /**
- * Rows of tables whose name begins with one of the prefixes, when asked by `look` and once at the start: Postgres does
- * not push what changes. `key` is the table and the primary key ('accounts/alice'), `value` the row as JSON, null when it
- * is gone since the last look; `cause` is 'seen'. At most 1,000 rows of a table; a table without a primary key is not observed.
+ * Observes the tables whose names start with one of the prefixes. Postgres does not push row changes, so rows are read
+ * at startup and on each call to `look`. `key` is the table and primary key ('accounts/alice'), `value` is the row as
+ * JSON or null if it has been deleted since the previous read, and `cause` is 'seen'. At most 1,000 rows are read per
+ * table, and tables without a primary key are skipped.
  *
- * A lab that needs each change has triggers in its content that tell of it, in one of two ways:
- * - a notification on the channel `distributed_lab` whose payload is JSON with `key`, `value` and `cause` ('insert',
- *   'update', 'delete'). Postgres delivers them at once, in the order of the commits, and a look comes after all that was
- *   committed before it. A transaction that notifies cannot be prepared, though;
- * - a row in the table `distributed_lab.journal`, which is asked for every 100 ms: {@link Journal}.
+ * A lab that needs every change defines triggers in its setup SQL. The triggers can work in either of two ways:
+ * - Notify the `distributed_lab` channel with a JSON payload of `key`, `value` and `cause` ('insert', 'update' or
+ *   'delete'). Postgres delivers notifications immediately and in commit order, and `look` reports its rows after all
+ *   earlier commits. However, a transaction that sends a notification cannot be prepared.
+ * - Insert a row into `distributed_lab.journal`, which is polled every 100 ms. See {@link Journal}.
  *
- * With the prefix 'owner/' a look tells also whose each table is ('owner/accounts', 'bank').
+ * With the prefix 'owner/', `look` also reports table owners, for example 'bank' under 'owner/accounts'.
  *
- * With the prefix 'prepared/' or 'waiting/' it tells of transactions, asked for as often: {@link Transactions}.
+ * With the prefix 'prepared/' or 'waiting/', transactions are polled at the same interval. See {@link Transactions}.
  * Source: https://www.postgresql.org/docs/current/sql-notify.html
  */
 export const observePostgres: Observe = reconnecting(async (endpoint, prefixes, saw, onBroken) => {
@@ -134,8 +144,11 @@ export const observePostgres: Observe = reconnecting(async (endpoint, prefixes, 
   return observer;
 });
 
-/** A trigger's word; undefined: it is no trigger's of a lab, for everybody may notify. */
-function toldBy(payload: string | undefined): ObservedState | undefined {
+/**
+ * Parses a notification from a lab's trigger. Returns undefined for other payloads, since any client can notify the
+ * channel.
+ */
+function parseNotification(payload: string | undefined): ObservedState | undefined {
   try {
     const { key, value, cause } = JSON.parse(payload ?? '') as Record<string, unknown>;
     if (typeof key !== 'string' || typeof cause !== 'string' || cause === 'seen') return undefined;

@@ -1,26 +1,26 @@
-/** Rows of a Postgres by their table and primary key. */
+/** Reads Postgres rows, keyed by table and primary key. */
 import type { Client } from 'pg';
 import type { ObservedState } from '../core/admin.ts';
 import { ownSchemas } from './stored-data.ts';
 
-/** At most so many rows of a table are told. */
+/** Maximum number of rows reported per table. */
 const limit = 1000;
 
 interface Table {
   readonly name: string;
-  /** As SQL has it: quoted, with its schema where that is needed. */
+  /** The table's SQL identifier, quoted and schema-qualified as needed. */
   readonly table: string;
-  /** An expression of its primary key as text. */
+  /** A SQL expression for the primary key as text. */
   readonly id: string;
 }
 
-/** Conditions on `c` (pg_class), by the name under which the statement is planned once. */
+/** Conditions on `c` (pg_class), keyed by prepared statement name so that each query is planned only once. */
 const conditions = {
   'tables by prefix': 'EXISTS (SELECT FROM unnest($1::text[]) prefix WHERE starts_with(c.relname, prefix))',
   'table by number': 'c.oid = $1::oid',
 } as const;
 
-/** Tables with a primary key, of those that fit a condition. */
+/** Lists the tables that have a primary key and match a condition. */
 async function tablesWhere(client: Client, condition: keyof typeof conditions, value: unknown): Promise<Table[]> {
   const { rows } = await client.query<{ name: string; table: string; key: string[] }>({
     name: condition,
@@ -36,14 +36,15 @@ async function tablesWhere(client: Client, condition: keyof typeof conditions, v
   return rows.map(({ name, table, key }) => ({ name, table, id: idOf(key) }));
 }
 
-/** Tables with a primary key whose name begins with one of the prefixes. */
+/** Lists the tables that have a primary key and whose names start with one of the prefixes. */
 export function tablesOf(client: Client, prefixes: readonly string[]): Promise<Table[]> {
   return tablesWhere(client, 'tables by prefix', prefixes);
 }
 
 /**
- * All rows of some tables, by what is their key on the history: 'accounts/alice'.
- * @param ownerless whoever is named in a row, it is not his: a journal says who wrote it
+ * Reads the rows of the given tables, keyed as in the history ('accounts/alice').
+ * @param ownerless Whether to report rows without an owner even if they mention a client. Used when a journal records
+ * the writer.
  */
 export async function readRows(client: Client, tables: readonly Table[], ownerless: boolean): Promise<ObservedState[]> {
   const seen: ObservedState[] = [];
@@ -59,16 +60,17 @@ export async function readRows(client: Client, tables: readonly Table[], ownerle
 }
 
 /**
- * The row that is, or was, at a place of a table: 'accounts/alice'; the table alone where there is none.
- * @param place '(page,tuple)', as a lock of Postgres names it
+ * Returns the key of the row at a tuple ID, such as 'accounts/alice', or just the table name if no row is visible
+ * there.
+ * @param tupleId The '(page,tuple)' location from a Postgres lock.
  */
-export async function rowAt(client: Client, relation: number, place: string | null): Promise<string> {
+export async function rowAt(client: Client, relation: number, tupleId: string | null): Promise<string> {
   const [table] = await tablesWhere(client, 'table by number', relation);
   if (!table) return `relation ${relation}`;
-  if (place === null) return table.name;
+  if (tupleId === null) return table.name;
   const { rows } = await client.query<{ id: string }>(
     `SELECT ${table.id} AS id FROM ${table.table} WHERE ctid = $1::tid`,
-    [place],
+    [tupleId],
   );
   return rows[0] ? `${table.name}/${rows[0].id}` : table.name;
 }

@@ -10,7 +10,7 @@ export const samplerName = `${claimMark} inspector`;
 const keepNameMs = 60_000;
 /** A table is missing from the catalog until its creation commits. */
 const keepMissingMs = 2000;
-/** A slower lookup goes on in the background, and its names appear in a later sample. */
+/** A lookup that takes longer continues in the background, and its names appear in a later sample. */
 const waitMs = 2000;
 
 /** Reads only the catalog, so it takes no lock on the tables. Indexes, sequences and system tables get a null name. */
@@ -20,7 +20,7 @@ SELECT c.oid, CASE WHEN c.relkind IN ('r', 'p', 'm', 'f', 'v') AND n.nspname <> 
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = ANY ($1::oid[])`;
 
 export class TableNames {
-  /** Databases whose catalog the account may not read. */
+  /** Databases whose catalog the account lacks permission to read. */
   readonly denied = new Set<string>();
   readonly #client: Client;
   readonly #endpoint: SecureEndpoint;
@@ -53,7 +53,10 @@ export class TableNames {
     await within(waitMs, this.#loading).catch(() => {});
   }
 
-  /** A connection to another database is closed at once, because it would make DROP DATABASE fail. */
+  /**
+   * Looks up table names. Closes any connection to another database right away, because it would make DROP DATABASE
+   * fail.
+   */
   async #lookUp(database: string, relations: readonly number[]): Promise<void> {
     const remember = (relation: number, name: string | undefined, ms: number): void => {
       this.#names.set(`${relation} ${database}`, { name, until: performance.now() + ms });

@@ -22,7 +22,7 @@ interface SessionRow extends TableUser {
   readonly statement: string;
   readonly transactionAge: number | null;
   readonly stateAge: number | null;
-  /** Autovacuum, replication and the like, which matter only when they block or are blocked. */
+  /** True for autovacuum, replication and similar processes, which matter only when they block or are blocked. */
   readonly background: boolean;
 }
 
@@ -46,7 +46,9 @@ interface Result {
 const asJson = (select: string): string => `(SELECT coalesce(json_agg(r), '[]') FROM (${select}) r)`;
 const ageOf = (column: string): string => `1e9 * extract(epoch FROM clock_timestamp() - ${column})`;
 
-/** Every transaction holds a lock on its own virtual ID, which reveals it even to an account that may not see its state. */
+/**
+ * Every transaction holds a lock on its own virtual ID, which reveals it even to an account that cannot see its state.
+ */
 const views = `${lockViews('all')},
 held AS (
   SELECT pid, CASE WHEN pid IS NULL THEN virtualtransaction END AS prepared_as,
@@ -69,7 +71,7 @@ ${asJson(`SELECT CASE objsubid WHEN 1 THEN (classid::bigint << 32 | objid::bigin
   datname AS database, pid, mode = 'ShareLock' AS shared, granted
   FROM locks JOIN pg_database d ON d.oid = database WHERE locktype = 'advisory' ORDER BY since, pid`)} AS advisory`;
 
-/** Finding blockers costs more than the rest, so it is done only while something waits. */
+/** Finding blockers is the most expensive part of a sample, so it is done only while a session is waiting. */
 const queries = {
   quiet: `WITH ${views} SELECT ${columns}`,
   contended: `WITH ${views}, ${waitersView} SELECT ${columns}, ${asJson('SELECT * FROM waiters')} AS waiters`,

@@ -1,7 +1,7 @@
 /**
- * Copies of the prepared data directory that are at hand. A copy is a thousand small files, which takes some file systems
- * a second to create and to delete again. So a directory whose server has ended is put back as it was, which concerns a
- * few dozen files, and kept for the next start, which is then a rename.
+ * Keeps spare copies of the template data directory. A copy has about a thousand small files, which take a second to
+ * create and delete on some file systems. When a server stops, its directory is instead restored to match the template,
+ * which touches only a few dozen files. The next start then needs only a rename.
  */
 import { randomBytes } from 'node:crypto';
 import type { Dirent } from 'node:fs';
@@ -12,8 +12,8 @@ import { serialQueue } from '../../platform/serial-queue.ts';
 import { copyTree } from '../core/template-cache.ts';
 import type { PreparedData } from './initdb.ts';
 
-/** As many as labs have servers at the most. 28 MB each. */
-const kept = 3;
+/** The most Postgres servers that any lab uses. Each spare takes 28 MB. */
+const maxSpares = 3;
 /** Directories are returned one at a time; otherwise parallel runs would all find room and exceed the limit. */
 const serially = serialQueue();
 
@@ -21,14 +21,17 @@ function spares({ folder }: PreparedData): string {
   return join(folder, 'spare');
 }
 
-/** Puts a data directory of its own at `to`, which must not be there: a spare one, or a copy. */
+/**
+ * Creates a data directory at `to`, which must not exist. Uses a spare if possible, and otherwise copies the template.
+ */
 export async function takeDataDirectory(prepared: PreparedData, to: string, signal: AbortSignal): Promise<void> {
   for (const name of await readdir(spares(prepared)).catch(() => [])) {
     try {
       await rename(join(spares(prepared), name), to);
       return;
     } catch (error) {
-      // Somebody else was faster; or the temporary folder is on another disk, where only copies get to.
+      // ENOENT means that another server took this spare. On other errors, such as a rename across disks, fall back to
+      // copying.
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') break;
     }
   }
@@ -37,8 +40,8 @@ export async function takeDataDirectory(prepared: PreparedData, to: string, sign
 }
 
 /**
- * Restores a data directory whose server was ready and has been killed, and keeps it. One that has failed, or cannot be
- * restored, stays where it is, to be deleted.
+ * Restores the data directory of a server that was killed while healthy, and keeps it as a spare. If the server failed
+ * or the directory cannot be restored, leaves it for the caller to delete.
  */
 export function recycleDataDirectory(prepared: PreparedData, data: string): Promise<void> {
   return serially(() => keep(prepared, data));
@@ -51,24 +54,26 @@ async function keep(prepared: PreparedData, data: string): Promise<void> {
     if (status.trim() !== 'ready') return;
     const folder = spares(prepared);
     await mkdir(folder, { recursive: true, mode: 0o700 });
-    if ((await readdir(folder)).length >= kept) return;
+    if ((await readdir(folder)).length >= maxSpares) return;
     await restore(prepared.data, data);
     await rename(data, join(folder, randomBytes(6).toString('hex')));
   } catch {
-    // The next start copies.
+    // The next start will copy the template instead.
   }
 }
 
-/** Makes `to` the same as `from`, by size and time of change; a server that writes to a file changes its time. */
+/**
+ * Makes `to` identical to `from`. Compares files by size and modification time, since every write updates that time.
+ */
 async function restore(from: string, to: string): Promise<void> {
-  const [wanted, there] = await Promise.all([entries(from), entries(to)]);
-  const extra = [...there].filter(([name, entry]) => wanted.get(name)?.isDirectory() !== entry.isDirectory());
+  const [wanted, existing] = await Promise.all([entries(from), entries(to)]);
+  const extra = [...existing].filter(([name, entry]) => wanted.get(name)?.isDirectory() !== entry.isDirectory());
   await Promise.all(extra.map(([name]) => rm(join(to, name), { recursive: true })));
   const changed: string[] = [];
   await Promise.all(
     [...wanted].map(async ([name, entry]) => {
       const [source, target] = [join(from, name), join(to, name)];
-      if (entry.isDirectory() && there.get(name)?.isDirectory()) await restore(source, target);
+      if (entry.isDirectory() && existing.get(name)?.isDirectory()) await restore(source, target);
       else if (!(await isSame(source, target))) changed.push(source);
     }),
   );

@@ -1,23 +1,23 @@
-/** All that labs can have written to a Postgres: reading it, and removing it. */
+/** Reads and deletes everything that a lab could have written to Postgres. */
 import { createHash, type Hash } from 'node:crypto';
 import type { Client } from 'pg';
 import type { Endpoint } from '../core/admin.ts';
 import { claimMark } from '../core/external-claim.ts';
 import { withPostgres } from './connection.ts';
 
-/** Schemas that are not the system's. */
+/** SQL condition that excludes system schemas. */
 export const ownSchemas = `nspname <> 'information_schema' AND nspname NOT LIKE 'pg\\_%'`;
-/** Starts the name of the database that labs create on an external server. */
+/** Name prefix of the database that labs create on an external server. */
 export const scratchPrefix = 'distributed_lab_scratch_';
 /** Without a scratch database, this empty schema's comment records the lab's objects. */
 export const ledgerSchema = 'distributed_lab_claim';
-/** Roles that are not the system's, nor the one we are. */
+/** Selects all roles except system roles and the current user. */
 const otherRoles = `SELECT rolname AS name FROM pg_roles WHERE rolname NOT LIKE 'pg\\_%' AND rolname <> current_user ORDER BY 1`;
 const otherDatabases = `SELECT datname AS name FROM pg_database WHERE NOT datistemplate AND datname <> current_database() ORDER BY 1`;
 
 /**
- * Whether a runtime of ours has started the server, for then it says so among its settings. Only there may databases and
- * roles be dropped; of a server that the user gave, one database is ours and nothing else.
+ * Returns whether a Distributed Lab runtime started the server, as indicated by a custom setting. Databases and roles
+ * may be dropped only on such a server. On an external server, the lab may modify only one database.
  */
 async function isOwned(client: Client): Promise<boolean> {
   const { rows } = await client.query<{ ours: boolean }>(
@@ -32,10 +32,13 @@ async function names(client: Client, query: string): Promise<string[]> {
   return rows.map(({ name }) => name);
 }
 
-/** Ends sessions, rolls back prepared transactions and drops schemas; on a server of ours also databases and roles. */
+/**
+ * Terminates sessions, rolls back prepared transactions and drops schemas. On a server that we started, also drops
+ * other databases and roles.
+ */
 export async function wipeServer(endpoint: Endpoint, client: Client): Promise<void> {
   const ours = await isOwned(client);
-  // First, because one that is idle in a transaction would keep its locks.
+  // Terminate sessions first, because a session that is idle in a transaction would keep its locks.
   await client.query(
     `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
      WHERE (datname = current_database() OR $1) AND pid <> pg_backend_pid() AND application_name NOT LIKE $2
@@ -55,7 +58,7 @@ async function rollBackPrepared(client: Client): Promise<void> {
 
 async function dropDatabases(endpoint: Endpoint, client: Client): Promise<void> {
   for (const database of await names(client, otherDatabases)) {
-    // Only there can its prepared transactions be ended, and with one it cannot be dropped.
+    // Prepared transactions block DROP DATABASE, and can be rolled back only from within their own database.
     await withPostgres({ ...endpoint, database }, rollBackPrepared);
     await client.query(`DROP DATABASE ${client.escapeIdentifier(database)} WITH (FORCE)`);
   }
@@ -86,7 +89,7 @@ export interface ListedObject {
   readonly identity: string;
 }
 
-/** Everything that a new database does not have, except the parts of other objects, such as a table's indexes. */
+/** Lists the objects that a new database would not have, excluding dependent objects such as a table's indexes. */
 export async function listObjects(client: Client): Promise<ListedObject[]> {
   const { rows } = await client.query<ListedObject>(`
     SELECT d.classid || '/' || d.objid AS id, a.type AS kind, coalesce(CASE WHEN a.type = 'type' THEN o.name END, a.object_names[cardinality(a.object_names)]) AS name,
@@ -125,7 +128,9 @@ interface DatabaseObject {
   readonly detail: string | null;
 }
 
-/** A digest of the database, and on a server of ours of all its databases and of the roles. */
+/**
+ * Returns a digest of the database. On a server that we started, the digest also covers all other databases and roles.
+ */
 export async function fingerprint(endpoint: Endpoint): Promise<string> {
   const hash = createHash('sha256');
   const others = await withPostgres(endpoint, async (client) => {
@@ -141,7 +146,7 @@ export async function fingerprint(endpoint: Endpoint): Promise<string> {
   return hash.digest('hex');
 }
 
-/** A digest of the rows of a quoted table or a subquery, in any order. Empty if there are no rows. */
+/** Returns an order-independent digest of the rows of a quoted table or a subquery, or '' if there are no rows. */
 export async function digestRows(client: Client, source: string): Promise<string> {
   const { rows } = await client.query<{ digest: string | null }>(
     `SELECT md5(string_agg(hash, '' ORDER BY hash)) AS digest FROM (SELECT md5(ROW(t.*)::text) AS hash FROM ${source} t) hashes`,
@@ -156,7 +161,7 @@ async function digestDatabase(client: Client, hash: Hash): Promise<void> {
     hash.update(JSON.stringify(object));
     if (!['r', 'p', 'm', 'S'].includes(object.kind)) continue;
     const table = `${client.escapeIdentifier(object.schema)}.${client.escapeIdentifier(object.name)}`;
-    // A sequence has no type of row.
+    // A sequence has no row type.
     const source = object.kind === 'S' ? `(SELECT last_value, is_called FROM ${table})` : table;
     hash.update(await digestRows(client, source));
   }

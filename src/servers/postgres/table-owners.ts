@@ -1,12 +1,15 @@
-/** Whose the tables of a Postgres are. */
+/** Reads the owners of Postgres tables. */
 import type { Client } from 'pg';
 import type { ObservedState } from '../core/admin.ts';
 import { ownSchemas } from './stored-data.ts';
 
-/** Who asks a Postgres about keys with this prefix is told whose its tables are. */
+/** The key prefix that makes the observer report table owners. */
 export const ownerPrefix = 'owner/';
 
-/** Under 'owner/<table>' the role that owns it; the roles, where several schemas have a table of this name. */
+/**
+ * Returns each table's owner under 'owner/<table>'. If several schemas have a table with that name, lists all the
+ * owners.
+ */
 export async function readOwners(client: Client): Promise<ObservedState[]> {
   const { rows } = await client.query<{ name: string; owner: string }>(
     `SELECT c.relname AS name, string_agg(pg_get_userbyid(c.relowner), ', ' ORDER BY n.nspname) AS owner

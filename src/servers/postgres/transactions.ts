@@ -1,26 +1,26 @@
-/** What a Postgres says of transactions: those that are prepared, and who waits for whom. */
+/** Reads prepared transactions and lock waits from Postgres. */
 import type { Client } from 'pg';
 import type { ObservedState } from '../core/admin.ts';
 import { claimMark } from '../core/external-claim.ts';
 import { rowAt } from './rows.ts';
 
-/** Who asks a Postgres about keys with one of these prefixes is told of its transactions. */
+/** The key prefixes that make the observer report prepared transactions and lock waits. */
 export const preparedPrefix = 'prepared/';
 export const waitingPrefix = 'waiting/';
 
 interface Prepared {
   readonly gid: string;
   readonly transaction: string;
-  /** ns */
+  /** Time spent in this state, in nanoseconds. */
   readonly age: number;
 }
 
-/** A session that waits for a lock. */
+/** A session that is waiting for a lock. */
 export interface Waiter {
   readonly pid: number;
   readonly name: string;
   readonly statement: string;
-  /** ns */
+  /** Time spent in this state, in nanoseconds. */
   readonly age: number;
   readonly kind: string;
   readonly mode: string;
@@ -31,10 +31,11 @@ export interface Waiter {
 }
 
 /**
- * The common table expression `waiters`, over `locks`, `sessions` and `gids` of {@link lockViews}.
- * Prepared transactions have no process: `pg_blocking_pids` tells of one as 0, and which one it is, is
- * found by its locks, which are those of the virtual transaction that has locked its own number. Whoever waits for a row waits for the transaction that has changed it, and keeps a lock on the row's
- * place meanwhile, so that others wait behind.
+ * The common table expression `waiters`, built on `locks`, `sessions` and `gids` from {@link lockViews}.
+ * A prepared transaction has no process, so `pg_blocking_pids` reports it as 0. The query identifies it by its locks,
+ * which all have the same virtual transaction ID as the lock on its own transaction ID.
+ * A session that is waiting for a row actually waits for the transaction that modified the row. Meanwhile, it holds a
+ * tuple lock so that other sessions queue behind it.
  * Sources: https://www.postgresql.org/docs/current/view-pg-locks.html, src/backend/access/heap/README.tuplock
  */
 export const waitersView = `
@@ -66,7 +67,10 @@ waiters AS (
   WHERE NOT w.granted
 )`;
 
-/** Common table expressions that read each system view once. `waitstart` is read through JSON because Postgres 13 lacks it. */
+/**
+ * Returns common table expressions that read each system view once. `waitstart` is read through JSON because Postgres
+ * 13 lacks it.
+ */
 export function lockViews(databases: 'current' | 'all'): string {
   const filter = databases === 'current' ? '= current_database()' : 'IS NOT NULL';
   return `
@@ -83,19 +87,19 @@ SELECT pg_snapshot_xmax(pg_current_snapshot())::text AS next,
   (SELECT coalesce(jsonb_agg(w ORDER BY pid), '[]') FROM waiters w WHERE name NOT LIKE $2) AS waiters,
   (SELECT coalesce(jsonb_object_agg(x, pg_xact_status(x::xid8)), '{}') FROM unnest($1::text[]) x) AS ended`;
 
-interface Answer {
+interface TransactionsRow {
   readonly next: string;
   readonly prepared: readonly Prepared[];
   readonly waiters: readonly Waiter[];
-  /** What became of transactions that were prepared: 'committed', 'aborted', 'in progress'. */
+  /** Status of each previously reported prepared transaction: 'committed', 'aborted' or 'in progress'. */
   readonly ended: Readonly<Record<string, string | null>>;
 }
 
 export class Transactions {
   readonly #client: Client;
-  /** What was told last, by key. */
+  /** The last reported state of each key. */
   #reported: ReadonlyMap<string, ObservedState> = new Map();
-  /** What a session waits for, by the session and the place. */
+  /** Cached names of lock targets, by waiting session, relation and tuple ID. */
   readonly #targets = new Map<string, string>();
 
   constructor(client: Client) {
@@ -103,39 +107,39 @@ export class Transactions {
   }
 
   /**
-   * What has changed since it was told last; with `all` also what has not, as seen. A prepared transaction is told under
-   * 'prepared/<gid>', sessions that wait under 'waiting/<name of the connection>'.
+   * Returns the changes since the previous read. With `all`, also returns unchanged entries, with the cause 'seen'.
+   * Prepared transactions are keyed by 'prepared/<gid>', and waiting sessions by 'waiting/<connection name>'.
    */
   async read(all: boolean): Promise<ObservedState[]> {
     const known = [...this.#reported.values()].flatMap(({ transaction }) => transaction ?? []);
-    // Under a name it is planned once, and not ten times a second.
-    const { rows } = await this.#client.query<Answer>({
+    // A named statement is planned once instead of ten times a second.
+    const { rows } = await this.#client.query<TransactionsRow>({
       name: 'transactions',
       text: query,
       values: [known, `${claimMark}%`],
     });
-    const [answer] = rows;
-    if (!answer) return [];
+    const [row] = rows;
+    if (!row) return [];
     const now = new Map<string, ObservedState>();
-    for (const { gid, transaction, age } of answer.prepared) {
-      const full = fullNumber(transaction, answer.next);
-      const told = { value: JSON.stringify({ gid }), whose: null, transaction: full };
-      now.set(preparedPrefix + gid, { key: preparedPrefix + gid, ...told, left: null, cause: 'prepared', age });
+    for (const { gid, transaction, age } of row.prepared) {
+      const full = fullTransactionId(transaction, row.next);
+      const fields = { value: JSON.stringify({ gid }), whose: null, transaction: full };
+      now.set(preparedPrefix + gid, { key: preparedPrefix + gid, ...fields, left: null, cause: 'prepared', age });
     }
-    for (const waits of Map.groupBy(answer.waiters, ({ name, pid }) => name || `${pid}`)) {
+    for (const waits of Map.groupBy(row.waiters, ({ name, pid }) => name || `${pid}`)) {
       const seen = await this.#waiting(...waits);
       now.set(seen.key, seen);
     }
-    const told = this.#reported;
+    const previous = this.#reported;
     this.#reported = now;
-    const gone = [...told.values()].filter(({ key }) => !now.has(key)).map((was) => ended(was, answer.ended));
-    const there = [...now.values()].flatMap((seen) => {
-      const before = told.get(seen.key);
+    const gone = [...previous.values()].filter(({ key }) => !now.has(key)).map((was) => ended(was, row.ended));
+    const present = [...now.values()].flatMap((seen) => {
+      const before = previous.get(seen.key);
       const same = before?.value === seen.value && before.transaction === seen.transaction;
       if (same) return all ? [{ ...seen, cause: 'seen' }] : [];
       return [seen];
     });
-    return [...gone, ...there];
+    return [...gone, ...present];
   }
 
   async #waiting(name: string, waiters: readonly Waiter[]): Promise<ObservedState> {
@@ -149,7 +153,7 @@ export class Transactions {
     return { key: waitingPrefix + name, value: JSON.stringify(waits), left: null, cause: 'waiting', whose: name, age };
   }
 
-  /** What it waits for: a row, a table, or the kind of the lock where it is neither. */
+  /** Returns the row or table that a session is waiting for, or the lock type for other locks. */
   async #target({ pid, relation, place, kind }: Waiter): Promise<string> {
     if (relation === null) return kind;
     const id = `${pid} ${relation} ${place}`;
@@ -159,15 +163,15 @@ export class Transactions {
   }
 }
 
-function ended(was: ObservedState, became: Answer['ended']): ObservedState {
+function ended(was: ObservedState, statuses: TransactionsRow['ended']): ObservedState {
   const { age: _, ...known } = was;
-  const word = was.transaction === undefined ? 'over' : became[was.transaction];
-  return { ...known, value: null, cause: word ?? 'seen' };
+  const status = was.transaction === undefined ? 'over' : statuses[was.transaction];
+  return { ...known, value: null, cause: status ?? 'seen' };
 }
 
-/** A transaction's number with the rounds that it has gone: views tell the last 32 bits only. */
-function fullNumber(short: string, next: string): string {
-  // `next` follows the last that has ended, so one that is prepared may be ahead of it.
+/** Adds the wraparound epoch to a transaction ID. System views report only the low 32 bits. */
+function fullTransactionId(short: string, next: string): string {
+  // `next` is one past the latest completed transaction, so a prepared transaction may have a higher ID.
   const behind = BigInt.asIntN(32, BigInt(next) - BigInt(short));
   return String(BigInt(next) - behind);
 }

@@ -18,7 +18,10 @@ interface Step {
 const startupCodes = { cancel: 80877102, ssl: 80877103, gss: 80877104 } as const;
 const statuses: Readonly<Record<string, DecodedReply['transaction']>> = { I: 'idle', T: 'open', E: 'failed' };
 const skipped: ServerError = { code: 'skipped', message: 'An earlier statement in the pipeline failed.' };
-/** DEALLOCATE and the end of a transaction free these without a Close message, so the oldest are forgotten. */
+/**
+ * DEALLOCATE and the end of a transaction free statements and portals without a Close message, so the decoder evicts
+ * the oldest.
+ */
 const [maxStatements, maxPortals] = [5000, 100];
 
 function remember<T>(map: Map<string, T>, name: string, value: T, limit: number): void {
@@ -38,7 +41,7 @@ export class PostgresDecoder implements Decoder {
   readonly #portals = new Map<string, Portal>();
   #current: Step | undefined;
   readonly #later = new PendingQueue<Step>();
-  /** The server answers an encryption request with a single byte. */
+  /** The server responds to an encryption request with a single byte. */
   #isNegotiating = false;
   #isStarting = false;
   /** After an error in the extended protocol, the server ignores everything up to the next Sync. */
@@ -69,9 +72,9 @@ export class PostgresDecoder implements Decoder {
   fromServer(chunk: Buffer): void {
     if (!this.#isNegotiating) return this.#server.push(chunk);
     this.#isNegotiating = false;
-    const answer = chunk.toString('latin1', 0, 1);
-    if (answer === 'G') throw new Error('The connection uses GSSAPI encryption.');
-    this.#server.push(answer === 'E' ? chunk : chunk.subarray(1));
+    const response = chunk.toString('latin1', 0, 1);
+    if (response === 'G') throw new Error('The connection uses GSSAPI encryption.');
+    this.#server.push(response === 'E' ? chunk : chunk.subarray(1));
   }
 
   #onStartup(fields: FieldReader): void {
@@ -208,7 +211,9 @@ export class PostgresDecoder implements Decoder {
     }
   }
 
-  /** Without BEGIN, the commit happens at the Sync and can fail there, so a result waits for a Sync that follows it. */
+  /**
+   * Reports a result, or defers it if a Sync is next. Without BEGIN, the commit happens at the Sync and can fail there.
+   */
   #finish(result: Result | undefined): void {
     if (this.#current?.type === 'sync') this.#current.result = result;
     else result?.report();
@@ -231,7 +236,7 @@ export class PostgresDecoder implements Decoder {
     while (this.#current) this.#advance();
   }
 
-  /** The first execution gets the error, and the others up to the next Sync are skipped. */
+  /** Assigns the error to the first execution, and marks the others up to the next Sync as skipped. */
   #failPipeline(failed: Step, error: ServerError): void {
     let last: Result | undefined;
     let hasExecution = false;

@@ -9,7 +9,7 @@ export class Statement {
   readonly sql: string;
   /** Connection pools send an empty statement or a comment as a heartbeat. */
   readonly isHeartbeat: boolean;
-  /** A single SELECT that names no lock. */
+  /** True for a single SELECT without a locking clause or advisory lock call. */
   readonly isPlainRead: boolean;
   parameterTypes: readonly number[];
   /** The server describes a prepared statement once, and the client remembers the description. */
@@ -22,7 +22,7 @@ export class Statement {
     this.isPlainRead = /^\s*select\b/i.test(sql) && !/advisory|\bfor\s|;\s*\S/i.test(sql);
   }
 
-  /** The SQL up to the password of a role, user mapping or subscription. */
+  /** The SQL, truncated at the password of a role, user mapping or subscription. */
   get redactedSql(): string {
     const start = this.sql.search(/\b(create|alter)\s+(role|user|group|subscription)\b/i);
     if (start < 0) return this.sql;
@@ -47,7 +47,7 @@ export class Portal {
   readonly #fields: FieldReader | undefined;
   #binding: Binding | undefined;
 
-  /** @param fields the rest of the Bind message, after the two names */
+  /** @param fields The rest of the Bind message, after the portal and statement names. */
   constructor(statement: Statement, fields?: FieldReader) {
     this.statement = statement;
     this.#fields = fields;

@@ -1,11 +1,14 @@
-/** Values as they pass between a program and its Postgres: as text, or in the binary form of their type. */
+/** Decodes Postgres values from the text and binary wire formats. */
 import type { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
 
 const int = (bytes: Buffer): number => bytes.readIntBE(0, bytes.length);
 
 const specialNumerics: Readonly<Record<number, string>> = { 49152: 'NaN', 53248: 'Infinity', 61440: '-Infinity' };
 
-/** A digit count, the first digit's exponent, a sign and a decimal scale precede base-10000 digits. Source: numeric.c */
+/**
+ * Decodes a numeric value. A digit count, the first digit's exponent, a sign and a decimal scale precede the base-10000
+ * digits. Source: numeric.c
+ */
 function numeric(bytes: Buffer): string {
   const [count, weight, sign, scale] = [
     bytes.readUInt16BE(0),
@@ -21,7 +24,9 @@ function numeric(bytes: Buffer): string {
   return specialNumerics[sign] ?? `${sign === 0 ? '' : '-'}${whole}${fraction && `.${fraction}`}`;
 }
 
-/** Formats microseconds since the year 2000. Undefined outside the range of Date, as for 'infinity'. */
+/**
+ * Formats microseconds since the year 2000. Returns undefined for values outside the range of Date, such as 'infinity'.
+ */
 function timestamp(micros: bigint): string | undefined {
   const fraction = ((micros % 1_000_000n) + 1_000_000n) % 1_000_000n;
   const date = new Date(Date.UTC(2000, 0) + Number((micros - fraction) / 1000n));
@@ -31,8 +36,8 @@ function timestamp(micros: bigint): string | undefined {
 }
 
 /**
- * By type OID: bool, int8, int2, int4, text, json, float8, char, varchar, date, timestamp, timestamptz, numeric, void,
- * uuid, jsonb. Source: pg_type.dat
+ * Binary decoders by type OID, for bool, int8, int2, int4, text, json, float8, char, varchar, date, timestamp,
+ * timestamptz, numeric, void, uuid and jsonb. Source: pg_type.dat
  */
 const binary: Readonly<Record<number, (bytes: Buffer) => unknown>> = {
   16: (bytes) => bytes[0] === 1,
@@ -54,8 +59,9 @@ const binary: Readonly<Record<number, (bytes: Buffer) => unknown>> = {
 };
 
 /**
- * The parameters of a statement, or a row. One of another binary type is told in hexadecimal.
- * @param formats 1 is binary: one for each, one for all, or none
+ * Decodes a statement's parameters or a row's columns. Binary values of unsupported types are shown in hexadecimal.
+ * @param formats Format codes, where 1 means binary. There is one code per value, one for all values, or none for all
+ * text.
  */
 export function valuesOf(fields: FieldReader, types: readonly number[], formats: readonly number[]): unknown[] {
   return fields.list(2, (i) => {

@@ -1,4 +1,4 @@
-/** An external Postgres. The claim is an advisory lock in the configured database. */
+/** Claims an external Postgres server by taking an advisory lock in the configured database. */
 import type { Client } from 'pg';
 import { closeOnError } from '../../../platform/close-resource.ts';
 import type { Claim, Endpoint } from '../../core/admin.ts';
@@ -19,7 +19,10 @@ async function holderOf(client: Client): Promise<string> {
   return rows[0]?.name.slice(claimName.length + 1) || '?';
 }
 
-/** Earlier releases marked the public schema with a comment, and would wipe a database that still has it. */
+/**
+ * Removes the comment that earlier releases put on the public schema. Those releases would wipe a database that still
+ * has it.
+ */
 async function removeLegacyMark(client: Client): Promise<void> {
   const { rowCount } = await client.query(
     `SELECT FROM pg_namespace WHERE nspname = 'public' AND obj_description(oid, 'pg_namespace') LIKE $1`,

@@ -1,6 +1,6 @@
 /**
- * The database that labs use on an external Postgres: a scratch database, so that the user can keep working in the configured one,
- * or the configured database itself if no other can be created.
+ * The database that labs use on an external Postgres server. It is normally a scratch database, so that the user can
+ * keep working in the configured database. If a scratch database cannot be created, labs use the configured database.
  */
 import type { Client, QueryConfig } from 'pg';
 import { retryUntilReady } from '../../../platform/timeouts.ts';
@@ -14,10 +14,13 @@ import { withPostgres } from '../connection.ts';
 import { digestRows, type ListedObject, ledgerSchema, listObjects, scratchPrefix } from '../stored-data.ts';
 import { RunTraffic } from './run-traffic.ts';
 
-/** Starts the comment on the scratch database or ledger schema. Entries of the form `id` or `id=digest` follow, so that ownership survives a crash. */
+/**
+ * Prefix of the comment on the scratch database or ledger schema. The rest of the comment lists the lab's objects as
+ * `id` or `id=digest`, so that the ownership record survives a crash.
+ */
 const signature = 'Created by Distributed Lab. Objects:';
 
-/** Creating or dropping a database can wait for a checkpoint. */
+/** Gives a statement a longer timeout. Creating or dropping a database may have to wait for a checkpoint. */
 function slow(sql: string): QueryConfig {
   return { text: sql, query_timeout: 60_000 } as QueryConfig;
 }
@@ -26,14 +29,14 @@ function isLockTimeout(error: unknown): boolean {
   return (error as { code?: unknown }).code === '55P03';
 }
 
-/** The IDs of the lab's objects. A table has a digest of the rows that the last run left, if those are known. */
+/** The IDs of the lab's objects. A table's ID maps to a digest of its rows after the last run, if known. */
 type Owned = ReadonlyMap<string, string | undefined>;
 
 function parseEntries(entries: readonly string[]): Owned {
   return new Map(entries.map((entry) => entry.split('=') as [string, string | undefined]));
 }
 
-/** A table has no digest if a prepared transaction keeps it locked. */
+/** Returns an object's ledger entry. Omits a table's digest if a prepared transaction has locked the table. */
 async function entryWithDigest(client: Client, { id, kind, identity }: ListedObject): Promise<string> {
   try {
     return kind === 'table' ? `${id}=${await digestRows(client, identity)}` : id;
@@ -63,8 +66,8 @@ export class LabDatabase {
   }
 
   /**
-   * Creates the database, or takes over the one that an earlier window left.
-   * @param admin is connected to the configured database, and holds the claim
+   * Creates the database, or takes over the one that an earlier window left behind.
+   * @param admin The connection to the configured database that holds the claim.
    */
   static async open(admin: Client, server: Endpoint): Promise<LabDatabase> {
     const { rows } = await admin.query<{ name: string; onScratch: string | null; onSchema: string | null }>(
@@ -86,7 +89,10 @@ export class LabDatabase {
     return configured;
   }
 
-  /** @throws HumanError 'not-empty' if the database also has other objects */
+  /**
+   * Lists the lab's objects.
+   * @throws HumanError 'not-empty' if the database also contains other objects.
+   */
   async #labObjects(client: Client): Promise<ListedObject[]> {
     const objects = await listObjects(client);
     const foreign = objects.filter(({ id }) => !this.#owned.has(id)).map(({ kind, name }) => `${kind} ${name}`);
@@ -94,7 +100,11 @@ export class LabDatabase {
     return objects;
   }
 
-  /** @throws HumanError 'not-empty' or 'locked' */
+  /**
+   * Drops the lab's objects.
+   * @throws HumanError 'not-empty' if the database contains foreign data.
+   * @throws HumanError 'locked' if another client has an open transaction.
+   */
   reset(): Promise<void> {
     return withPostgres(this.endpoint, async (client) => {
       const objects = await this.#labObjects(client);
@@ -126,7 +136,10 @@ export class LabDatabase {
     if (modified.length > 0) throw notEmpty('Postgres', this.endpoint, modified);
   }
 
-  /** Rows are recorded only after a run. Otherwise a crash would make the lab's own writes look foreign. */
+  /**
+   * Updates the ledger. Rows are recorded only after a run, because otherwise a crash would make the lab's own writes
+   * look foreign.
+   */
   #record(traffic: RunTraffic, detail: 'objects' | 'rows'): Promise<void> {
     return withPostgres(this.endpoint, async (client) => {
       await client.query(`SET lock_timeout = '100ms'`);
@@ -146,7 +159,7 @@ export class LabDatabase {
     const relay = await openRelay(this.endpoint, () => traffic.tap());
     const end = async (): Promise<void> => {
       await relay.close(0);
-      // A backend that waits for a lock does not notice that its client is gone.
+      // A backend that is waiting for a lock does not detect that its client has disconnected.
       await this.#terminate([...traffic.backends]).finally(() => this.#record(traffic, 'rows'));
       const gids = [...traffic.protectedGids].map((gid) => `prepared transaction ${gid}`);
       if (gids.length > 0) throw notEmpty('Postgres', this.endpoint, gids);
@@ -154,16 +167,22 @@ export class LabDatabase {
     return { address: relay.address, end };
   }
 
-  /** A scratch database stays if it contains foreign objects, or if another client is connected to it. */
+  /**
+   * Removes the lab's data. Keeps a scratch database if it contains foreign objects or another client is connected to
+   * it.
+   */
   async drop(): Promise<void> {
     await this.reset();
     if (!this.#scratch) return void (await this.#admin.query(`DROP ${this.#ledger}`));
-    // The observer's idle connections.
+    // Close the observer's idle connections.
     await this.#terminate(await this.#sessions(`application_name = '${claimMark}'`));
     if ((await this.#sessions()).length === 0) await this.#admin.query(slow(`DROP ${this.#ledger}`));
   }
 
-  /** @returns false if the user lacks CREATEDB, or if pg_hba.conf or a connection pooler rejects the new database */
+  /**
+   * Creates the scratch database. Returns false if the user lacks CREATEDB, or if pg_hba.conf or a connection pooler
+   * rejects the new database.
+   */
   async #createScratch(): Promise<boolean> {
     const succeeds = (work: Promise<unknown>): Promise<boolean> =>
       work.then(
@@ -184,7 +203,7 @@ export class LabDatabase {
     );
   }
 
-  /** Process IDs of the database's client sessions. Autovacuum workers have no user. */
+  /** Returns the process IDs of the database's client sessions. Excludes autovacuum workers, which have no user. */
   async #sessions(condition = 'true'): Promise<number[]> {
     const { rows } = await this.#admin.query<{ pid: number }>(
       `SELECT pid FROM pg_stat_activity WHERE datname = $1 AND usesysid IS NOT NULL

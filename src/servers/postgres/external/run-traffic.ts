@@ -1,8 +1,8 @@
-/** What a run's connections reveal about ownership: their backend processes and the objects that their SQL creates. */
+/** Inspects a run's traffic to identify its backend processes and the objects that its SQL creates. */
 import type { Tap } from '../../core/ownership-relay.ts';
 import { headerLength } from '../connector/messages.ts';
 
-/** Long enough for the start of a statement, including its name. */
+/** Bytes carried over between chunks. Enough for the start of a statement, including the object's name. */
 const overlapBytes = 400;
 const creation =
   /(?:create\s+(?:\w+\s+){0,3}?(?:table|view|sequence|schema|function|procedure|type|domain|extension)(?:\s+if\s+not\s+exists)?|rename\s+to)\s+(?:[\w"]+\.)?(?:"([^"]+)"|([\p{L}\p{N}_$]+)(?=[\s(;\0]))/giu;
@@ -18,12 +18,12 @@ export class RunTraffic {
   /** The replies to queries on pg_prepared_xacts. */
   readonly #listings: Buffer[][] = [];
 
-  /** @param setup the SQL that creates the lab's tables */
+  /** @param setup The SQL that creates the lab's tables. */
   constructor(setup: string) {
     this.#read(`${setup};`);
   }
 
-  /** Whether the lab sent a statement that creates this object. */
+  /** Returns whether the lab sent a statement that creates this object. */
   created({ kind, name }: { readonly kind: string; readonly name: string }): boolean {
     return (kind === 'prepared transaction' ? this.#gids : this.#names).has(name);
   }

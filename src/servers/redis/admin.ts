@@ -30,7 +30,10 @@ async function reset(endpoint: Endpoint): Promise<void> {
   });
 }
 
-/** Of every key: its type, whether it has a lease (not how much is left of it), and its content as DUMP gives it. */
+/**
+ * Returns a digest of every key's name, its DUMP output (type and value), and whether it has a TTL. Ignores the time
+ * remaining.
+ */
 async function fingerprint(endpoint: Endpoint): Promise<string> {
   return withRedis(endpoint, async (redis) => {
     const keys = (await scanKeys(redis, '*')).filter((key) => key !== ledgerKey && key !== claimKey).sort();
@@ -43,7 +46,7 @@ async function fingerprint(endpoint: Endpoint): Promise<string> {
   });
 }
 
-/** Redis: database 0 of one server. `reset` and `fingerprint` concern keys; scripts and configuration stay as they are. */
+/** Manages database 0 of a Redis server. `reset` and `fingerprint` cover only keys, not scripts or configuration. */
 export const redisAdmin: ClaimableAdmin = {
   kind: 'redis',
   ready,

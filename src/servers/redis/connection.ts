@@ -1,21 +1,21 @@
-/** One connection to a Redis, for the lab's own use: no queue, no resending, every wait limited. */
+/** Redis connections for Distributed Lab's own commands. They have timeouts, and never queue or resend a command. */
 import type { Redis } from 'ioredis';
 import { withResource } from '../../platform/close-resource.ts';
 import { within } from '../../platform/timeouts.ts';
 import type { Endpoint } from '../core/admin.ts';
 import { type SecureEndpoint, tlsOptions } from '../core/tls-socket.ts';
 
-/** How long one command of ours may take before it counts as not answered, ms. */
+/** Command timeout in milliseconds. */
 const commandLimit = 2000;
 
 /**
- * Connects once; what fails is thrown, nothing is tried again.
- * The caller ends it with `disconnect()`, which does not wait for the server.
- * @param noTimeout commands wait for as long as the connection is there: for an observer, which outlasts a frozen server
- * @throws the socket's or the server's error ('ECONNREFUSED', 'WRONGPASS …')
+ * Connects without retrying. The caller must close the connection with `disconnect()`, which does not wait for the
+ * server.
+ * @param noTimeout Disables the command timeout, so that an observer keeps working after a frozen server resumes.
+ * @throws the socket or server error if the connection fails, such as 'ECONNREFUSED' or 'WRONGPASS …'.
  */
 export async function connectRedis(endpoint: SecureEndpoint, noTimeout = false): Promise<Redis> {
-  // From 'default': a bundled CommonJS package has no other export.
+  // A bundled CommonJS package has only a default export.
   const { Redis } = (await import('ioredis')).default as unknown as typeof import('ioredis');
   const redis = new Redis({
     host: endpoint.host,
@@ -37,28 +37,28 @@ export async function connectRedis(endpoint: SecureEndpoint, noTimeout = false):
     disconnectTimeout: 200,
   });
   let failed: Error | undefined;
-  // Without a listener ioredis prints; the error itself is more telling than 'Connection is closed.'
+  // Without a listener, ioredis prints the error. Save it, because it is more informative than 'Connection is closed.'
   redis.on('error', (error: Error) => {
     failed ??= error;
   });
   try {
-    const answered = redis.connect().then(() => redis.ping());
-    await within(2 * commandLimit, answered);
+    const pong = redis.connect().then(() => redis.ping());
+    await within(2 * commandLimit, pong);
     return redis;
   } catch (error) {
-    // A restricted account is logged in even though it may not PING.
+    // NOPERM means that the login succeeded, but the account lacks permission to run PING.
     if (!failed && error instanceof Error && error.message.startsWith('NOPERM')) return redis;
     redis.disconnect();
     throw failed ?? error;
   }
 }
 
-/** Runs `use` over a connection of its own. */
+/** Runs `use` on a dedicated connection. */
 export function withRedis<T>(endpoint: Endpoint, use: (redis: Redis) => Promise<T>): Promise<T> {
   return withResource(connectRedis(endpoint), (redis) => redis.disconnect(), use);
 }
 
-/** All keys that match a glob pattern, in no order, each once. */
+/** Returns all keys that match a glob pattern, unordered and without duplicates. */
 export async function scanKeys(redis: Redis, pattern: string): Promise<string[]> {
   const keys = new Set<string>();
   let cursor = '0';
@@ -70,7 +70,7 @@ export async function scanKeys(redis: Redis, pattern: string): Promise<string[]>
   return [...keys];
 }
 
-/** A text as a glob pattern of Redis that matches just that. */
+/** Escapes a string so that a Redis glob pattern matches it literally. */
 export function escapeGlob(text: string): string {
   return text.replace(/[\\*?[\]]/g, '\\$&');
 }

@@ -3,22 +3,22 @@ import { type Command, Redis, type RedisOptions } from 'ioredis';
 import { isRefusal, type Tracer } from '../../instrumentation/tracer.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
 
-/** So long after a connection has broken the next is made, ms. */
+/** Milliseconds to wait before reconnecting. */
 const retry = 20;
 
 type Duplicate<Override extends Partial<RedisOptions> | undefined> = ReturnType<
   typeof Redis.prototype.duplicate<Override>
 >;
 
-/** ioredis that tells the tracer of each command, and that never sends a command a second time by itself. */
+/** An ioredis client that traces every command and never resends a command automatically. */
 class TracedRedis extends Redis {
   tracer: Tracer | undefined;
   service = '';
-  readonly #asked = new WeakSet<Command>();
+  readonly #traced = new WeakSet<Command>();
 
   /**
-   * A second connection through the same link, as a subscriber needs it: it connects at once, and what is asked of it before
-   * it is there waits. Its greetings are no command of the operation that makes it.
+   * Opens a second connection through the same link, for example for a subscriber. It starts connecting immediately and
+   * queues commands until it is ready. Its handshake is not traced as part of the current operation.
    */
   override duplicate<Override extends Partial<RedisOptions> | undefined = undefined>(
     override?: Override,
@@ -36,9 +36,9 @@ class TracedRedis extends Redis {
 
   override sendCommand(command: Command, stream?: Parameters<Redis['sendCommand']>[1]): unknown {
     const tracer = this.tracer;
-    // What has waited for the connection ioredis sends once that is there, and it looks at nothing that is returned.
-    if (!tracer || this.#asked.has(command)) return super.sendCommand(command, stream);
-    this.#asked.add(command);
+    // ioredis calls this method again for each queued command once it has connected, and ignores the return value.
+    if (!tracer || this.#traced.has(command)) return super.sendCommand(command, stream);
+    this.#traced.add(command);
     const key = command.getKeys()[0]?.toString();
     let written = false;
     const write = command.toWritable;
@@ -46,7 +46,7 @@ class TracedRedis extends Redis {
       written = true;
       return write.call(command, socket);
     };
-    const asked = {
+    const details = {
       operation: `redis.${command.name}`,
       service: this.service,
       key,
@@ -56,35 +56,36 @@ class TracedRedis extends Redis {
     };
     const send = (): Promise<unknown> => super.sendCommand(command, stream) as Promise<unknown>;
     if (stream) {
-      // It is one of a pipeline, which waits for the command itself: its reply has to come by us first.
+      // A pipeline awaits the command's own promise, so intercept the response to trace it before that promise settles.
       const { resolve, reject } = command;
       const reply = Promise.withResolvers<unknown>();
       Object.assign(command, { resolve: reply.resolve, reject: reply.reject });
-      const sent = tracer.command(asked, () => {
+      const sent = tracer.command(details, () => {
         send().catch(ignore);
         return reply.promise;
       });
       sent.then(resolve, reject);
       return command.promise;
     }
-    const answer = tracer.command(asked, async () => {
+    const response = tracer.command(details, async () => {
       try {
         return await send();
       } catch (error) {
-        // While there is no connection ioredis refuses at once: who asked again at once would keep the next from being made.
+        // While disconnected, ioredis rejects commands immediately. Without this pause, a tight retry loop would
+        // prevent it from reconnecting.
         if (!written) await pause(retry);
         throw error;
       }
     });
-    // After a connection has broken ioredis subscribes anew by itself, and catches nothing.
-    if (/^[ps]?subscribe$/.test(command.name)) answer.catch(ignore);
-    return answer;
+    // ioredis resubscribes automatically after reconnecting, and does not handle rejections.
+    if (/^[ps]?subscribe$/.test(command.name)) response.catch(ignore);
+    return response;
   }
 }
 
 /**
- * Connects to Redis through the lab's link.
- * @throws the connection's error when the first connection fails; later ones are made again every {@link retry} ms
+ * Connects to Redis through the lab's link. If the connection breaks later, tries to reconnect every {@link retry} ms.
+ * @throws if the first connection attempt fails.
  */
 export async function connectRedis(link: ClientLink, tracer: Tracer, service: string): Promise<Redis> {
   const redis = new TracedRedis({
@@ -93,12 +94,12 @@ export async function connectRedis(link: ClientLink, tracer: Tracer, service: st
     ...(link.user ? { username: link.user } : {}),
     ...(link.password ? { password: link.password } : {}),
     lazyConnect: true,
-    // A client that sends a write again by itself falsifies the history.
+    // Resending a write automatically would make the history inaccurate.
     autoResendUnfulfilledCommands: false,
     enableOfflineQueue: false,
     maxRetriesPerRequest: 0,
     retryStrategy: () => retry,
-    // A connection that is closed is not waited for.
+    // Do not wait for a graceful close when disconnecting.
     disconnectTimeout: retry,
   });
   redis.on('error', ignore);
@@ -110,7 +111,9 @@ export async function connectRedis(link: ClientLink, tracer: Tracer, service: st
   return redis;
 }
 
-/** The commands under way carry a connection's error; without a listener the library prints it as well. */
+/**
+ * Ignores a connection error, which in-flight commands already report. Without a listener, ioredis would also print it.
+ */
 function ignore(): void {}
 
 export { connectRedis as connect };

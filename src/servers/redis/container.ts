@@ -4,20 +4,20 @@ import { redisConfiguration, replicationSettings } from './executable.ts';
 
 const port = 6379;
 
-export const redisContainer: ContainerFactory = (own, peers) => {
-  // The password in a file: an argument could be read by every user of the machine that runs the engine.
+export const redisContainer: ContainerFactory = (secret, peers) => {
+  // Pass the password in a file, because every user on the container host can read command-line arguments.
   const target = '/distributed-lab.conf';
-  const basis = { bind: '* -::*', 'protected-mode': 'no', dir: '/data', requirepass: own };
+  const basis = { bind: '* -::*', 'protected-mode': 'no', dir: '/data', requirepass: secret };
   const content = redisConfiguration({ ...basis, ...(peers && replicationSettings(peers.secret, primaryOf(peers))) });
   return {
     port,
     command: ['redis-server', target],
     files: [{ target, content }],
-    access: { password: peers?.secret ?? own },
+    access: { password: peers?.secret ?? secret },
   };
 };
 
-/** Where a member reaches the one that it follows; undefined: it leads. */
+/** Returns the address of this member's primary, or undefined if this member is the primary. */
 function primaryOf({ id, addresses }: ContainerPeers): Address | undefined {
   const [first] = addresses;
   return first === undefined || first[0] === id ? undefined : { host: first[1], port };

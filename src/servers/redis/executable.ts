@@ -12,9 +12,10 @@ import type { InstallSource } from '../../platform/executables/install-hints.ts'
 import type { Peers, ServerExecutable } from '../core/executable.ts';
 
 /**
- * Configuration of a Redis of ours, in its own process or in a container. The password is in the file, since arguments can
- * be read by every user of the machine. Everything is appended to a file before it is answered, so that a kill loses
- * nothing. It is not forced to disk: with `everysec` Redis answers first and appends later while a busy disk holds up its fsync.
+ * Returns the configuration file for a Redis server that runs as a local process or in a container. The password goes
+ * in this file because every user on the machine can read command-line arguments.
+ * Each write is appended to the AOF before it is acknowledged, so killing the server loses no data. fsync is disabled
+ * because, with `everysec`, Redis acknowledges writes before appending them whenever a busy disk delays an fsync.
  */
 export function redisConfiguration(settings: Record<string, string>): string {
   const all = { save: '""', appendonly: 'yes', appendfsync: 'no', daemonize: 'no', ...settings };
@@ -24,8 +25,8 @@ export function redisConfiguration(settings: Record<string, string>): string {
 }
 
 /**
- * What a member of a group is told beyond that: the first leads, the others follow it, at an address of their own for it.
- * A follower gets all at once over the socket, and does not make its primary wait for more of them.
+ * Returns the additional settings for replication. The first member is the primary, and each replica has its own
+ * address for reaching it. The initial sync is diskless and starts without waiting for more replicas.
  */
 export function replicationSettings(secret: string, primary: Address | undefined): Record<string, string> {
   const group = {
@@ -42,10 +43,13 @@ const origin: InstallSource = {
   home: 'https://redis.io/downloads/',
 };
 
-/** Where packages put it when that is not on the PATH. */
+/** Common installation folders that may not be on the PATH. */
 const usualFolders = ['/usr/bin', ...['bin', 'opt/redis/bin', 'opt/redis@*/bin', 'opt/valkey/bin'].flatMap(inHomebrew)];
 
-/** `redis-server`, or `valkey-server` where that has taken its place, from the PATH or else one of these folders. */
+/**
+ * Returns the executable for `redis-server`, or its replacement `valkey-server`. Searches the PATH, then the given
+ * folders.
+ */
 export function redisExecutableIn(folders: readonly string[]): ServerExecutable {
   const executable = async (): Promise<string> => {
     const names = ['redis-server', 'valkey-server'];
@@ -62,8 +66,8 @@ export function redisExecutableIn(folders: readonly string[]): ServerExecutable 
       return { path, version: async () => /v=(\S+)/.exec(await outputOf(path, ['--version']))?.[1] ?? '' };
     },
 
-    async prepare(folder, port, own, _signal, peers) {
-      const secret = peers?.secret ?? own;
+    async prepare(folder, port, ownSecret, _signal, peers) {
+      const secret = peers?.secret ?? ownSecret;
       const file = join(folder, 'redis.conf');
       const dir = `"${folder.replaceAll('\\', '/')}"`;
       const group = peers && replicationSettings(secret, await primaryOf(peers, port));
@@ -76,7 +80,7 @@ export function redisExecutableIn(folders: readonly string[]): ServerExecutable 
   };
 }
 
-/** Where a member reaches the one that it follows; undefined: it leads. */
+/** Returns the address of this member's primary, or undefined if this member is the primary. */
 async function primaryOf({ id, members: [first], listens, reach }: Peers, port: number): Promise<Address | undefined> {
   listens('redis', { host: '127.0.0.1', port });
   return first === undefined || first === id ? undefined : reach(first, 'redis');

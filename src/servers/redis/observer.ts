@@ -1,5 +1,5 @@
 /**
- * What a Redis says of its keys. Keyspace notifications tell that something happened, a read tells what is there now.
+ * Observes Redis keys. Keyspace notifications do not include values, so the observer reads each key after it changes.
  * Source: https://redis.io/docs/latest/develop/pubsub/keyspace-notifications/
  */
 import type { Redis } from 'ioredis';
@@ -13,16 +13,15 @@ import { isChange, type KeyState, type LastRead, readKeys, sinceRead } from './r
 import { observeReplication, replicationKey } from './replication.ts';
 import { entryChanges } from './streams.ts';
 
-/** Where notifications cannot be turned on, every key is looked at so often, ms. */
-const lookEvery = 25;
-/** Redis does not notify of what consumers take and acknowledge: streams are read so often, ms. */
-const readStreamsEvery = 100;
+/** Polling interval for all keys if notifications cannot be enabled. */
+const pollIntervalMs = 25;
+/** Polling interval for streams. Redis sends no notification when a consumer reads or acknowledges an entry. */
+const streamPollIntervalMs = 100;
 const removals = new Set(['del', 'expired', 'evicted', 'rename_from', 'move_from']);
 
 /**
- * Adds the classes of notifications we need to those that are on already.
- * They stay on: whoever else uses the server may have come to rely on them.
- * @returns whether the server lets us (managed ones refuse CONFIG)
+ * Enables the required notification classes in addition to the current ones. They are never disabled again, because
+ * other clients may have come to rely on them. Returns false if the server rejects CONFIG, as managed services do.
  */
 async function turnOnNotifications(redis: Redis): Promise<boolean> {
   try {
@@ -40,16 +39,16 @@ function ignoreRefusal(error: unknown): void {
   if (!(error instanceof Error && /^(ERR|NOPERM)/.test(error.message))) throw error;
 }
 
-/** Of a value that was written and gone before it could be read. */
+/** Placeholder for a value that was deleted before it could be read. */
 const unreadValue = '';
 
-/** Whether an event says nothing of a key's value. */
+/** Returns whether an event changes only a key's TTL. */
 function changesLeaseOnly(event: string): boolean {
   return /^(p?expire|persist)$/.test(event);
 }
 
 interface Watched extends LastRead {
-  /** In Redis. */
+  /** The actual Redis key, which may differ from the reported name. */
   readonly key: string;
   readonly leaseEnd: NodeJS.Timeout | undefined;
 }
@@ -58,8 +57,8 @@ class RedisObserver implements Observation {
   readonly #redis: Redis;
   readonly #prefixes: readonly string[];
   readonly #saw: (seen: ObservedState) => void;
-  /** What was there when last seen, by the names that are told. */
-  readonly #there = new Map<string, Watched>();
+  /** The last observed state of each existing key, by reported name. */
+  readonly #known = new Map<string, Watched>();
   #pending = new Map<string, string[]>();
   readonly #queue = serialQueue();
   #closed = false;
@@ -70,7 +69,7 @@ class RedisObserver implements Observation {
     this.#saw = saw;
   }
 
-  /** Notifications that arrive together are read together, in one round trip. */
+  /** Queues a read of the key. Notifications that arrive together are handled in one round trip. */
   notified(key: string, event: string): void {
     const events = this.#pending.get(key);
     if (events) events.push(event);
@@ -83,54 +82,54 @@ class RedisObserver implements Observation {
     return this.#lookAt(() => true);
   }
 
-  /** Looks and reports only what differs from what was reported before. */
+  /** Reads all watched keys and reports only those that have changed. */
   lookForChanges(): Promise<void> {
-    return this.#lookAt((key, truth) => this.#isNews(key, truth));
+    return this.#lookAt((key, truth) => this.#hasChanged(key, truth));
   }
 
-  #isNews(key: string, truth: KeyState): boolean {
-    return isChange(this.#there.get(this.#nameOf(key)), truth);
+  #hasChanged(key: string, truth: KeyState): boolean {
+    return isChange(this.#known.get(this.#nameOf(key)), truth);
   }
 
-  /** Reads the streams that are known, and reports what consumers have done since. */
+  /** Reads the known streams and reports any new consumer activity. */
   readStreams(): Promise<void> {
     return this.#serially(async () => {
-      const keys = [...this.#there.values()].flatMap(({ key, truth }) => (truth.entries ? key : []));
+      const keys = [...this.#known.values()].flatMap(({ key, truth }) => (truth.entries ? key : []));
       if (keys.length === 0) return;
-      await this.#read(keys, 'pending', (key, truth) => this.#isNews(key, truth));
+      await this.#read(keys, 'pending', (key, truth) => this.#hasChanged(key, truth));
     });
   }
 
-  #lookAt(worthTelling: (key: string, truth: KeyState) => boolean): Promise<void> {
+  #lookAt(shouldReport: (key: string, truth: KeyState) => boolean): Promise<void> {
     return this.#serially(async () => {
       const found = await Promise.all(patternsOf(this.#prefixes).map((pattern) => scanKeys(this.#redis, pattern)));
-      const known = [...this.#there.values()].map(({ key }) => key);
-      await this.#read([...new Set([...found.flat(), ...known])].sort(), 'seen', worthTelling);
+      const known = [...this.#known.values()].map(({ key }) => key);
+      await this.#read([...new Set([...found.flat(), ...known])].sort(), 'seen', shouldReport);
     });
   }
 
   async #read(
     keys: readonly string[],
     cause: string,
-    worthTelling: (key: string, truth: KeyState) => boolean,
+    shouldReport: (key: string, truth: KeyState) => boolean,
   ): Promise<void> {
     const began = performance.now();
-    const truths = await readKeys(this.#redis, keys);
+    const states = await readKeys(this.#redis, keys);
     keys.forEach((key, i) => {
-      const truth = sinceRead(truths[i] as KeyState, began);
-      if (worthTelling(key, truth)) this.#report(key, truth, cause);
+      const truth = sinceRead(states[i] as KeyState, began);
+      if (shouldReport(key, truth)) this.#report(key, truth, cause);
     });
   }
 
   close(): Promise<void> {
     this.#closed = true;
-    for (const known of this.#there.values()) clearTimeout(known.leaseEnd);
-    this.#there.clear();
+    for (const known of this.#known.values()) clearTimeout(known.leaseEnd);
+    this.#known.clear();
     this.#redis.disconnect();
     return Promise.resolve();
   }
 
-  /** Reads never overtake each other, so reports are in the server's order. */
+  /** Runs reads one at a time, so that reports follow the order of events on the server. */
   #serially(task: () => Promise<void>): Promise<void> {
     return this.#queue(async () => {
       if (this.#closed) return;
@@ -146,10 +145,10 @@ class RedisObserver implements Observation {
     const batch = [...this.#pending];
     this.#pending = new Map();
     const began = performance.now();
-    // A write that was removed again within the batch is not there to be read any more.
+    // Skip keys whose last event is a removal, since there is nothing left to read.
     const writes = batch.filter(([, events]) => !removals.has(events.at(-1) ?? '')).map(([key]) => key);
     const found = await readKeys(this.#redis, writes);
-    const truths = new Map(writes.map((key, i) => [key, found[i]]));
+    const states = new Map(writes.map((key, i) => [key, found[i]]));
     for (const [key, events] of batch) {
       let unread: string | undefined;
       for (const event of events) {
@@ -161,14 +160,16 @@ class RedisObserver implements Observation {
         unread = undefined;
         this.#report(key, { value: null, left: null }, event);
       }
-      const truth = truths.get(key);
+      const truth = states.get(key);
       if (truth && truth.value !== null) this.#report(key, sinceRead(truth, began), causeOf(events));
-      // Gone already, and the notification of its end is on its way: but it was there.
+      // The key is already gone and its removal notification is in flight, but the write must still be reported.
       else if (unread !== undefined) this.#report(key, { value: unreadValue, left: null }, unread);
     }
   }
 
-  /** A library may put something before the name that it is given ('mutex:lock:order-42'): that key is told by the name. */
+  /**
+   * Returns the name to report for a key, without any prefix that a library has added (as in 'mutex:lock:order-42').
+   */
   #nameOf(key: string): string {
     if (this.#prefixes.some((prefix) => key.startsWith(prefix))) return key;
     return this.#prefixes.find((name) => key.endsWith(name)) ?? key;
@@ -176,22 +177,24 @@ class RedisObserver implements Observation {
 
   #report(key: string, truth: KeyState, cause: string): void {
     const name = this.#nameOf(key);
-    const before = this.#there.get(name);
-    // What else has the name at its end, as a counter beside the lock has, is no lock: it has no lease, or the lock is there.
+    const before = this.#known.get(name);
+    // Other keys, such as a counter, can also end with the lock's name. Ignore them if they have no TTL or the lock key
+    // is already known.
     const isOther = key !== name && (before ? before.key !== key : truth.left === null);
     if (this.#closed || isOther) return;
     clearTimeout(before?.leaseEnd);
     const leaseEnd = truth.left === null ? undefined : this.#atEnd(key, truth.left / 1e6);
-    if (truth.value === null) this.#there.delete(name);
-    else this.#there.set(name, { key, truth, at: performance.now(), leaseEnd });
+    if (truth.value === null) this.#known.delete(name);
+    else this.#known.set(name, { key, truth, at: performance.now(), leaseEnd });
     const { value, left, entries } = truth;
     for (const seen of entryChanges(name, before?.truth.entries, entries, cause)) this.#saw(seen);
     this.#saw({ key: name, value, left, cause });
   }
 
   /**
-   * Redis removes an expired key when it is next touched, or up to 100 ms later by itself, and tells only then.
-   * Nobody can tell the difference but us: touching it makes the notification prompt.
+   * Accesses a key just after its TTL elapses, to get a prompt expiration notification. Redis deletes an expired key
+   * and sends the notification only on the next access, or up to 100 ms later in the background. The extra access has
+   * no effect on other clients.
    */
   #atEnd(key: string, ms: number): NodeJS.Timeout {
     return setTimeout(() => {
@@ -200,12 +203,12 @@ class RedisObserver implements Observation {
   }
 }
 
-/** Of keys that begin with a prefix, and of those that only end with it. */
+/** Returns glob patterns for the keys that start or end with one of the prefixes. */
 function patternsOf(prefixes: readonly string[]): string[] {
   return prefixes.flatMap((prefix) => [`${escapeGlob(prefix)}*`, `*?${escapeGlob(prefix)}`]);
 }
 
-/** SET with a lease notifies 'set' and then 'expire': one change. */
+/** Returns the event that caused a change. SET with a TTL emits 'set' and then 'expire', which count as one change. */
 function causeOf(events: readonly string[]): string {
   const last = events.at(-1) ?? '';
   const before = events.at(-2);
@@ -213,13 +216,17 @@ function causeOf(events: readonly string[]): string {
 }
 
 /**
- * Observes keys of Redis by their prefix, and what is kept with a lease under a longer name that ends with it, by the name
- * that was asked for. `cause` is the server's name of the event ('set', 'del', 'expired', 'expire',
- * 'hset'…), 'seen' for a look. Where CONFIG is refused, it looks every 25 ms and `cause` is 'seen' throughout.
- * A string's value is reported as it is, a hash as JSON, a stream as JSON that tells its length, last id and groups; each
- * of its entries is a key of its own, 'messages/1690-0'. What its consumers have taken and acknowledged is asked for every
- * 100 ms while there is a stream (cause 'pending'), since Redis notifies of none of it. A value that was written and gone before it could be read is
- * reported as an empty one, and nobody's; of several writes between two looks only the last is told, removals always.
+ * Observes Redis keys by prefix. A key that has a TTL and ends with one of the prefixes is also observed, and is
+ * reported under that prefix. `cause` is the Redis event name ('set', 'del', 'expired', 'expire', 'hset' and so on), or
+ * 'seen' for a call to `look`. If the server rejects CONFIG, the observer polls every 25 ms and `cause` is always
+ * 'seen'.
+ *
+ * Strings are reported unchanged and hashes as JSON. A stream is reported as a JSON summary of its length, last ID and
+ * consumer groups, and each entry gets its own key, such as 'messages/1690-0'. Redis sends no notifications for
+ * deliveries or acknowledgments, so streams are also polled every 100 ms, with the cause 'pending'.
+ *
+ * A value that is deleted before it can be read is reported as an empty string with no owner. If a key is written
+ * several times between reads, only the last value is reported. Removals are always reported.
  */
 export const observeRedis: Observe = reconnecting(async (endpoint, prefixes, saw, onBroken) => {
   const redis = await connectRedis(endpoint, true);
@@ -239,10 +246,10 @@ export const observeRedis: Observe = reconnecting(async (endpoint, prefixes, saw
       subscriber = await subscribe(endpoint, prefixes, observer);
       subscriber.once('close', onBroken);
       await observer.look();
-      void repeatUntilAborted(closing.signal, readStreamsEvery, () => observer.readStreams());
+      void repeatUntilAborted(closing.signal, streamPollIntervalMs, () => observer.readStreams());
     } else {
       await observer.look();
-      void repeatUntilAborted(closing.signal, lookEvery, () => observer.lookForChanges());
+      void repeatUntilAborted(closing.signal, pollIntervalMs, () => observer.lookForChanges());
     }
     return {
       look: async () => {

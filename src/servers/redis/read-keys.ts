@@ -1,11 +1,11 @@
-/** Reading keys of Redis, many in one round trip. */
+/** Reads multiple Redis keys in one round trip. */
 import type { Redis } from 'ioredis';
 import type { ObservedState } from '../core/admin.ts';
 import { readStream, type Stream } from './streams.ts';
 
-/** A read of one key. `value` is null when it does not exist. */
+/** The result of reading a key. `value` is null if the key does not exist. */
 export interface KeyState extends Pick<ObservedState, 'value' | 'left'> {
-  /** Of a stream. */
+  /** The entries, if the key is a stream. */
   readonly entries?: Stream['entries'];
 }
 
@@ -14,9 +14,9 @@ type Reply = [Error | null, unknown];
 const gone: KeyState = { value: null, left: null };
 
 /**
- * Reads keys: a string as it is, a hash as JSON, a stream as its summary and its entries; of other types only that they
- * are there.
- * @throws the connection's error, or the server's refusal
+ * Reads keys. Returns strings unchanged, hashes as JSON, and streams as a summary with entries. For other types,
+ * returns only the type name.
+ * @throws if the connection fails or the server rejects a command.
  */
 export async function readKeys(redis: Redis, keys: readonly string[]): Promise<KeyState[]> {
   const pipeline = redis.pipeline();
@@ -27,7 +27,7 @@ export async function readKeys(redis: Redis, keys: readonly string[]): Promise<K
       const [[wrong, value], [refused, ms]] = replies.slice(2 * i, 2 * i + 2) as [Reply, Reply];
       if (refused) throw refused;
       if (wrong && !wrong.message.startsWith('WRONGTYPE')) throw wrong;
-      // Each is true of its own moment only: the key can have come or gone in between.
+      // GET and PTTL are not atomic, so the key may have been created or deleted between them.
       if (ms === -2 || (!wrong && value === null)) return gone;
       const left = Number(ms) < 0 ? null : Number(ms) * 1e6;
       return wrong ? contentOf(redis, key, left) : { value: String(value), left };
@@ -44,20 +44,23 @@ async function contentOf(redis: Redis, key: string, left: number | null): Promis
   return stream ? { value: stream.summary, entries: stream.entries, left } : gone;
 }
 
-/** What was read of a key. */
+/** The last observed state of a key. */
 export interface LastRead {
   readonly truth: KeyState;
-  /** When it was read, ms of `performance.now()`. */
+  /** Time of the read, from `performance.now()`. */
   readonly at: number;
 }
 
-/** What is left of a lease now, at the least: the server may have looked as soon as it was asked. */
+/**
+ * Subtracts the time since the request was sent from the TTL. This gives a lower bound, since the server may have read
+ * the TTL right away.
+ */
 export function sinceRead(truth: KeyState, began: number): KeyState {
   if (truth.left === null) return truth;
   return { ...truth, left: Math.max(0, Math.round(truth.left - (performance.now() - began) * 1e6)) };
 }
 
-/** Whether a key is not as it was: there or not, its value, or a lease that does not simply run down. */
+/** Returns whether a key was created, deleted or modified, or its TTL changed other than by counting down. */
 export function isChange(known: LastRead | undefined, truth: KeyState): boolean {
   if (known === undefined || truth.value === null) return known !== undefined || truth.value !== null;
   const before = known.truth;

@@ -1,24 +1,24 @@
-/** A Redis that follows another: that it is in step, and that it leads from now on. */
+/** Monitors Redis replication and promotes replicas. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import type { Endpoint, Observation, ObservedState } from '../core/admin.ts';
 import { withRedis } from './connection.ts';
 
-/** Longest that a follower may take to be in step; one that is not by then is started anew, ms. */
+/** Milliseconds that a replica may take to catch up. A replica that takes longer is restarted. */
 const timeout = 2800;
-/** Redis does not tell when its offset moves: it is asked so often, ms. */
-const askEvery = 50;
-/** Who asks a Redis about keys with this prefix is told of its replication, under this key. */
+/** Redis sends no notification when the replication offset changes, so the offset is polled. */
+const pollIntervalMs = 50;
+/** The prefix that enables replication reports, and the key under which they are reported. */
 export const replicationKey = 'replication';
 
-/** What a Redis says of its replication. */
+/** The replication status that a Redis server reports. */
 export interface Replication {
   readonly role: 'primary' | 'replica';
-  /** Bytes of the stream of changes that it has sent, or has taken in. */
+  /** Bytes of the replication stream that the server has sent or received. */
   readonly offset: number;
-  /** Of a primary: how many follow it. */
+  /** Number of connected replicas, for a primary. */
   readonly followers: number;
-  /** Of a replica: whether it hears its primary, as far as it knows. */
+  /** Whether a replica reports that its connection to the primary is up. */
   readonly linked: boolean;
 }
 
@@ -36,25 +36,25 @@ export async function replicationOf(redis: Redis): Promise<Replication> {
 }
 
 /**
- * A follower cannot be emptied: its primary is, and it follows. Resolves when it has.
- * @throws Error when it does not in time
+ * Waits for the primary's reset to reach a replica, which cannot be flushed directly.
+ * @throws Error if the replica does not catch up in time.
  */
 export async function waitForEmptyReplica(redis: Redis): Promise<void> {
   const end = performance.now() + timeout;
   for (;;) {
     const { role, linked } = await replicationOf(redis);
     if (role === 'replica' && linked && (await redis.dbsize()) === 0) return;
-    if (performance.now() > end) throw new Error('It does not follow its primary.');
+    if (performance.now() > end) throw new Error('The Redis replica did not catch up with its primary in time.');
     await delay(10);
   }
 }
 
-/** Has it lead: it keeps what it has, and takes writes from now on. */
+/** Promotes a replica to primary. It keeps its data and starts accepting writes. */
 export function promoteRedis(endpoint: Endpoint): Promise<void> {
   return withRedis(endpoint, async (redis) => void (await redis.replicaof('NO', 'ONE')));
 }
 
-/** Tells of a Redis's replication whenever it has changed. Ends with its connection; `look` then rejects. */
+/** Reports the replication status whenever it changes. Stops when the connection closes, after which `look` rejects. */
 export function observeReplication(redis: Redis, saw: (seen: ObservedState) => void): Observation {
   let last = '';
   let closed = false;
@@ -68,10 +68,10 @@ export function observeReplication(redis: Redis, saw: (seen: ObservedState) => v
     try {
       while (!closed) {
         await look();
-        await delay(askEvery);
+        await delay(pollIntervalMs);
       }
     } catch {
-      // The connection is gone: the observation has ended, as documented.
+      // The connection has closed, which ends the observation.
     }
   })();
   return {

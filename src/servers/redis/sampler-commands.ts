@@ -25,7 +25,7 @@ type Argument = string | number | Buffer;
 /** The ACL rules that the sampler needs. */
 export const samplerAcl: readonly string[] = ['~*', '+ping', ...readCommands.map((command) => `+${command}`)];
 
-/** The command with which an administrator grants these rules. */
+/** Returns the command that an administrator can run to grant these rules. */
 export function aclCommand(user = 'default', rules: readonly string[] = samplerAcl): string {
   return `ACL SETUSER ${user} ${rules.join(' ')}`;
 }
@@ -37,7 +37,7 @@ const forgetRefusedMs = 300_000;
 
 export class ReadCommands {
   readonly #redis: Redis;
-  /** When the lack of each ACL rule was last noticed. */
+  /** The last time that each ACL rule was found to be missing. */
   readonly #refused = new Map<string, number>();
   #database = 0;
 
@@ -54,7 +54,7 @@ export class ReadCommands {
     this.#database = database;
   }
 
-  /** Commands of the same tick leave in one write. Strings in the reply are Buffers. */
+  /** Sends a command. Commands sent in the same tick are batched into one write. Strings in the reply are Buffers. */
   send<Reply>(command: Command, ...args: Argument[]): Promise<Reply> {
     const { stream } = this.#redis;
     if (!stream.writableCorked) {
@@ -65,7 +65,10 @@ export class ReadCommands {
     return this.#redis.callBuffer(name, ...subcommand, ...args) as Promise<Reply>;
   }
 
-  /** Like `send`, but undefined if the command is refused, or the key has changed its type or moved to another node. */
+  /**
+   * Calls `send`, but returns undefined if the command is refused, or the key has changed type or moved to another
+   * node.
+   */
   async attempt<Reply>(command: Command, ...args: Argument[]): Promise<Reply | undefined> {
     const rule = `+${command}`;
     if (this.#refusedWithin(rule, retryRefusedMs)) return undefined;

@@ -13,12 +13,17 @@ const maxLeaseMs = 60_000;
 type Content = Omit<RedisEntry, 'database' | 'key'>;
 const absent: Content = { type: 'none', ttlMs: null };
 
-/** Redisson puts the name in a cluster hash tag, unless it already has one. */
+/**
+ * Returns Redisson's unlock channel for a key. Redisson wraps the name in a cluster hash tag unless it already has one.
+ */
 function unlockChannel(key: string): string {
   return `redisson_lock__channel:${key.includes('{') ? key : `{${key}}`}`;
 }
 
-/** The approximate size of a hash or sorted set in bytes: 0 if it is gone, undefined if it has too many fields to measure. */
+/**
+ * Estimates the size of a hash or sorted set in bytes. Returns 0 if it is gone, or undefined if it has too many fields
+ * to measure.
+ */
 async function sizeOf(commands: ReadCommands, key: Buffer, type: string): Promise<number | undefined> {
   const length = await commands.attempt<number>(type === 'hash' ? 'hlen' : 'zcard', key);
   if (length === undefined || length > maxFields) return undefined;
@@ -39,7 +44,10 @@ async function readFields(commands: ReadCommands, key: Buffer, type: string): Pr
   return pairs && Object.fromEntries(pairs);
 }
 
-/** @param probable the key is tracked or named like a lock; any other is reported as absent unless it could be one */
+/**
+ * @param probable Whether the key is tracked or named like a lock. Other keys are reported as absent unless they could
+ * be locks.
+ */
 export async function readEntry(commands: ReadCommands, key: Buffer, probable: boolean): Promise<Content> {
   const type = String((await commands.attempt<Buffer>('type', key)) ?? 'none');
   if (!probable && type !== 'hash') {

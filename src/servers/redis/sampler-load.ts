@@ -24,7 +24,7 @@ export class ServerLoad {
   }
 }
 
-/** 0 if the server does not report it. */
+/** Returns the server's total CPU time, or 0 if the server does not report it. */
 async function usedCpuMs(commands: ReadCommands): Promise<number> {
   const times = String(await commands.attempt('info', 'cpu')).matchAll(/^used_cpu_(?:sys|user):([\d.]+)/gm);
   return [...times].reduce((sum, [, seconds]) => sum + Number(seconds) * 1000, 0);

@@ -1,13 +1,16 @@
-/** An endless SCAN of one database that advances by a limited amount in each sample. */
+/** A continuous SCAN of one database that advances by a limited amount in each sample. */
 import type { ReadCommands } from './sampler-commands.ts';
 
-/** The pace on a busy server. */
+/** The scan rate on a busy server. */
 const keysPerSecond = 5000;
 /** One SCAN of this size occupies the server for well under a millisecond. */
 const pageSize = 250;
 /** Each match costs several more commands, so a step ends early once it has this many. */
 const maxMatches = 200;
-/** Replies slower than the fastest mean that the server is busy. A step ends when their excess reaches this share of the interval. */
+/**
+ * Latency above the fastest observed reply indicates a busy server. A step ends when the total excess reaches this
+ * share of the interval.
+ */
 const maxQueuedShare = 0.01;
 /** The start of a pass ignores slow replies, so that a small database is still covered in each sample. */
 export const unthrottledKeys = 1000;
@@ -32,8 +35,9 @@ export class KeyScan {
   }
 
   /**
-   * @param idleness from 0 for a busy server to 1 for an idle one
-   * @param filter further arguments of SCAN
+   * Advances the scan and returns the matching keys.
+   * @param idleness From 0 for a busy server to 1 for an idle server.
+   * @param filter Additional arguments for SCAN.
    */
   async step(commands: ReadCommands, idleness: number, filter: readonly string[] = []): Promise<Buffer[]> {
     if (this.#cursor === '0') this.#pass = { started: performance.now(), visited: 0, steps: 0 };
@@ -41,7 +45,7 @@ export class KeyScan {
     pass.steps += 1;
     const until = pass.visited + (keysPerSecond * this.#intervalMs) / 1000;
     const started = performance.now();
-    // On a slow network the round trips must not delay the tracked keys.
+    // On a slow network, the scan's round trips must not delay reading the tracked keys.
     const deadline = started + this.#intervalMs / 2;
     const burstMs = idleness * this.#intervalMs * (this.inFirstPass ? burst.firstPassShare : burst.laterShare);
     const matches: Buffer[] = [];
@@ -65,7 +69,7 @@ export class KeyScan {
     return matches;
   }
 
-  /** How long a pass over `size` keys takes at the current pace; 0 if it fits into one sample. */
+  /** Estimates how long a pass over `size` keys takes at the current rate. Returns 0 if it fits in one sample. */
   passMs(size: number): number {
     if (this.#cursor === '0') return this.#previous && this.#previous.steps > 1 ? this.#previous.ms : 0;
     return this.#elapsedMs() * Math.max(1, size / this.#pass.visited);

@@ -1,6 +1,7 @@
 /**
- * Samples the tracked keys of a Redis, and looks for more with two scans: one for names that suggest a lock, and one for
- * hashes, because a Redisson lock can have any name. They advance separately so that many hashes do not slow the first.
+ * Samples the tracked keys on a Redis server and discovers more with two scans. The first looks for names that suggest
+ * a lock. The second looks for hashes, because a Redisson lock can have any name. The scans advance separately, so that
+ * a large number of hashes does not slow the name scan.
  */
 import { isUtf8 } from 'node:buffer';
 import type { Redis } from 'ioredis';
@@ -20,13 +21,13 @@ import { serverVersion } from './version.ts';
 const smallDatabaseKeys = 500;
 /** The sandbox samples often, so its scans pause after finding many candidates. */
 const sandboxCandidatesPerSample = 50;
-/** The pause in a one-time scan. Even an idle server gets one, to measure its load. */
+/** The pause between steps of a one-time scan. It is needed even on an idle server, to measure the load. */
 const scanPauseMs = { idle: 50, busy: 170 } as const;
 
 interface Database {
   readonly byName: KeyScan;
   readonly byType: KeyScan;
-  /** The bytes of names that are not UTF-8, such as those of Java's serializer. */
+  /** The raw bytes of key names that are not UTF-8, such as those produced by Java serialization. */
   readonly binaryNames: Map<string, Buffer>;
   found: readonly Buffer[];
   samplesToSkip: number;

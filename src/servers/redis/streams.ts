@@ -1,24 +1,27 @@
-/** What a Redis says of a stream: its entries, and what its consumer groups have taken and not acknowledged. */
+/** Reads a Redis stream's entries and the pending (delivered but unacknowledged) entries of its consumer groups. */
 import type { Redis } from 'ioredis';
 import type { ObservedState } from '../core/admin.ts';
 
-/** At most so many entries of a stream, and of what is pending in a group, are told. */
+/** Maximum number of entries reported per stream, and of pending entries per consumer group. */
 const limit = 1000;
 
 export interface Stream {
-  /** JSON: `length`, `last` (id), `groups` with their `name`, `delivered` (last id), `consumers` and `pending` entries. */
+  /**
+   * JSON with `length`, `last` (the last ID) and `groups`. Each group has `name`, `delivered` (the last delivered ID),
+   * `consumers` and `pending`.
+   */
   readonly summary: string;
-  /** Fields of each entry as JSON, by its id. */
+  /** Each entry's fields as JSON, by entry ID. */
   readonly entries: ReadonlyMap<string, string>;
 }
 
-/** What XINFO replies: names and values in turn. */
+/** An XINFO reply, which alternates names and values. */
 type Flat = readonly unknown[];
 
 /**
- * Reads a stream with its groups in one command; null: there is none.
+ * Reads a stream and its consumer groups in one command. Returns null if the stream does not exist.
  * Source: https://redis.io/docs/latest/commands/xinfo-stream/
- * @throws the server's refusal
+ * @throws if the server rejects the command.
  */
 export async function readStream(redis: Redis, key: string): Promise<Stream | null> {
   const reply = (await redis.call('XINFO', 'STREAM', key, 'FULL', 'COUNT', limit).catch((error: Error) => {
@@ -47,7 +50,7 @@ function pairs(flat: Flat): Record<string, unknown> {
   return Object.fromEntries(flat.flatMap((name, i) => (i % 2 === 0 ? [[String(name), flat[i + 1]]] : [])));
 }
 
-/** Entries that have come or gone between two reads, and for a look (cause 'seen') those that are still there. */
+/** Returns the entries added or removed between two reads. If `cause` is 'seen', also returns the unchanged entries. */
 export function entryChanges(
   key: string,
   before: Stream['entries'] | undefined,

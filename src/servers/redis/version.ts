@@ -1,4 +1,4 @@
-/** The version in the reply to `INFO server`, or ''. Valkey keeps `redis_version` at 7.2.4 for compatibility. */
+/** Returns the version from an `INFO server` reply, or ''. Valkey keeps `redis_version` at 7.2.4 for compatibility. */
 export function serverVersion(info: string): string {
   return (/^valkey_version:(\S+)/m.exec(info) ?? /^redis_version:(\S+)/m.exec(info))?.[1] ?? '';
 }

@@ -14,12 +14,12 @@ function withSession<T>(endpoint: Endpoint, use: (session: ZooKeeperSession) => 
 }
 
 async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
-  // Not more often: each question costs the starting server something.
+  // Polling more often would slow down the server's startup.
   const stat = await retryUntilReady(signal, 30, async () => {
-    const answer = await fourLetterWord(endpoint, 'srvr');
-    // A server that forbids the word serves all the same; one that is not in a quorum yet does not.
-    if (/^Zookeeper version|not in the whitelist/m.test(answer)) return answer;
-    throw new Error(answer);
+    const response = await fourLetterWord(endpoint, 'srvr');
+    // A server that disallows `srvr` can still serve clients, but a server that has not joined a quorum cannot.
+    if (/^Zookeeper version|not in the whitelist/m.test(response)) return response;
+    throw new Error(response);
   });
   await retryUntilReady(signal, 10, () => withSession(endpoint, (session) => session.children('/')));
   return { version: /^Zookeeper version: ([\d.]+)/m.exec(stat)?.[1] ?? '' };
@@ -48,7 +48,7 @@ async function fingerprint(endpoint: Endpoint): Promise<string> {
   });
 }
 
-/** ZooKeeper: the whole tree below `/` but `/zookeeper`. */
+/** Manages the entire ZooKeeper tree except `/zookeeper` and Distributed Lab's claim nodes. */
 export const zooKeeperAdmin: ClaimableAdmin = {
   kind: 'zookeeper',
   ready,

@@ -18,11 +18,11 @@ import { modeFlags } from './connector/protocol.ts';
 const connectingState = 1;
 const sessionTimeout = 10_000;
 
-/** One session. Every operation rejects after `limit` ms without an answer. */
+/** A ZooKeeper session in which every operation times out after `limit` ms. */
 export class ZooKeeperSession {
   readonly #client: RawClient;
   readonly #limit: number;
-  /** Why the connection of {@link openOnce} ended. */
+  /** The error that closed a connection opened by {@link openOnce}. */
   #failure: Error | undefined;
 
   private constructor(client: RawClient, limit: number) {
@@ -30,7 +30,7 @@ export class ZooKeeperSession {
     this.#limit = limit;
   }
 
-  /** Connects within `limit` ms, or ends all it has begun and throws. */
+  /** Opens a session. If that takes longer than `limit` ms, abandons the connection attempt and throws. */
   static async open(endpoint: Endpoint, limit = 4000): Promise<ZooKeeperSession> {
     const createClient = await loadClientFactory();
     const client = createClient(hostAndPort(endpoint), sessionTimeout);
@@ -45,9 +45,9 @@ export class ZooKeeperSession {
   }
 
   /**
-   * Opens a session that never reconnects, with digest authentication and `database` as its chroot. The socket is opened
-   * here because the library supports neither TLS nor IPv6, and discards socket errors.
-   * @throws the socket's error
+   * Opens a session that never reconnects, with digest authentication and `database` as its chroot. The socket is
+   * opened here because the library supports neither TLS nor IPv6, and discards socket errors.
+   * @throws the socket error if the connection fails.
    */
   static async openOnce(endpoint: SecureEndpoint, limit = 4000): Promise<ZooKeeperSession> {
     const createClient = await loadClientFactory();
@@ -66,7 +66,7 @@ export class ZooKeeperSession {
       try {
         manager.onSocketData(chunk);
       } catch (error) {
-        // The library throws on other protocols and on error codes that it does not know.
+        // The library throws if it receives data in another protocol or an unrecognized error code.
         socket.destroy(error as Error);
       }
     });
@@ -82,31 +82,34 @@ export class ZooKeeperSession {
     return session;
   }
 
-  /** Null when the node does not exist. */
+  /** Returns the node's metadata, or null if the node does not exist. */
   stat(path: string): Promise<RawStat | null> {
-    return this.#ask((done: Done<[RawStat | null]>) => this.#client.exists(path, undefined, done));
+    return this.#request((done: Done<[RawStat | null]>) => this.#client.exists(path, undefined, done));
   }
 
-  /** Calls the listener once when the connection breaks, whether or not the session lives on. */
+  /** Calls the listener once when the connection breaks, even if the session is still alive. */
   onBroken(listener: () => void): void {
     this.#client.once('disconnected', listener);
   }
 
   create(path: string, data: string, kind: 'persistent' | 'ephemeral'): Promise<string> {
-    return this.#ask((done: Done<[string]>) => this.#client.create(path, Buffer.from(data), modeFlags[kind], done));
+    return this.#request((done: Done<[string]>) => this.#client.create(path, Buffer.from(data), modeFlags[kind], done));
   }
 
   async set(path: string, data: string): Promise<void> {
-    await this.#ask((done: Done<[RawStat]>) => this.#client.setData(path, Buffer.from(data), -1, done));
+    await this.#request((done: Done<[RawStat]>) => this.#client.setData(path, Buffer.from(data), -1, done));
   }
 
   remove(path: string, version = -1): Promise<void> {
-    return this.#ask((done: Done<[]>) => this.#client.remove(path, version, done)) as Promise<never>;
+    return this.#request((done: Done<[]>) => this.#client.remove(path, version, done)) as Promise<never>;
   }
 
-  /** @throws an error named 'NO_NODE' where there is none, as does `data` */
+  /**
+   * Lists a node's children.
+   * @throws an error named 'NO_NODE' if the node does not exist, as `data` also does.
+   */
   children(path: string, watcher?: RawWatch): Promise<string[]> {
-    return this.#ask((done: Done<[string[]]>) => this.#client.getChildren(path, watcher, done));
+    return this.#request((done: Done<[string[]]>) => this.#client.getChildren(path, watcher, done));
   }
 
   async data(path: string, watcher?: RawWatch): Promise<{ readonly data: string; readonly stat: RawStat }> {
@@ -117,7 +120,7 @@ export class ZooKeeperSession {
     return within(this.#limit, promise);
   }
 
-  /** Ends the session at the server, within 500 ms; whatever happens, nothing of it remains here. */
+  /** Closes the session, waiting up to 500 ms for the server. Always releases local resources. */
   async close(): Promise<void> {
     if (this.#failure) return;
     const closed = new Promise<void>((resolve) => this.#client.once('disconnected', resolve));
@@ -126,7 +129,7 @@ export class ZooKeeperSession {
     this.#destroy();
   }
 
-  /** The library has no way to stop trying. */
+  /** Stops reconnection attempts through the library's internals, since it has no API for that. */
   #destroy(): void {
     const manager = this.#client.connectionManager;
     manager.connect = () => {};
@@ -134,7 +137,7 @@ export class ZooKeeperSession {
     manager.socket?.destroy();
   }
 
-  #ask<T>(call: (done: (error: RawError | null, result?: T) => void) => void): Promise<T> {
+  #request<T>(call: (done: (error: RawError | null, result?: T) => void) => void): Promise<T> {
     if (this.#failure) return Promise.reject(this.#failure);
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     call((error, result) => (error ? reject(error) : resolve(result as T)));
@@ -142,7 +145,7 @@ export class ZooKeeperSession {
   }
 }
 
-/** The library's name of an error ('NO_NODE'), '' where it has none. */
+/** Returns the library's name for an error, such as 'NO_NODE', or '' if there is none. */
 export function errorName(error: unknown): string {
   return error instanceof Error ? error.name : '';
 }

@@ -1,4 +1,4 @@
-/** ZooKeeper as a client's code is handed it: each request is told to the tracer, and so is what a watch tells. */
+/** The ZooKeeper client passed to the code under test. Every request and watch event is traced. */
 
 import { AsyncResource } from 'node:async_hooks';
 import type { Tracer, WatchListener } from '../../instrumentation/tracer.ts';
@@ -9,8 +9,8 @@ import { openZooKeeper } from './connector/open-session.ts';
 import { defaultSessionTimeout } from './connector/protocol.ts';
 
 /**
- * Begins a session at a ZooKeeper through the lab's link.
- * @throws ZooKeeperFailure 'ConnectionLoss' when there is no session after twice its timeout
+ * Opens a ZooKeeper session through the lab's link.
+ * @throws ZooKeeperFailure 'ConnectionLoss' if no session is established within twice the session timeout.
  */
 export async function connectZooKeeper(link: ClientLink, tracer: Tracer, service: string): Promise<ZooKeeper> {
   const client = await openZooKeeper(`${link.host}:${link.port}`, link.sessionTimeout ?? defaultSessionTimeout);
@@ -24,10 +24,10 @@ export async function connectZooKeeper(link: ClientLink, tracer: Tracer, service
 }
 
 function traced(client: ZooKeeper, tracer: Tracer, service: string): ZooKeeper {
-  const ask = <T>(
+  const sendTraced = <T>(
     name: string,
     args: readonly unknown[],
-    send: (notice: WatchListener) => Promise<T>,
+    send: (onWatchEvent: WatchListener) => Promise<T>,
     told?: (reply: T) => unknown,
   ): Promise<T> =>
     tracer.command<T>(
@@ -58,36 +58,47 @@ function traced(client: ZooKeeper, tracer: Tracer, service: string): ZooKeeper {
       return client.validUntil;
     },
     onState: (listener) => client.onState(listener),
-    create: (path, data, mode) => ask('create', [path, data, mode], () => client.create(path, data, mode)),
-    delete: (path, version) => ask('delete', [path, version], () => client.delete(path, version)),
+    create: (path, data, mode) => sendTraced('create', [path, data, mode], () => client.create(path, data, mode)),
+    delete: (path, version) => sendTraced('delete', [path, version], () => client.delete(path, version)),
     exists: (path, watch) =>
-      ask('exists', [path, mark(watch)], (notice) => client.exists(path, told(watch, notice)), short),
+      sendTraced(
+        'exists',
+        [path, mark(watch)],
+        (onWatchEvent) => client.exists(path, tracedWatch(watch, onWatchEvent)),
+        short,
+      ),
     get: (path, watch) =>
-      ask(
+      sendTraced(
         'get',
         [path, mark(watch)],
-        (notice) => client.get(path, told(watch, notice)),
+        (onWatchEvent) => client.get(path, tracedWatch(watch, onWatchEvent)),
         ({ data }) => data,
       ),
-    set: (path, data, version) => ask('set', [path, data, version], () => client.set(path, data, version), short),
+    set: (path, data, version) =>
+      sendTraced('set', [path, data, version], () => client.set(path, data, version), short),
     children: (path, watch) =>
-      ask('children', [path, mark(watch)], (notice) => client.children(path, told(watch, notice))),
-    sync: (path) => ask('sync', [path], () => client.sync(path)),
+      sendTraced('children', [path, mark(watch)], (onWatchEvent) =>
+        client.children(path, tracedWatch(watch, onWatchEvent)),
+      ),
+    sync: (path) => sendTraced('sync', [path], () => client.sync(path)),
     close: () => client.close(),
   };
 }
 
-/** What the history has in the place of a watch. */
+/** Returns the placeholder that represents a watch argument in the history. */
 function mark(watch: Watch | undefined): string | undefined {
   return watch && 'watch';
 }
 
-/** The watch as it was, told of on the history; what it sends belongs to the operation that has set it. */
-function told(watch: Watch | undefined, notice: WatchListener): Watch | undefined {
+/**
+ * Wraps a watch to record its event in the history. Commands sent by the callback belong to the operation that set the
+ * watch.
+ */
+function tracedWatch(watch: Watch | undefined, onWatchEvent: WatchListener): Watch | undefined {
   return (
     watch &&
     AsyncResource.bind((event) => {
-      notice(event.path, event.type);
+      onWatchEvent(event.path, event.type);
       watch(event);
     })
   );

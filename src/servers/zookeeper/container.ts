@@ -1,7 +1,7 @@
 import type { ContainerFactory, ContainerPeers } from '../core/container.ts';
 import { ensembleFlags, javaFlags, zooKeeperConfiguration } from './executable.ts';
 
-/** The image has a variable for some settings, and one for all the rest. */
+/** Settings that have their own environment variable in the image. The rest go in ZOO_CFG_EXTRA. */
 const variables: Readonly<Record<string, string>> = {
   tickTime: 'ZOO_TICK_TIME',
   maxClientCnxns: 'ZOO_MAX_CLIENT_CNXNS',
@@ -11,7 +11,7 @@ const variables: Readonly<Record<string, string>> = {
   syncLimit: 'ZOO_SYNC_LIMIT',
 };
 
-export const zooKeeperContainer: ContainerFactory = (_own, peers) => {
+export const zooKeeperContainer: ContainerFactory = (_secret, peers) => {
   const settings = Object.entries(zooKeeperConfiguration);
   const named = settings.flatMap(([name, value]) => (variables[name] ? [[variables[name], value]] : []));
   const rest = settings.filter(([name]) => !variables[name]);
@@ -24,7 +24,10 @@ export const zooKeeperContainer: ContainerFactory = (_own, peers) => {
   return { port: 2181, environment, access: {} };
 };
 
-/** Addresses, not names: a member announces the address that its own name stands for, and it has others on other networks. */
+/**
+ * Returns the ensemble settings. Uses IP addresses because a member advertises the address that its hostname resolves
+ * to, which could be on another of its networks.
+ */
 function ensembleOf({ id, addresses }: ContainerPeers): Record<string, string> {
   const servers = [...addresses.values()].map((address, i) => `server.${i + 1}=${address}:2888:3888;2181`);
   return { ZOO_MY_ID: String([...addresses.keys()].indexOf(id) + 1), ZOO_SERVERS: servers.join(' ') };

@@ -9,8 +9,9 @@ const maxAttempts = 5;
 const closeRequest = Buffer.from('0000000800000001fffffff5', 'hex');
 
 /**
- * Resolves once the server reports the session as expired. The client may reconnect before the close, hence the retries.
- * @param session '0x…'
+ * Resolves once the server reports the session as expired. Retries, because the client may reconnect before the session
+ * is closed.
+ * @param session The session ID, as '0x…'.
  */
 export async function endSession(endpoint: Endpoint, session: string, password: Uint8Array): Promise<void> {
   for (let attempt = 0; attempt < maxAttempts; attempt++) {
@@ -19,7 +20,7 @@ export async function endSession(endpoint: Endpoint, session: string, password: 
   throw new Error(`session ${session} is still open`);
 }
 
-/** Length, protocol version, last zxid, timeout, session ID, password, read-only flag. */
+/** Encodes a ConnectRequest: length, protocol version, last zxid, timeout, session ID, password and read-only flag. */
 function connectRequest(session: string, password: Uint8Array): Buffer {
   const request = Buffer.alloc(33 + password.length);
   request.writeInt32BE(request.length - 4, 0);

@@ -16,8 +16,8 @@ import type { Peers, ServerExecutable } from '../core/executable.ts';
 import { quickStart } from '../core/jar-server.ts';
 
 /**
- * A tick of half a second, since it is the unit of sessions' ends: ZooKeeper's default of two seconds would have a lab wait.
- * Not forced to disk: a killed server loses nothing by it, and no lab switches off the machine.
+ * Sessions expire on tick boundaries, so the tick is half a second. The default of two seconds would slow the labs
+ * down. `forceSync` is off, because killing the server process loses no data and no lab powers off the machine.
  */
 export const zooKeeperConfiguration: Readonly<Record<string, string>> = {
   tickTime: '500',
@@ -32,7 +32,10 @@ export const zooKeeperConfiguration: Readonly<Record<string, string>> = {
   preAllocSize: '256',
 };
 
-/** One thread that reads and writes, instead of handing each request to another: a sixth less for each, with few clients. */
+/**
+ * Handles I/O on one thread instead of passing requests to workers. With few clients, this cuts the cost per request by
+ * a sixth.
+ */
 export const javaFlags: readonly string[] = [
   ...quickStart,
   '-Dzookeeper.nio.numSelectorThreads=1',
@@ -40,11 +43,13 @@ export const javaFlags: readonly string[] = [
 ];
 
 /**
- * What a member of an ensemble is told beyond that. A leader that is cut off is given up after 5 ticks, and two members
- * that had lost sight of each other look again every second at the latest; ZooKeeper's own limit is a minute.
- * One that is started again while it is cut off has no address to listen at yet, and goes on trying: by itself it would give
- * up after 3 s, and end. And a request waits in the thread that has read it while its server has no leader: with one thread
- * for all, everybody would wait behind it.
+ * Additional JVM flags for an ensemble member.
+ * - Followers abandon a partitioned leader after 5 ticks. Members that have lost contact retry at least once a second,
+ *   whereas the default backoff grows to a minute.
+ * - A member that restarts during a partition has no address to bind to yet, so it must keep retrying. By default, it
+ *   would exit after 3 seconds.
+ * - While a server has no leader, a request blocks the thread that read it. Worker threads keep that request from
+ *   blocking all other clients.
  */
 export const ensembleFlags: readonly string[] = [
   '-Dzookeeper.nio.numWorkerThreads=4',
@@ -54,7 +59,7 @@ export const ensembleFlags: readonly string[] = [
   '-Dzookeeper.electionPortBindRetry=0',
 ];
 
-/** Warnings, but not the stack traces of questions asked before it was ready to answer. */
+/** Logs warnings, except the stack traces caused by requests that arrive before the server is ready. */
 const quiet: readonly string[] = [
   '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn',
   '-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.ServerCnxn=off',
@@ -66,7 +71,10 @@ const origin: InstallSource = {
   variable: 'ZOOKEEPER_HOME',
 };
 
-/** Jars of a ZooKeeper: those of a home (a tarball's or Homebrew's), or a package's, whose own manifest names the rest. */
+/**
+ * Returns ZooKeeper's classpath, from either an installation folder (tarball or Homebrew) or a distribution package,
+ * whose JAR manifest lists its dependencies.
+ */
 async function jars(): Promise<string[]> {
   const scripts = await firstExecutable([...onPath('zkServer.sh'), ...onPath('zkServer')]);
   const homes = [
@@ -90,9 +98,10 @@ async function jars(): Promise<string[]> {
 }
 
 /**
- * Makes it a member of an ensemble. Each member has the others at the addresses of its own links, so no two configurations
- * are alike; they are not compared while `reconfigEnabled` is off, which it is by itself. One with a lower id that calls one
- * with a higher is called back, at the address that it announces, which is its true one; so all goes by the exit.
+ * Configures the server as an ensemble member. Each member reaches the others through its own links, so every member's
+ * configuration is different. ZooKeeper does not compare them while `reconfigEnabled` is off, which is the default.
+ * When a member connects to a member with a higher ID, the latter connects back to the caller's real, advertised
+ * address. That would bypass the links, so all peer traffic goes through the SOCKS proxy.
  * Source: ZooKeeper 3.8 and 3.9, QuorumCnxManager.handleConnection, QuorumPeer.processReconfig.
  */
 async function joinEnsemble(
@@ -111,13 +120,14 @@ async function joinEnsemble(
   }
   await mkdir(data, { recursive: true });
   await writeFile(join(data, 'myid'), `${members.indexOf(id) + 1}\n`);
-  // Without the last, Java goes to addresses of loopback by itself.
+  // Unless socksNonProxyHosts is empty, Java bypasses the proxy for loopback addresses.
   const proxy = [`-DsocksProxyHost=127.0.0.1`, `-DsocksProxyPort=${await exit()}`, '-DsocksNonProxyHosts='];
   return { settings, flags: [...ensembleFlags, ...proxy] };
 }
 
 /**
- * As Java reads them: in Latin-1, with a backslash before what is meant as it stands, and other letters by their numbers.
+ * Formats settings as a Java properties file. Java reads the file as Latin-1 with backslash escapes, so backslashes are
+ * doubled and characters outside printable ASCII become Unicode escapes.
  * Source: https://docs.oracle.com/en/java/javase/21/docs/api/java.base/java/util/Properties.html#load(java.io.Reader)
  */
 export function propertiesOf(settings: Readonly<Record<string, string>>): string {
@@ -128,12 +138,12 @@ export function propertiesOf(settings: Readonly<Record<string, string>>): string
 }
 
 /**
- * From the server's folder, in which it is started: on Windows Java takes '?' for every letter of its arguments that the system's
- * code page lacks. Source: JDK-8368853, as https://github.com/fortify/fcli/pull/1067 tells of it
+ * Relative to the server's working directory, because Java on Windows replaces argument characters outside the system
+ * code page with '?'. Source: JDK-8368853, as described in https://github.com/fortify/fcli/pull/1067
  */
 const configuration = './zoo.cfg';
 
-/** ZooKeeper on Java, from its jars: its own scripts would fork in between. */
+/** Runs ZooKeeper directly from its JARs, because its startup scripts would fork an intermediate process. */
 export const zooKeeperExecutable: ServerExecutable = {
   origin,
 
@@ -143,7 +153,7 @@ export const zooKeeperExecutable: ServerExecutable = {
     return {
       path: main,
       version: async () => {
-        // A package's 'zookeeper.jar' lies beside one that has its version in its name.
+        // Distribution packages install 'zookeeper.jar' next to a JAR that has the version in its name.
         const folder = dirname(main);
         const named = (await expandGlob(join(folder, 'zookeeper-[0-9]*.jar')))[0] ?? main;
         const javaVersion = /version "([^"]+)"/.exec(await outputOf(command, ['-version']))?.[1] ?? '?';

@@ -1,28 +1,28 @@
-/** ZooKeeper's four-letter words: one question, one answer, one connection. Source: ZooKeeper Administrator's Guide. */
+/** ZooKeeper's four-letter commands, each of which uses its own connection. Source: ZooKeeper Administrator's Guide. */
 
 import { NoResponseError } from '../../platform/timeouts.ts';
 import { openSocket, type SecureEndpoint } from '../core/tls-socket.ts';
 
 /**
- * Asks with a four-letter word. ZooKeeper accepts connections before it serves, and a session begun then can hang, so
- * this comes first.
- * @param limit ms
- * @throws when nothing is answered within the limit
+ * Sends a four-letter command and returns the response. Use this to check a server before opening a session, because
+ * ZooKeeper accepts connections before it is ready, and a session opened too early can hang.
+ * @param limit Timeout in milliseconds.
+ * @throws if the server does not respond in time.
  */
 export function fourLetterWord(endpoint: SecureEndpoint, word: string, limit = 500): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   const socket = openSocket(endpoint, () => socket.write(word));
   const timer = setTimeout(() => socket.destroy(new NoResponseError()), limit);
-  let answer = '';
+  let response = '';
   socket.setEncoding('utf8');
   socket.on('data', (chunk: string) => {
-    answer += chunk;
+    response += chunk;
   });
   socket.on('error', reject);
   socket.on('close', () => {
     clearTimeout(timer);
-    if (answer === '') reject(new NoResponseError());
-    else resolve(answer);
+    if (response === '') reject(new NoResponseError());
+    else resolve(response);
   });
   return promise;
 }

@@ -1,19 +1,22 @@
-/** Whose turn it is among ephemeral znodes. Source: ZooKeeper Recipes and Solutions, "Locks" and "Leader Election". */
+/**
+ * Finds the head of a queue of ephemeral znodes. Source: ZooKeeper Recipes and Solutions, "Locks" and "Leader
+ * Election".
+ */
 
-/** A znode as it was read last. */
+/** The last observed state of a znode. */
 export interface Znode {
   readonly path: string;
-  /** undefined: there is none. */
+  /** Undefined if the node does not exist. */
   data: string | undefined;
-  /** Session that an ephemeral node goes with; undefined: it is persistent. */
+  /** The session that owns an ephemeral node. Undefined for a persistent node. */
   session: string | undefined;
-  /** Transaction that made it. */
+  /** The zxid of the transaction that created the node. */
   made: bigint;
 }
 
 /**
- * The ephemeral node below `path` that was made first. For sequential nodes that is the one with the lowest number; the
- * server's own number of the transaction says it whatever the nodes are called.
+ * Returns the oldest ephemeral node under `path`. For sequential nodes, this is the node with the lowest sequence
+ * number, but comparing creation zxids works regardless of how the nodes are named.
  */
 export function firstInLine(nodes: Iterable<Znode>, path: string): Znode | undefined {
   let first: Znode | undefined;

@@ -1,4 +1,4 @@
-/** What a ZooKeeper says of its nodes, by watches. Source: ZooKeeper Programmer's Guide, "ZooKeeper Watches". */
+/** Observes znodes using watches. Source: ZooKeeper Programmer's Guide, "ZooKeeper Watches". */
 
 import { closeOnError } from '../../platform/close-resource.ts';
 import { serialQueue } from '../../platform/serial-queue.ts';
@@ -13,18 +13,18 @@ import { firstInLine, type Znode } from './lock-queue.ts';
 import { connectionsOf, type IsConnected, sessionOf } from './session-status.ts';
 import { ignoring } from './stored-data.ts';
 
-/** A server that serves says so within this, ms. */
+/** A healthy server responds to `srvr` within this many milliseconds. */
 const serveLimit = 3000;
 
-/** A node that is watched. The same functions serve again and again, so that no watch is set twice. */
+/** A watched node. Its callbacks are reused, so that no watch is registered twice. */
 interface Watched extends Znode {
   children: Set<string>;
   readonly onData: RawWatch;
   readonly onChildren: RawWatch;
-  /** A node that ephemeral nodes have stood below is a queue from then on, whatever its own data are. */
+  /** True once the node has had an ephemeral descendant. It is then reported as a queue, regardless of its own data. */
   isQueue: boolean;
-  /** What was reported of it last. */
-  told: Pick<ObservedState, 'value' | 'session'> | undefined;
+  /** The node's last reported state. */
+  reported: Pick<ObservedState, 'value' | 'session'> | undefined;
 }
 
 const ignoreNoNode = ignoring('NO_NODE', undefined);
@@ -34,9 +34,9 @@ class ZooKeeperObserver implements Observation {
   readonly #prefixes: readonly string[];
   readonly #saw: (seen: ObservedState) => void;
   readonly #isConnected: IsConnected;
-  /** By path; '' is the root. */
+  /** Watched nodes by path, where '' is the root. */
   readonly #watched = new Map<string, Watched>();
-  /** Nodes that are yet to be told as gone, in the order in which they went. */
+  /** Deleted nodes that have not been reported yet, in order of deletion. */
   readonly #deleted = new Set<Watched>();
   readonly #queue = serialQueue();
   #closed = false;
@@ -58,7 +58,7 @@ class ZooKeeperObserver implements Observation {
   }
 
   async look(): Promise<void> {
-    // The answer comes after every event that the server has told before: those are told first, with their causes.
+    // The response arrives after all earlier watch events, so those events are reported first, with their causes.
     await this.#serially(async () => void (await this.#session.children('/')));
     await this.#serially(async () => {
       for (const [path, node] of this.#watched) {
@@ -75,7 +75,7 @@ class ZooKeeperObserver implements Observation {
     await this.#session.close();
   }
 
-  /** One thing at a time, in the order in which the events came. */
+  /** Runs tasks one at a time, in the order in which their events arrived. */
   #serially(task: () => Promise<void>): Promise<void> {
     return this.#queue(async () => {
       try {
@@ -98,7 +98,7 @@ class ZooKeeperObserver implements Observation {
     return this.#matches(path) || this.#prefixes.some((prefix) => prefix.startsWith(`${path}/`));
   }
 
-  /** Begins to watch nodes that came together; they are told in the order in which they were made. */
+  /** Starts watching nodes that were discovered together, and reports them in creation order. */
   async #watch(paths: readonly string[], cause: string): Promise<void> {
     const nodes = await Promise.all(
       paths.map(async (path): Promise<[string, Watched]> => {
@@ -110,7 +110,7 @@ class ZooKeeperObserver implements Observation {
     );
     for (const [path, node] of nodes.sort(([, a], [, b]) => Number(a.made - b.made))) {
       this.#report(path, node, cause);
-      // Nothing can stand below an ephemeral node.
+      // Ephemeral nodes cannot have children.
       if (node.session === undefined) await this.#readChildren(path, cause, node);
     }
   }
@@ -123,10 +123,10 @@ class ZooKeeperObserver implements Observation {
       made: 0n,
       children: new Set(),
       isQueue: false,
-      told: undefined,
+      reported: undefined,
       onData: ({ name }) => {
         if (name === 'NODE_DATA_CHANGED') this.#soon(() => this.#dataChanged(path, node));
-        // It may have been made again at once, which its parent's list of children does not tell.
+        // A node may be deleted and immediately recreated, which its parent's child list would not reveal.
         if (name !== 'NODE_DELETED') return;
         this.#deleted.add(node);
         this.#soon(() => this.#gone(path, node).finally(() => this.#deleted.delete(node)));
@@ -152,14 +152,15 @@ class ZooKeeperObserver implements Observation {
     node.made = read.stat.czxid.readBigUInt64BE();
   }
 
-  /** @param gone children that are gone, though they may be in the list again */
+  /** @param gone Children that were deleted, even if they have since been recreated. */
   async #readChildren(path: string, cause: string, node: Watched, gone: readonly string[] = []): Promise<void> {
     if (this.#watched.get(path) !== node) return;
     const names = (await this.#session.children(path || '/', node.onChildren).catch(ignoreNoNode)) ?? [];
     const now = new Set(names.map((name) => `${path}/${name}`).filter((child) => this.#leadsToMatch(child)));
     const before = node.children;
     node.children = now;
-    // Who was first in line in between depends on the order, and a list of children has none.
+    // The deletion order determines which nodes were briefly at the head of the queue, and a child list does not show
+    // that order.
     const inOrder = [...this.#deleted].map((one) => one.path).filter((child) => before.has(child));
     await this.#forget([...gone, ...[...inOrder, ...before].filter((child) => !now.has(child))]);
     await this.#watch(
@@ -182,19 +183,22 @@ class ZooKeeperObserver implements Observation {
       await this.#forget([...node.children]);
       this.#watched.delete(path);
       if (!this.#matches(path) || node.data === undefined) continue;
-      const cause = await this.#causeOfEnd(node);
+      const cause = await this.#removalCause(node);
       node.data = undefined;
       this.#report(path, node, cause);
     }
   }
 
-  /** An ephemeral node goes by a 'delete', or with its session: 'closeSession' is ZooKeeper's name for an expiry, too. */
-  async #causeOfEnd({ session }: Watched): Promise<string> {
+  /**
+   * Returns whether a node was deleted explicitly or removed with its session. ZooKeeper also uses 'closeSession' for
+   * expiration.
+   */
+  async #removalCause({ session }: Watched): Promise<string> {
     if (session === undefined) return 'delete';
     return (await this.#isConnected(session)) ? 'delete' : 'closeSession';
   }
 
-  /** Tells of a node, and of those above it whose first in line has changed by it. */
+  /** Reports a node, and any ancestor queue whose head has changed as a result. */
   #report(path: string, node: Watched, cause: string): void {
     if (!this.#matches(path)) return;
     const above = this.#above(path);
@@ -210,18 +214,21 @@ class ZooKeeperObserver implements Observation {
     for (const queue of above) this.#reportNode(queue.path, queue, cause);
   }
 
-  /** Tells of a persistent node: of its data, or of the first in line below it, unless that has been told. */
+  /**
+   * Reports a persistent node's data, or its head if it is a queue. Skips unchanged values unless the cause is 'seen'
+   * or 'setData'.
+   */
   #reportNode(path: string, node: Watched, cause: string): void {
     const first = node.isQueue ? firstInLine(this.#watched.values(), path) : undefined;
     const value = node.isQueue ? (first?.path ?? null) : node.data || null;
-    const { told } = node;
-    const isNew = told === undefined || told.value !== value || told.session !== (first?.session ?? null);
+    const { reported } = node;
+    const isNew = reported === undefined || reported.value !== value || reported.session !== (first?.session ?? null);
     if (this.#closed || (!isNew && cause !== 'seen' && cause !== 'setData')) return;
-    node.told = { value, session: first?.session ?? null };
-    this.#saw({ key: path, ...node.told, left: null, cause });
+    node.reported = { value, session: first?.session ?? null };
+    this.#saw({ key: path, ...node.reported, left: null, cause });
   }
 
-  /** The persistent nodes above a path that are watched for, from the top. */
+  /** Returns the ancestors of a path that match the prefixes, from the root down. */
   #above(path: string): Watched[] {
     const found: Watched[] = [];
     for (let at = path.indexOf('/', 1); at !== -1; at = path.indexOf('/', at + 1)) {
@@ -233,16 +240,16 @@ class ZooKeeperObserver implements Observation {
 }
 
 /**
- * Observes nodes by the beginning of their path, with watches on data and on children. `cause` is 'create', 'setData',
- * 'delete', 'closeSession' for an ephemeral node whose session has ended, or 'seen' for a look. ZooKeeper tells that
- * something changed, not what, so of several changes of one node within a round trip the last is seen.
+ * Observes znodes by path prefix, using data and child watches. `cause` is 'create', 'setData', 'delete',
+ * 'closeSession' for an ephemeral node whose session has ended, or 'seen' for a call to `look`. Watch events do not
+ * include data, so if a node changes several times within one round trip, only the last change is reported.
  *
- * An ephemeral node is told with its `session`. A persistent node that ephemeral ones have stood below is a queue: its value
- * is the path of the one that was made first, with that one's session; null while nobody stands in it. A persistent node
- * without data that nothing has stood below is null, too.
+ * An ephemeral node is reported with its `session`. A persistent node that has had ephemeral descendants is reported as
+ * a queue, with the path and session of the oldest descendant, or with a null value while the queue is empty. Any other
+ * persistent node has a null value if it has no data.
  *
- * It goes on when the server has hung up, as a member of an ensemble does at each election. Where 'standing' is
- * among the prefixes, the server's place in its ensemble is told, too, also while it serves nobody.
+ * The observer reconnects when the server closes the connection, as ensemble members do at every election. If the
+ * prefixes include 'standing', the server's ensemble role is reported too, even while it is not serving clients.
  */
 export const observeZooKeeper: Observe = withClusterRole(
   reconnecting(observeSession, { removalOf: (last) => ({ ...last, value: null, left: null, cause: 'delete' }) }),
@@ -255,7 +262,8 @@ async function observeSession(
   saw: (seen: ObservedState) => void,
   onBroken: () => void,
 ): Promise<Observation> {
-  // One that is gone, or serves nobody, is told at once by this; a session would be waited for.
+  // This check fails fast if the server is down or not serving clients, whereas opening a session would wait for a
+  // timeout.
   const stat = await fourLetterWord(endpoint, 'srvr', serveLimit);
   if (stat.includes('not currently serving')) throw new Error(stat.trim());
   const isConnected = await connectionsOf(endpoint);

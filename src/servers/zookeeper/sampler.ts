@@ -1,4 +1,7 @@
-/** Samples the ephemeral nodes of a ZooKeeper. It sets no watches, and spreads the walk of a large tree over many samples. */
+/**
+ * Samples a ZooKeeper server's ephemeral nodes. It sets no watches, and spreads the traversal of a large tree over many
+ * samples.
+ */
 import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
 import type { SampledZnode, ZooKeeperSample } from '../core/sample-types.ts';
@@ -11,7 +14,9 @@ import { sessionOf } from './session-status.ts';
 
 const nodesPerSecond = 1000;
 const parentsAtOnce = 16;
-/** ZooKeeper can return neither part of a child list nor part of a node's data, so larger ones are not requested. */
+/**
+ * ZooKeeper cannot return part of a child list or of a node's data, so the sampler skips any that exceed these limits.
+ */
 const maxChildren = 5000;
 const maxDataBytes = 1024;
 
@@ -34,7 +39,7 @@ class ZooKeeperSampler implements Sampler {
   readonly #options: SamplerOptions;
   /** Nodes whose children the current pass has yet to read. */
   readonly #pending: Node[] = [];
-  /** What the current sample has read, so that it reads nothing twice. */
+  /** Results cached for the current sample, so that nothing is read twice. */
   readonly #nodes = new Map<string, Node>();
   readonly #listings = new Map<string, Node[]>();
   #skipped: Skipped = {};
@@ -113,7 +118,10 @@ class ZooKeeperSampler implements Sampler {
     );
   }
 
-  /** Siblings are always read together: part of a queue would show the wrong holder. */
+  /**
+   * Advances the traversal. Siblings are always read together, because a partial queue could show the wrong lock
+   * holder.
+   */
   async #walk(): Promise<void> {
     const { scope, intervalMs } = this.#options;
     const rank = ({ path }: Node): number => (scope.priority(path) === 'possible' ? 0 : 1);

@@ -5,7 +5,10 @@ export interface CommandTraits {
   readonly isHousekeeping: boolean;
   /** Changes how later commands or replies must be read. */
   readonly changesState: boolean;
-  /** When the command may affect a lock: always, if it names a lock key, or also if it has the NX option. */
+  /**
+   * The condition under which the command may affect a lock. The key conditions require a lock key as an argument, and
+   * 'key-or-nx' also accepts the NX option.
+   */
   readonly affectsLock: 'always' | 'first-key' | 'any-key' | 'key-or-nx' | 'never';
 }
 
@@ -26,7 +29,7 @@ const groups: readonly (readonly [names: string, traits: Partial<CommandTraits>]
   ['delex delifeq move restore hset hmset hdel hincrby zadd zrem zremrangebyscore', { affectsLock: 'first-key' }],
 ];
 
-/** A case-insensitive hash, so that looking up a name needs no string. */
+/** Computes a case-insensitive hash, so that a name can be looked up without allocating a string. */
 function hash(bytes: Buffer, start: number, end: number): number {
   let sum = 0;
   for (let at = start; at < end; at++) sum = (Math.imul(sum, 131) + ((bytes[at] as number) | 32)) & 0x3fffffff;
@@ -46,7 +49,7 @@ export function traitsAt(bytes: Buffer, start: number, end: number): CommandTrai
   return byHash.get(hash(bytes, start, end)) ?? ordinary;
 }
 
-/** Whether the arguments or the reply may contain a password. */
+/** Returns whether the arguments or the reply may contain a password. */
 export function carriesCredentials(name: string, args: readonly string[]): boolean {
   if (name === 'config') return args.some((arg) => /pass|auth|[*?[]/i.test(arg));
   return name === 'auth' || name === 'hello' || name === 'acl' || name === 'migrate';

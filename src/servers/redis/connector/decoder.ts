@@ -32,12 +32,12 @@ export class RedisDecoder implements Decoder {
   readonly #listener: DecoderListener;
   readonly #request = new RequestReader(() => this.#onRequest());
   readonly #replies = new ReplyReader();
-  /** Keys that unanswered commands may turn into locks, with the number of such commands. */
+  /** Keys that in-flight commands may turn into locks, with the number of such commands. */
   readonly #pendingLockKeys = new Map<string, number>();
   #transaction: Transaction | undefined;
   /** Set by CLIENT REPLY. */
   #replyMode: 'on' | 'off' | 'skip' = 'on';
-  /** These differ while a SELECT is in a pipeline. */
+  /** The selected database for requests and for replies. They differ while a SELECT is in flight. */
   #requestDatabase = '0';
   #replyDatabase = '0';
 
@@ -86,7 +86,7 @@ export class RedisDecoder implements Decoder {
     return false;
   }
 
-  /** @returns whether the server replies to the current request */
+  /** Returns whether the server will reply to the current request. */
   #takeReplyMode(): boolean {
     const mode = this.#replyMode;
     if (mode === 'skip') this.#replyMode = 'on';
@@ -130,7 +130,7 @@ export class RedisDecoder implements Decoder {
     });
   }
 
-  /** @throws Error for requests after which replies can no longer be matched reliably */
+  /** @throws Error if replies can no longer be matched reliably after this request. */
   #hasReply(name: string, args: readonly string[]): boolean {
     const mode = name === 'client' ? /^reply (on|off|skip)$/.exec(args.join(' ').toLowerCase())?.[1] : undefined;
     const isAmbiguous = subscriptionCommands.has(name)

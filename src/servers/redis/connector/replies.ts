@@ -1,4 +1,4 @@
-/** Matches what a Redis server sends to the requests that wait for replies. */
+/** Matches Redis replies to pending requests. */
 import { PendingQueue } from '../../../instrumentation/wire/pending-queue.ts';
 import { subscriptionCommands } from './commands.ts';
 import { pushType, Refusal, RespParser, skipScalar } from './resp.ts';
@@ -9,12 +9,12 @@ interface Expected {
   readonly onReply: (value: unknown) => void;
 }
 
-/** Consecutive replies that nobody needs. */
+/** A run of consecutive replies to skip. */
 interface Ignored {
   count: number;
 }
 
-/** Whether a value has the form of a message published to a channel. */
+/** Returns whether a value has the form of a Pub/Sub message. */
 export function isPublication(value: unknown): boolean {
   return Array.isArray(value) && (value[0] === 'message' || value[0] === 'pmessage' || value[0] === 'smessage');
 }
@@ -26,7 +26,7 @@ export class ReplyReader {
   #oldest: Expected | Ignored | undefined;
   readonly #subscriptions = { channels: 0, patterns: 0, shards: 0 };
   #missingConfirmations = 0;
-  /** In RESP2, publications look like ordinary arrays. */
+  /** In RESP2, Pub/Sub messages look like ordinary arrays. */
   #isResp2Subscriber = false;
   #isMonitor = false;
 
@@ -86,8 +86,8 @@ export class ReplyReader {
   }
 
   /**
-   * Redis confirms each channel separately. `total` counts channels and patterns together, or shard channels alone.
-   * @returns whether this was the request's last confirmation
+   * Records a subscription confirmation, and returns whether it was the request's last. Redis confirms each channel
+   * separately. `total` counts either channels and patterns together, or shard channels alone.
    */
   #confirm({ name, argCount }: Expected, total: number, isPush: boolean): boolean {
     const counts = this.#subscriptions;

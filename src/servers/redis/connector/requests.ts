@@ -1,4 +1,4 @@
-/** Splits what a Redis client sends into requests, and decodes their words on demand. */
+/** Splits a Redis client's byte stream into requests, and decodes their arguments on demand. */
 import { tlsHandshake } from '../../../instrumentation/wire/decoder.ts';
 import { type CommandTraits, traitsAt, traitsOf } from './commands.ts';
 import { maxString, RespParser } from './resp.ts';
@@ -14,7 +14,7 @@ function unquote(_: string, double: string | undefined, single = ''): string {
   );
 }
 
-/** @param line one character per byte */
+/** @param line An inline command, with one character per byte. */
 function inlineWords(line: string): string[] {
   if (!/["'\x80-\xff]/.test(line)) return line.match(/\S+/g) ?? [];
   const words = line.match(/(?:[^ \t\r"']|"(?:\\.|[^"\\])*"?|'(?:\\'|[^'])*'?)+/g) ?? [];
@@ -84,7 +84,10 @@ export class RequestReader {
     return this.#readWords(start);
   }
 
-  /** The fast path, which allocates nothing. Returns -1 unless a short, well-formed request ends in this chunk. */
+  /**
+   * Parses a request on the fast path, without allocating. Returns -1 unless a short, well-formed request ends in this
+   * chunk.
+   */
   #readOffsets(bytes: Buffer, start: number): number {
     const size = bytes.length;
     const offsets = this.#offsets;

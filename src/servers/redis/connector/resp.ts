@@ -121,8 +121,8 @@ export class RespParser {
   }
 
   /**
-   * @returns the offset after the message, or -1 if it continues in the next chunk
-   * @throws Error when the bytes are not RESP
+   * Returns the offset after the message, or -1 if the message continues in the next chunk.
+   * @throws Error if the bytes are not valid RESP.
    */
   read(bytes: Buffer, from: number): number {
     const size = bytes.length;
@@ -204,8 +204,8 @@ export class RespParser {
 }
 
 /**
- * A fast path for replies whose value is not needed.
- * @returns the offset after the message at `from`, or -1 unless it is a scalar that ends in this chunk
+ * Skips the reply at `from`, as a fast path when its value is not needed. Returns the offset after the reply, or -1
+ * unless it is a scalar that ends in this chunk.
  */
 export function skipScalar(bytes: Buffer, from: number): number {
   const size = bytes.length;
@@ -232,7 +232,7 @@ export interface Message {
 
 /**
  * Reads the message at `from`, or returns undefined if it is incomplete.
- * @throws Error when the bytes are not RESP
+ * @throws Error if the bytes are not valid RESP.
  */
 export function readMessage(bytes: Buffer, from = 0): Message | undefined {
   const parser = new RespParser();

@@ -1,4 +1,7 @@
-/** An external Redis. The lab owns a key if only its clients wrote it during a run and it has not changed since. */
+/**
+ * Claims an external Redis server. The lab owns a key if only the lab's clients wrote it during a run and it has not
+ * changed since.
+ */
 import type { Redis } from 'ioredis';
 import { closeOnError } from '../../../platform/close-resource.ts';
 import type { Claim, ClaimedRun, Endpoint } from '../../core/admin.ts';
@@ -7,7 +10,7 @@ import { openRelay } from '../../core/ownership-relay.ts';
 import { connectRedis } from '../connection.ts';
 import { WriteLog } from './write-log.ts';
 
-/** Names the window that uses the server, and expires if that window crashes. */
+/** The key that identifies the window using the server. It expires if that window crashes. */
 export const claimKey = `${claimMark}:claim`;
 export const claimLeaseMs = 15_000;
 /** A hash from each of the lab's keys to a digest of its value. It is stored on the server to survive a crash. */
@@ -23,7 +26,10 @@ const deleteIfUnchanged = `${digestFunction}
 if redis.call('HGET', KEYS[1], KEYS[2]) == digest(KEYS[2]) then redis.call('DEL', KEYS[2]) end
 redis.call('HDEL', KEYS[1], KEYS[2])`;
 
-/** Earlier releases stored 'window@machine' under this key. It does not show who wrote the other keys. */
+/**
+ * Checks for the key in which earlier releases stored 'window@machine'. It does not prove that the lab wrote the other
+ * keys.
+ */
 async function hasLegacyMark(redis: Redis): Promise<boolean> {
   return (await redis.type(claimMark)) === 'string' && /^\S+@\S+$/.test((await redis.get(claimMark)) ?? '');
 }
@@ -46,7 +52,7 @@ async function deleteLabKeys(redis: Redis): Promise<void> {
 async function recordLabKeys(redis: Redis, log: WriteLog): Promise<void> {
   const keys = [...(await log.labKeys())].map((key) => Buffer.from(key, 'latin1'));
   const digests = await Promise.all(keys.map((key) => redis.eval(readDigest, 1, key)));
-  // Another client may have written a key while the digests were read.
+  // Another client may have written a key while the digests were being read.
   const confirmed = await log.labKeys();
   await Promise.all(
     keys.map((key, i) => confirmed.has(key.toString('latin1')) && redis.hset(ledgerKey, key, String(digests[i]))),

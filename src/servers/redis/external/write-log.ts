@@ -1,6 +1,6 @@
 /**
- * Finds out who writes which key during a run. MONITOR is the only source that also covers the commands inside Lua scripts.
- * If the server denies MONITOR, the keys are taken from the commands that the lab's clients send.
+ * Tracks which keys the lab and other clients write during a run. MONITOR is the only source that also covers commands
+ * inside Lua scripts. If the server denies MONITOR, the keys are taken from the commands that the lab's clients send.
  * Source: https://redis.io/docs/latest/commands/monitor/
  */
 import { randomUUID } from 'node:crypto';
@@ -43,7 +43,10 @@ export class WriteLog {
   readonly #Command: typeof Command;
   readonly #writeCommands: ReadonlySet<string>;
   readonly #socket: Socket;
-  /** The lab's connections echo this first. Their addresses cannot identify them, because of NAT and tunnels. */
+  /**
+   * The lab's connections identify themselves by sending this token with ECHO. NAT and tunnels make their addresses
+   * unreliable.
+   */
   readonly #token = randomUUID();
   readonly #labSources = new Set<string>();
   readonly #labKeys = new Set<string>();
@@ -96,7 +99,7 @@ export class WriteLog {
     };
   }
 
-  /** The keys (latin1) that the lab, and nobody else, has written up to now. */
+  /** Returns the keys (latin1) that only the lab has written so far. */
   async labKeys(): Promise<Set<string>> {
     if (!this.#monitoring) return this.#labKeys;
     const marker = randomUUID();
@@ -140,7 +143,7 @@ export class WriteLog {
   }
 
   #writtenKeys(name: string, args: string[]): string[] {
-    // Redis 7 has the flags of XGROUP on its subcommands.
+    // In Redis 7, the write flag is on XGROUP's subcommands rather than on XGROUP itself.
     if (name === 'xgroup') return args.slice(1, 2);
     if (name === 'del' || name === 'unlink' || !this.#writeCommands.has(name)) return [];
     return new this.#Command(name, args).getKeys().map(String);

@@ -1,11 +1,14 @@
-/** The ZooKeeper that a client's code is handed: one session after the other, whose end is known by our own clock. */
+/**
+ * The ZooKeeper client for the code under test. It detects session expiration with a local clock and then opens a new
+ * session.
+ */
 import type { NodeMode, NodeStat, SessionState, Watch, ZooKeeper } from '../../../learner-api/api.ts';
 import type { Driver, Library } from './driver.ts';
 import { ZooKeeperError } from './errors.ts';
 import { SessionClock } from './session-clock.ts';
 
-/** So long a server is asked to end a session that we leave, ms. */
-const closing = 500;
+/** Milliseconds to wait for the server to close a session. */
+const closeTimeoutMs = 500;
 
 type Listener = (state: SessionState) => void;
 
@@ -13,35 +16,35 @@ export class ZooKeeperClient implements ZooKeeper {
   readonly #library: Library;
   readonly #address: string;
   readonly #listeners = new Set<Listener>();
-  /** Ends of the requests under way. */
-  readonly #underWay = new Set<(code: string) => void>();
+  /** Callbacks that reject the in-flight requests. */
+  readonly #inFlight = new Set<(code: string) => void>();
   #driver: Driver;
   #timeout: number;
-  /** undefined: no request of the present session was answered yet. */
+  /** Undefined until the current session receives its first response. */
   #clock: SessionClock | undefined;
-  /** The connection is up, and a request was answered on it. */
+  /** True if the connection is open and has received a response. */
   #linked = false;
-  #asking = false;
+  #pinging = false;
   #triedAt = 0;
   #session = '';
   #state: SessionState = 'lost';
   #reported: SessionState = 'lost';
   #timer: NodeJS.Timeout | undefined;
-  /** When the timer ends. */
-  #looksAt = Number.POSITIVE_INFINITY;
+  /** The time at which the timer will fire. */
+  #updateAt = Number.POSITIVE_INFINITY;
   #closed = false;
 
   /**
-   * Begins to connect.
-   * @param address host:port
-   * @param sessionTimeout what is asked for, ms; the server may grant another
+   * Starts connecting.
+   * @param address The server's 'host:port'.
+   * @param sessionTimeout Requested timeout in milliseconds. The server may grant a different value.
    */
   constructor(library: Library, address: string, sessionTimeout: number) {
     this.#library = library;
     this.#address = address;
     this.#timeout = sessionTimeout;
     this.#driver = this.#begin();
-    this.#look();
+    this.#update();
   }
 
   get library(): Library['name'] {
@@ -49,7 +52,7 @@ export class ZooKeeperClient implements ZooKeeper {
   }
 
   get state(): SessionState {
-    this.#look();
+    this.#update();
     return this.#state;
   }
 
@@ -102,7 +105,7 @@ export class ZooKeeperClient implements ZooKeeper {
     if (this.#closed) return;
     this.#closed = true;
     const { promise: gone, resolve } = Promise.withResolvers<void>();
-    this.#lose((driver) => resolve(driver.close(closing)));
+    this.#lose((driver) => resolve(driver.close(closeTimeoutMs)));
     await gone;
   }
 
@@ -113,14 +116,15 @@ export class ZooKeeperClient implements ZooKeeper {
     const driver: Driver = this.#library.open(this.#address, this.#timeout, {
       connected: () => {
         if (driver !== this.#driver) return;
-        // A connection counts from the first answer on, whatever became of questions on the one before.
-        this.#asking = false;
-        void this.#ask();
+        // A connection is usable only after its first response, so send a ping even if one is pending on the previous
+        // connection.
+        this.#pinging = false;
+        void this.#ping();
       },
       disconnected: () => {
         if (driver !== this.#driver) return;
         this.#linked = false;
-        this.#look();
+        this.#update();
       },
       expired: () => {
         if (driver === this.#driver) this.#lose();
@@ -130,36 +134,37 @@ export class ZooKeeperClient implements ZooKeeper {
   }
 
   async #request<T>(path: string, send: (driver: Driver) => Promise<T>): Promise<T> {
-    this.#look();
+    this.#update();
     if (this.#state === 'lost') throw new ZooKeeperError('SessionExpired', path, false);
     if (this.#state === 'suspended') throw new ZooKeeperError('ConnectionLoss', path, false);
     return this.#send(path, send);
   }
 
-  /** Sends a request, and learns from its answer that the session is alive. */
+  /** Sends a request, and treats its response as proof that the session is alive. */
   #send<T>(path: string, send: (driver: Driver) => Promise<T>): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const driver = this.#driver;
     const sent = performance.now();
     const giveUp = (code: string): void => reject(new ZooKeeperError(code, path));
-    this.#underWay.add(giveUp);
+    this.#inFlight.add(giveUp);
     send(driver).then(
       (value) => {
-        // An answer to a session that is over by now is none: the request was given up when that was noticed.
-        this.#answered(driver, sent);
+        // If the session has expired in the meantime, the request has already been rejected and this response is
+        // ignored.
+        this.#onResponse(driver, sent);
         resolve(value);
-        this.#underWay.delete(giveUp);
+        this.#inFlight.delete(giveUp);
       },
       (error: ZooKeeperError) => {
-        if (error.answered) this.#answered(driver, sent);
+        if (error.answered) this.#onResponse(driver, sent);
         reject(error);
-        this.#underWay.delete(giveUp);
+        this.#inFlight.delete(giveUp);
       },
     );
     return promise;
   }
 
-  #answered(driver: Driver, sent: number): void {
+  #onResponse(driver: Driver, sent: number): void {
     if (driver !== this.#driver) return;
     if (this.#clock) {
       this.#clock.recordResponse(sent);
@@ -169,60 +174,66 @@ export class ZooKeeperClient implements ZooKeeper {
       this.#clock = new SessionClock(this.#timeout, sent);
     }
     this.#linked = true;
-    this.#look();
+    this.#update();
   }
 
-  /** Asks for a sign of life. */
-  async #ask(): Promise<void> {
-    this.#asking = true;
+  /** Sends a heartbeat request. */
+  async #ping(): Promise<void> {
+    this.#pinging = true;
     const driver = this.#driver;
     await this.#send('/', () => driver.exists('/')).catch(() => {});
-    if (driver === this.#driver) this.#asking = false;
-    this.#look();
+    if (driver === this.#driver) this.#pinging = false;
+    this.#update();
   }
 
-  /** Hands an event on after the answer to the request that set the watch, as ZooKeeper promises. */
+  /**
+   * Defers a watch event until after the response to the request that set the watch, which is the order ZooKeeper
+   * guarantees.
+   */
   #watch(driver: Driver, watch: Watch | undefined): Watch | undefined {
     return (
       watch &&
       ((event) => {
-        this.#look();
+        this.#update();
         if (driver === this.#driver) setImmediate(watch, event);
       })
     );
   }
 
-  /** Brings the state up to this moment, does what is due, and tells of a change. */
-  #look(): void {
+  /** Updates the session state, pings or reconnects if necessary, and notifies listeners of any change. */
+  #update(): void {
     if (this.#closed) return;
     const now = performance.now();
     const byClock = this.#clock?.at(now);
     if (byClock === 'lost') return this.#lose();
     if (byClock) this.#state = byClock === 'connected' && this.#linked ? 'connected' : 'suspended';
     if (this.#state === 'connected') {
-      if (!this.#asking && now >= (this.#clock?.pingAt ?? 0)) void this.#ask();
+      if (!this.#pinging && now >= (this.#clock?.pingAt ?? 0)) void this.#ping();
     } else {
-      this.#giveUp('ConnectionLoss');
-      this.#tryAgain(now);
+      this.#rejectInFlight('ConnectionLoss');
+      this.#reconnectIfDue(now);
     }
-    this.#lookAgainBy(this.#nextChange(), now);
+    this.#scheduleUpdate(this.#nextChange(), now);
     this.#report();
   }
 
-  /** Each answer puts the next change off. The timer is not set anew for that: ending early, it looks once for nothing. */
-  #lookAgainBy(change: number, now: number): void {
-    if (this.#looksAt <= change) return;
+  /**
+   * Schedules the next state update. Each response postpones the next change but does not reset the timer, since firing
+   * early costs only one extra update.
+   */
+  #scheduleUpdate(change: number, now: number): void {
+    if (this.#updateAt <= change) return;
     clearTimeout(this.#timer);
     const delay = Math.max(1, Math.ceil(change - now));
-    this.#looksAt = now + delay;
+    this.#updateAt = now + delay;
     this.#timer = setTimeout(() => {
-      this.#looksAt = Number.POSITIVE_INFINITY;
-      this.#look();
+      this.#updateAt = Number.POSITIVE_INFINITY;
+      this.#update();
     }, delay);
   }
 
-  /** A connection that is silent is given up for another, and so is an attempt that comes to nothing. */
-  #tryAgain(now: number): void {
+  /** Reconnects if the connection is unresponsive or a connection attempt has timed out. */
+  #reconnectIfDue(now: number): void {
     const silent = this.#linked;
     if (!silent && now < this.#triedAt + this.#timeout / 3) return;
     this.#linked = false;
@@ -234,25 +245,28 @@ export class ZooKeeperClient implements ZooKeeper {
     if (!this.#clock || this.#state !== 'connected') {
       return Math.min(this.#clock?.validUntil ?? Number.POSITIVE_INFINITY, this.#triedAt + this.#timeout / 3);
     }
-    return this.#asking ? this.#clock.suspectAt : Math.min(this.#clock.pingAt, this.#clock.suspectAt);
+    return this.#pinging ? this.#clock.suspectAt : Math.min(this.#clock.pingAt, this.#clock.suspectAt);
   }
 
-  /** The session is over. What the server still has of it goes with it, now or when the server notices. */
-  #lose(leave: (driver: Driver) => void = (driver) => void driver.close(closing)): void {
+  /**
+   * Abandons the session. The server discards the session's state when it receives the close request or expires the
+   * session.
+   */
+  #lose(leave: (driver: Driver) => void = (driver) => void driver.close(closeTimeoutMs)): void {
     const driver = this.#driver;
     clearTimeout(this.#timer);
-    this.#looksAt = Number.POSITIVE_INFINITY;
+    this.#updateAt = Number.POSITIVE_INFINITY;
     this.#state = 'lost';
-    this.#giveUp('SessionExpired');
+    this.#rejectInFlight('SessionExpired');
     if (!this.#closed) this.#driver = this.#begin();
     leave(driver);
     this.#report();
-    this.#look();
+    this.#update();
   }
 
-  #giveUp(code: string): void {
-    for (const end of this.#underWay) end(code);
-    this.#underWay.clear();
+  #rejectInFlight(code: string): void {
+    for (const end of this.#inFlight) end(code);
+    this.#inFlight.clear();
   }
 
   #report(): void {

@@ -63,10 +63,13 @@ export class ZooKeeperDecoder implements Decoder {
   readonly #server = new MessageSplitter(framing, (bytes, start, end) =>
     this.#onResponse(new FieldReader(bytes, start + 4, end)),
   );
-  /** By request ID. The server stops reading when too many requests are outstanding. */
+  /**
+   * Response handlers by request ID. The map is bounded, because the server stops reading when too many requests are
+   * outstanding.
+   */
   readonly #pending = new Map<number, OnResponse | undefined>();
   #state: 'new' | 'connecting' | 'connected' = 'new';
-  /** A command such as 'ruok', which is answered in plain text. */
+  /** True for a command such as 'ruok', which gets a plain-text response. */
   #isFourLetterWord: boolean | undefined;
 
   constructor(listener: DecoderListener) {

@@ -1,29 +1,32 @@
-/** What is asked of a library that speaks ZooKeeper's protocol: one session, and nothing decided. */
+/** The interface to a ZooKeeper client library. A driver handles one session and leaves all decisions to its caller. */
 import type { NodeStat, ZooKeeper } from '../../../learner-api/api.ts';
 
-/** What a library tells of its session. */
+/** Session events that a library reports. */
 export interface DriverEvents {
-  /** A server has taken the session, for the first time or again. */
+  /** Called when a server accepts the session, including after a reconnect. */
   connected(): void;
-  /** The connection is broken; the library tries again by itself. */
+  /** Called when the connection breaks. The library reconnects automatically. */
   disconnected(): void;
-  /** The server says that the session is over. */
+  /** Called when the server reports that the session has expired. */
   expired(): void;
 }
 
-/** Requests reject with a ZooKeeperError. A library may leave one without an end, and is not believed about its state. */
+/**
+ * A session whose requests reject with ZooKeeperError. A request may never settle, and the library's session state is
+ * not reliable.
+ */
 export interface Driver extends Pick<ZooKeeper, 'session' | 'create' | 'exists' | 'get' | 'children' | 'sync'> {
-  /** Agreed with the server, ms. */
+  /** Negotiated session timeout in milliseconds. */
   readonly timeout: number;
   delete(path: string, version: number): Promise<void>;
   set(path: string, data: string, version: number): Promise<NodeStat>;
-  /** Gives the connection up for dead and makes another, for the same session. */
+  /** Drops the connection and opens a new one for the same session. */
   reconnect(): void;
-  /** Asks the server to end the session; resolves when it has, or after `limit` ms. Nothing of it remains here. */
+  /** Closes the session, waiting up to `limit` ms for the server. Always releases local resources. */
   close(limit: number): Promise<void>;
 }
 
-/** Begins to connect. */
+/** Creates a driver and starts connecting. */
 export type OpenDriver = (address: string, sessionTimeout: number, events: DriverEvents) => Driver;
 
 export interface Library {

@@ -1,11 +1,11 @@
-/** Errors of ZooKeeper under its own names. */
+/** Maps ZooKeeper's error codes to their standard names. */
 import type { ZooKeeperFailure } from '../../../learner-api/api.ts';
 
 /** Source: KeeperException.Code, https://zookeeper.apache.org/doc/current/apidocs/zookeeper-server/ */
 const names: Readonly<Record<number, ZooKeeperFailure['code']>> = {
   [-4]: 'ConnectionLoss',
   [-6]: 'Unimplemented',
-  // The request was given up by the library; the server may have got it.
+  // The request timed out in the library, but the server may have received it.
   [-7]: 'ConnectionLoss',
   [-8]: 'BadArguments',
   [-9]: 'SessionExpired',
@@ -33,13 +33,13 @@ export class ZooKeeperError extends Error implements ZooKeeperFailure {
     this.sent = sent;
   }
 
-  /** Whether a server has answered the request, with a refusal. */
+  /** Whether the error is a server's response that rejects the request. */
   get answered(): boolean {
     return this.code !== 'ConnectionLoss' && this.code !== 'SessionExpired';
   }
 }
 
-/** The error for a number of ZooKeeper's protocol. */
+/** Creates the error for a numeric ZooKeeper error code. */
 export function zooKeeperError(code: number, path: string, sent = true): ZooKeeperError {
   return new ZooKeeperError(names[code] ?? `Error ${code}`, path, sent);
 }

@@ -1,7 +1,9 @@
 /**
- * A session by `node-zookeeper-client`, which is JavaScript and loads everywhere.
- * Source: node-zookeeper-client 1.1.3. It has no types; it takes a connection for good until it breaks; it tries to connect
- * for ever; and what is left of a reply when a connection breaks it reads into the next connection's.
+ * A driver for `node-zookeeper-client`, which is pure JavaScript and runs on every platform.
+ * The library has no type declarations, assumes that a connection is healthy until it closes, and retries connecting
+ * forever. If a connection breaks partway through a response, it prepends the leftover bytes to the next connection's
+ * data.
+ * Source: node-zookeeper-client 1.1.3
  */
 import type { NodeMode, NodeStat, Watch } from '../../../learner-api/api.ts';
 import { within } from '../../../platform/timeouts.ts';
@@ -54,20 +56,20 @@ class JavaScriptDriver implements Driver {
   }
 
   create(path: string, data: string, mode: NodeMode): Promise<string> {
-    return this.#ask<string>(path, (done) => this.#client.create(path, Buffer.from(data), modeFlags[mode], done));
+    return this.#request<string>(path, (done) => this.#client.create(path, Buffer.from(data), modeFlags[mode], done));
   }
 
   delete(path: string, version: number): Promise<void> {
-    return this.#ask<void>(path, (done) => this.#client.remove(path, version, (error) => done(error)));
+    return this.#request<void>(path, (done) => this.#client.remove(path, version, (error) => done(error)));
   }
 
   async exists(path: string, watch?: Watch): Promise<NodeStat | undefined> {
-    const stat = await this.#ask<RawStat | null>(path, (done) => this.#client.exists(path, rawWatch(watch), done));
+    const stat = await this.#request<RawStat | null>(path, (done) => this.#client.exists(path, rawWatch(watch), done));
     return stat ? statOf(stat) : undefined;
   }
 
   get(path: string, watch?: Watch): Promise<{ data: string; stat: NodeStat }> {
-    return this.#ask(path, (done) =>
+    return this.#request(path, (done) =>
       this.#client.getData(path, rawWatch(watch), (error, data, stat) =>
         error ? done(error) : done(null, { data: data?.toString('utf8') ?? '', stat: statOf(stat) }),
       ),
@@ -76,17 +78,17 @@ class JavaScriptDriver implements Driver {
 
   async set(path: string, data: string, version: number): Promise<NodeStat> {
     return statOf(
-      await this.#ask<RawStat>(path, (done) => this.#client.setData(path, Buffer.from(data), version, done)),
+      await this.#request<RawStat>(path, (done) => this.#client.setData(path, Buffer.from(data), version, done)),
     );
   }
 
   children(path: string, watch?: Watch): Promise<string[]> {
-    return this.#ask<string[]>(path, (done) => this.#client.getChildren(path, rawWatch(watch), done));
+    return this.#request<string[]>(path, (done) => this.#client.getChildren(path, rawWatch(watch), done));
   }
 
   sync(path: string): Promise<void> {
-    return this.#ask<void>(path, (done) => {
-      if (!path.startsWith('/')) throw new Error(`No path: ${path}`);
+    return this.#request<void>(path, (done) => {
+      if (!path.startsWith('/')) throw new Error(`Invalid path: ${path}`);
       this.#client.connectionManager.queue(syncRequest(path), (error) => done(error));
     });
   }
@@ -98,7 +100,7 @@ class JavaScriptDriver implements Driver {
   async close(limit: number): Promise<void> {
     const manager = this.#client.connectionManager;
     for (const event of ['connected', 'disconnected', 'expired'] as const) this.#client.removeAllListeners(event);
-    // The library has no way to stop trying; one try may be under way.
+    // The library has no API to stop reconnecting, and an attempt may already be in progress.
     manager.connect = () => {};
     manager.onSocketConnected = () => manager.socket?.destroy();
     if (this.#connected) {
@@ -111,12 +113,12 @@ class JavaScriptDriver implements Driver {
     manager.socket?.destroy();
   }
 
-  #ask<T>(path: string, call: (done: (error: RawError | null, result?: T) => void) => void): Promise<T> {
+  #request<T>(path: string, call: (done: (error: RawError | null, result?: T) => void) => void): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     try {
       call((error, result) => (error ? reject(zooKeeperError(error.code, path)) : resolve(result as T)));
     } catch {
-      // It looks at paths before it sends anything.
+      // The library validates paths before it sends anything.
       reject(new ZooKeeperError('BadArguments', path, false));
     }
     return promise;
@@ -124,8 +126,8 @@ class JavaScriptDriver implements Driver {
 }
 
 /**
- * The library has no sync, and breaks the connection at the reply to a request whose kind it does not know. So it believes
- * that this was a delete, the reply to which it does not read either.
+ * Builds a sync request. The library does not support sync, and drops the connection on a response to an unknown
+ * request type. The request is therefore presented to the library as a delete, whose response body it does not parse.
  */
 function syncRequest(path: string): RawRequest {
   const header = { type: requestTypes.delete, xid: 0 };

@@ -1,9 +1,11 @@
 /**
- * A session by `zookeeper`, ZooKeeper's own C client as an addon of Node.
- * Source: zookeeper 7.3.0. It is made for one ABI, so it is not there for every Node; it takes ten replies in a row that
- * say nothing for the end of the session; and it tells of a broken connection in the middle of its own work, when it cannot
- * be closed, and when the socket that it has closed is still watched: another one that is opened then and gets its number
- * crashes Node. So what it tells of breaks is handed on when it has done, and its work begun when nothing else's is under way.
+ * A driver for the `zookeeper` package, a Node addon that wraps ZooKeeper's official C client. The addon is built for
+ * one ABI, so it is not available for every Node version. By default, it treats ten consecutive empty responses as the
+ * end of the session.
+ * The addon reports a broken connection in the middle of its own processing. At that point, the client cannot be closed
+ * and the closed socket is still being polled, so opening a socket that reuses its file descriptor crashes Node. The
+ * driver therefore defers connection events, errors and initialization with `setImmediate`.
+ * Source: zookeeper 7.3.0
  */
 import { createRequire } from 'node:module';
 import { setImmediate as afterwards } from 'node:timers/promises';
@@ -16,7 +18,7 @@ import { modeFlags, notifyWatch } from './protocol.ts';
 interface RawStat extends Pick<NodeStat, 'version' | 'dataLength' | 'numChildren'> {
   readonly czxid: number;
   readonly mzxid: number;
-  /** Hexadecimal. */
+  /** Session ID in hexadecimal. */
   readonly ephemeralOwner: string;
 }
 type RawWatch = (type: number, state: number, path: string) => void;
@@ -24,11 +26,14 @@ type Done<T> = (code: number, error: string, reply: T) => void;
 type DoneGet = (code: number, error: string, stat: RawStat, data: Buffer | null) => void;
 
 interface RawClient {
-  /** Hexadecimal. */
+  /** Session ID in hexadecimal. */
   readonly client_id: string;
-  /** ms */
+  /** Session timeout in milliseconds. */
   readonly timeout: number;
-  /** The addon itself. The methods around it write each request into a line for a log first, which takes longer than to send it. */
+  /**
+   * The addon itself. Its wrapper methods format a log line for every request, which takes longer than sending the
+   * request.
+   */
   readonly native: RawRequests;
   init(config: object): void;
   close(): void;
@@ -37,7 +42,9 @@ interface RawClient {
   removeAllListeners(): void;
 }
 
-/** They answer whether they were taken: 0, or a code, after which nothing is called back. */
+/**
+ * Each method returns 0 if the request was accepted. Otherwise it returns an error code and never invokes the callback.
+ */
 interface RawRequests {
   a_create(path: string, data: Buffer, flags: number, done: Done<string>): number;
   a_delete_(path: string, version: number, done: Done<void>): number;
@@ -55,7 +62,7 @@ type RawModule = new (config: object) => RawClient;
 
 const noNode = -101;
 const expired = -112;
-/** Loads the library; undefined where it was not made for this Node, or does not load. */
+/** Loads the library. Returns undefined if it was not built for this Node version or fails to load. */
 export function nativeLibrary(): Library | undefined {
   const dir = addonPackage();
   if (!dir) return undefined;
@@ -63,7 +70,7 @@ export function nativeLibrary(): Library | undefined {
   try {
     Client = createRequire(import.meta.url)(dir) as RawModule;
   } catch {
-    // Made on another system, as in a home folder that two of them share.
+    // The addon was built on another system, which can happen with a shared home folder.
     return undefined;
   }
   return {
@@ -103,38 +110,44 @@ class NativeDriver implements Driver {
   }
 
   create(path: string, data: string, mode: NodeMode): Promise<string> {
-    return this.#ask<string>(path, (done) => this.#requests.a_create(path, Buffer.from(data), modeFlags[mode], done));
+    return this.#request<string>(path, (done) =>
+      this.#requests.a_create(path, Buffer.from(data), modeFlags[mode], done),
+    );
   }
 
   delete(path: string, version: number): Promise<void> {
-    return this.#ask<void>(path, (done) => this.#requests.a_delete_(path, version, done));
+    return this.#request<void>(path, (done) => this.#requests.a_delete_(path, version, done));
   }
 
   async exists(path: string, watch?: Watch): Promise<NodeStat | undefined> {
-    const stat = await this.#ask<RawStat | undefined>(path, (done) => {
-      const told: Done<RawStat> = (code, error, reply) =>
+    const stat = await this.#request<RawStat | undefined>(path, (done) => {
+      const onResponse: Done<RawStat> = (code, error, reply) =>
         code === noNode ? done(0, error, undefined) : done(code, error, reply);
-      return watch ? this.#requests.aw_exists(path, rawWatch(watch), told) : this.#requests.a_exists(path, false, told);
+      return watch
+        ? this.#requests.aw_exists(path, rawWatch(watch), onResponse)
+        : this.#requests.a_exists(path, false, onResponse);
     });
     return stat && statOf(stat);
   }
 
   async get(path: string, watch?: Watch): Promise<{ readonly data: string; readonly stat: NodeStat }> {
-    const [stat, data] = await this.#ask<[RawStat, Buffer | null]>(path, (done) => {
-      const told: DoneGet = (code, error, ...reply) => done(code, error, reply);
-      return watch ? this.#requests.aw_get(path, rawWatch(watch), told) : this.#requests.a_get(path, false, told);
+    const [stat, data] = await this.#request<[RawStat, Buffer | null]>(path, (done) => {
+      const onResponse: DoneGet = (code, error, ...reply) => done(code, error, reply);
+      return watch
+        ? this.#requests.aw_get(path, rawWatch(watch), onResponse)
+        : this.#requests.a_get(path, false, onResponse);
     });
     return { data: data?.toString('utf8') ?? '', stat: statOf(stat) };
   }
 
   async set(path: string, data: string, version: number): Promise<NodeStat> {
     return statOf(
-      await this.#ask<RawStat>(path, (done) => this.#requests.a_set(path, Buffer.from(data), version, done)),
+      await this.#request<RawStat>(path, (done) => this.#requests.a_set(path, Buffer.from(data), version, done)),
     );
   }
 
   children(path: string, watch?: Watch): Promise<string[]> {
-    return this.#ask<string[]>(path, (done) =>
+    return this.#request<string[]>(path, (done) =>
       watch
         ? this.#requests.aw_get_children(path, rawWatch(watch), done)
         : this.#requests.a_get_children(path, false, done),
@@ -142,13 +155,13 @@ class NativeDriver implements Driver {
   }
 
   async sync(path: string): Promise<void> {
-    await this.#ask<string>(path, (done) => this.#requests.a_sync(path, done));
+    await this.#request<string>(path, (done) => this.#requests.a_sync(path, done));
   }
 
-  /** It does that by itself, at two thirds of the session timeout. */
+  /** Does nothing, because the C client reconnects automatically after two-thirds of the session timeout. */
   reconnect(): void {}
 
-  /** Nothing else runs here until the server has answered, 1.5 s at the most. */
+  /** Closes the session. Blocks the event loop until the server responds, for up to 1.5 seconds. */
   async close(): Promise<void> {
     this.#closed = true;
     this.#client.removeAllListeners();
@@ -156,7 +169,7 @@ class NativeDriver implements Driver {
     this.#client.close();
   }
 
-  #ask<T>(path: string, call: (done: Done<T>) => number): Promise<T> {
+  #request<T>(path: string, call: (done: Done<T>) => number): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const refused = call((code, _error, reply) => {
       if (code === 0) resolve(reply);
@@ -174,7 +187,7 @@ function rawWatch(watch: Watch): RawWatch {
 function statOf(raw: RawStat): NodeStat {
   const { version, dataLength, numChildren } = raw;
   return {
-    // A number holds them exactly until a server has had 2 million leaders.
+    // A JavaScript number represents zxids exactly for the first 2 million leader epochs.
     czxid: BigInt(raw.czxid),
     mzxid: BigInt(raw.mzxid),
     version,

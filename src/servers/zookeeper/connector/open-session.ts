@@ -1,4 +1,4 @@
-/** Which of the two libraries speaks to ZooKeeper, and the first session by it. */
+/** Selects a ZooKeeper client library and opens the first session. */
 import type { ZooKeeper } from '../../../learner-api/api.ts';
 import { closeOnError } from '../../../platform/close-resource.ts';
 import { within } from '../../../platform/timeouts.ts';
@@ -9,11 +9,12 @@ import { javascriptLibrary } from './javascript-driver.ts';
 import { nativeLibrary } from './native-driver.ts';
 
 /**
- * Begins a session.
- * @param address host:port
- * @param sessionTimeout what is asked for, ms; the server may grant another
- * @param library by default the native one where it is made for this Node, else the one in JavaScript
- * @throws ZooKeeperError 'ConnectionLoss' when there is none after twice that time
+ * Opens a session.
+ * @param address The server's 'host:port'.
+ * @param sessionTimeout Requested timeout in milliseconds. The server may grant a different value.
+ * @param library Defaults to the native library if it was built for this Node version, and otherwise to the JavaScript
+ * library.
+ * @throws ZooKeeperError 'ConnectionLoss' if no session is established within twice the session timeout.
  */
 export async function openZooKeeper(address: string, sessionTimeout: number, library?: Library): Promise<ZooKeeper> {
   const client = new ZooKeeperClient(

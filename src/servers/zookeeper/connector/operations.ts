@@ -42,7 +42,7 @@ function followedBy<T>(
 }
 
 export interface Operation {
-  /** As in lab histories. */
+  /** The operation's name in lab histories. */
   readonly name: string;
   /** Reads the arguments after the path. */
   args(fields: FieldReader): unknown[];

@@ -1,10 +1,15 @@
-/** Numbers of ZooKeeper's protocol that both libraries hand through. Source: zookeeper.jute and ZooDefs of ZooKeeper 3.9. */
+/**
+ * ZooKeeper protocol constants that both libraries pass through. Source: zookeeper.jute and ZooDefs in ZooKeeper 3.9.
+ */
 import type { NodeMode, Watch, WatchEvent } from '../../../learner-api/api.ts';
 
-/** After so much silence the server ends a session, ms: long enough for a busy machine, short enough to wait for. */
+/**
+ * Session timeout in milliseconds. It is long enough for a busy machine, but short enough for a lab to wait for
+ * expiration.
+ */
 export const defaultSessionTimeout = 3000;
 
-/** Flags of a create: 1 is ephemeral, 2 sequential. */
+/** Flags for a create request, where 1 means ephemeral and 2 means sequential. */
 export const modeFlags: Readonly<Record<NodeMode, number>> = {
   persistent: 0,
   ephemeral: 1,
@@ -19,10 +24,10 @@ const eventTypes: Readonly<Record<number, WatchEvent['type']>> = {
   4: 'NodeChildrenChanged',
 };
 
-/** Kinds of requests. */
+/** Request opcodes. */
 export const requestTypes = { delete: 2, sync: 9 } as const;
 
-/** Hands a library's event on; what is no change of a node is none of a watch's business. */
+/** Forwards a library event to a watch. Ignores events other than node changes. */
 export function notifyWatch(watch: Watch, type: number, path: string): void {
   const known = eventTypes[type];
   if (known) watch({ type: known, path });

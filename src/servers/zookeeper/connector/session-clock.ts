@@ -1,37 +1,42 @@
-/** Whether a session can still be alive, by our own clock: what the server thinks we cannot know while we do not hear it. */
+/**
+ * Tracks session validity with a local clock, since a disconnected client cannot learn that its session has expired.
+ */
 import type { SessionState } from '../../../learner-api/api.ts';
 
 /**
- * The clock of one session. A server counts the session timeout from the last request it got. The last that we know it
- * got is the last that was answered, and it got it after we sent it: so counted from there we never believe in a session
- * for longer than the server does. All times are of `performance.now()`, ms.
+ * The clock for one session. The server measures the session timeout from the last request it received. This clock
+ * measures from when the last acknowledged request was sent, which is earlier, so the client never considers a session
+ * valid for longer than the server does. All times are `performance.now()` values in milliseconds.
  */
 export class SessionClock {
   #timeout: number;
   #sent: number;
 
-  /** @param sent when the first request that was answered was sent */
+  /** @param sent The send time of the first request that received a response. */
   constructor(timeout: number, sent: number) {
     this.#timeout = timeout;
     this.#sent = sent;
   }
 
-  /** Until when no server can have ended the session. */
+  /** The earliest time at which a server could expire the session. */
   get validUntil(): number {
     return this.#sent + this.#timeout;
   }
 
-  /** A request sent then was answered. */
+  /** Records a response to a request that was sent at the given time. */
   recordResponse(sent: number): void {
     this.#sent = Math.max(this.#sent, sent);
   }
 
-  /** The server's word is asked for so often, so that silence means something. */
+  /** The time of the next ping. Regular pings distinguish an unresponsive server from an idle connection. */
   get pingAt(): number {
     return this.#sent + this.#timeout / 6;
   }
 
-  /** By the clock alone: a client takes a server for gone at two thirds of the timeout, as ZooKeeper's own does. */
+  /**
+   * The time at which the server is presumed unreachable. As in the official client, this is two-thirds of the way to
+   * the timeout.
+   */
   get suspectAt(): number {
     return this.#sent + (this.#timeout * 2) / 3;
   }

@@ -1,4 +1,7 @@
-/** An external ZooKeeper. The lab owns a znode if its own transactions both created it and last modified it. */
+/**
+ * Claims an external ZooKeeper server. The lab owns a znode if the lab's transactions both created it and last modified
+ * it.
+ */
 
 import { closeOnError } from '../../../platform/close-resource.ts';
 import type { Claim, Endpoint } from '../../core/admin.ts';
@@ -9,7 +12,10 @@ import { ignoring, markPath, walk } from '../stored-data.ts';
 import { writeTap } from './write-tap.ts';
 
 const claimPath = `${markPath}/claim`;
-/** The mark's data is a list of zxids, so that ownership survives a crash. Earlier releases left it empty. */
+/**
+ * The marker node stores a list of zxids, so that the ownership record survives a crash. Earlier releases left it
+ * empty.
+ */
 const ledgerFormat = /^[0-9a-f ]*$/;
 /** Keeps the list below ZooKeeper's limit of 1 MB per znode. */
 const maxStoredZxids = 50_000;
@@ -39,7 +45,9 @@ async function refuseForeignNodes(
   }
 }
 
-/** @returns false if one of the lab's znodes had to stay, because another client changed it or added a child */
+/**
+ * Deletes the lab's znodes. Returns false if any had to be kept because another client modified it or added a child.
+ */
 async function deleteLabNodes(session: ZooKeeperSession, zxids: ReadonlySet<string>): Promise<boolean> {
   const owned: Znode[] = [];
   for await (const node of znodes(session, zxids)) if (node.isLabs) owned.push(node);
@@ -53,7 +61,7 @@ async function deleteLabNodes(session: ZooKeeperSession, zxids: ReadonlySet<stri
   return complete;
 }
 
-/** @returns the zxids that an earlier window recorded */
+/** Acquires the claim, and returns the zxids that an earlier window recorded. */
 async function acquire(session: ZooKeeperSession, endpoint: Endpoint, owner: string): Promise<Set<string>> {
   const read = async (path: string): Promise<string | undefined> =>
     (await session.data(path).catch(ignoring('NO_NODE', undefined)))?.data;

@@ -5,7 +5,7 @@ import type { Tap } from '../../core/ownership-relay.ts';
 const writeOpcodes: ReadonlySet<number> = new Set([1, 5, 14, 15, 19, 21]);
 const maxFrameBytes = 16 * 2 ** 20;
 
-/** @param zxids receives each ID as 16 hexadecimal digits */
+/** @param zxids Receives each ID as 16 hexadecimal digits. */
 export function writeTap(zxids: Set<string>): Tap {
   const pending = new Set<number>();
   return {

@@ -7,14 +7,15 @@ import { requestConsul, retryDuringElection } from './http-api.ts';
 import { observeConsul } from './observer.ts';
 import { contentOf } from './stored-data.ts';
 
-/** Longest that a server may take to hear that all is gone; one that has not by then is started anew, ms. */
+/** Milliseconds that a reset may take to replicate to a server. A server that takes longer is restarted. */
 const timeout = 2800;
-/** Between two questions whether it has, ms. */
-const askEvery = 10;
+/** Milliseconds between checks that the reset has been replicated. */
+const pollIntervalMs = 10;
 
 async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
   await retryUntilReady(signal, 30, async () => {
-    // The leader answers this, so there is one, and this server knows it. It registers all servers when it begins to lead.
+    // Only the leader serves this request, so success means that this server can reach a leader. A new leader registers
+    // all servers in the catalog.
     const { body: registered } = await requestConsul<unknown[]>(endpoint, '/v1/catalog/service/consul', { signal });
     const { body: peers } = await requestConsul<unknown[]>(endpoint, '/v1/status/peers', { signal });
     if (registered.length < peers.length) throw new Error('not all servers are registered');
@@ -25,8 +26,8 @@ async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonl
 }
 
 /**
- * Resolves when this very server has nothing any more: the others of its group may hear of it a moment later.
- * @throws Error when it does not hear of it in time
+ * Deletes all data and resolves once this server is empty. The rest of the cluster may catch up a moment later.
+ * @throws Error if the deletions do not reach this server in time.
  */
 async function reset(endpoint: Endpoint): Promise<void> {
   await retryDuringElection(async () => {
@@ -35,8 +36,8 @@ async function reset(endpoint: Endpoint): Promise<void> {
   });
   const end = performance.now() + timeout;
   while ((await contentOf(endpoint, '?stale')).length > 0) {
-    if (performance.now() > end) throw new Error('It does not follow its leader.');
-    await delay(askEvery);
+    if (performance.now() > end) throw new Error('The Consul server did not catch up with its leader in time.');
+    await delay(pollIntervalMs);
   }
 }
 
@@ -45,7 +46,7 @@ async function fingerprint(endpoint: Endpoint): Promise<string> {
   return createHash('sha256').update(items.join('\n')).digest('hex');
 }
 
-/** Consul: its catalog of services, but the servers themselves, with its keys and sessions. */
+/** Manages Consul's keys, sessions and service catalog, excluding the servers' own catalog entries. */
 export const consulAdmin: ServerAdmin = {
   kind: 'consul',
   ready,

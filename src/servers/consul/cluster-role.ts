@@ -1,12 +1,12 @@
-/** A Consul's place among its servers, by its own word. Source: Consul's API documentation, "Status HTTP API". */
+/** The cluster role that a Consul server reports. Source: Consul's API documentation, "Status HTTP API". */
 
 import type { ClusterRole, Endpoint } from '../core/admin.ts';
 import { requestConsul } from './http-api.ts';
 
-/** A server of ours says with each answer at which address the others reach it: it is configured to. */
+/** Response header in which the lab's Consul servers are configured to send their advertised address. */
 export const addressHeader = 'x-distributed-lab-address';
 
-/** Not by `/v1/agent/self`, which knows more and is silent for seconds during an election. */
+/** Reads the server's role. Avoids the more detailed `/v1/agent/self`, which blocks for seconds during an election. */
 export async function readClusterRole(endpoint: Endpoint, limit?: number): Promise<ClusterRole> {
   const { body: leader, headers } = await requestConsul<string>(endpoint, '/v1/status/leader', limit ? { limit } : {});
   if (leader === '') return { role: 'undecided' };

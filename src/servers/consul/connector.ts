@@ -1,13 +1,16 @@
-/** Consul's HTTP API as a client's code is handed it: each request is told to the tracer, and is sent once. */
+/** The Consul HTTP client passed to the code under test. Every request is traced and is never retried. */
 
 import type { Tracer } from '../../instrumentation/tracer.ts';
 import type { Consul, ConsulFailure, ConsulReply } from '../../learner-api/api.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
 
-// An import of it would load all that it offers, WebSockets too, which takes longer than all the rest of a client.
+// Importing node:http would load all its exports, including WebSocket, which takes longer than the rest of the client's
+// startup.
 const { request: open } = process.getBuiltinModule('node:http');
 
-/** A server that has no leader says so within this, ms; one that is frozen says nothing. */
+/**
+ * Request timeout in milliseconds. A server without a leader returns an error sooner; a frozen server never responds.
+ */
 const limit = 10_000;
 
 class ConsulError extends Error implements ConsulFailure {
@@ -19,27 +22,27 @@ class ConsulError extends Error implements ConsulFailure {
   }
 }
 
-/** HTTP has no session: there is nothing to begin until something is asked for. */
+/** Creates the client. HTTP has no session, so no connection is opened until the first request. */
 export async function connect(link: ClientLink, tracer: Tracer, service: string): Promise<Consul> {
-  const ask = <Body>(method: 'GET' | 'PUT', path: string, body?: unknown): Promise<ConsulReply<Body>> =>
+  const sendTraced = <Body>(method: 'GET' | 'PUT', path: string, body?: unknown): Promise<ConsulReply<Body>> =>
     tracer.command<ConsulReply<Body>>(
       {
         operation: `consul.${method.toLowerCase()}`,
         service,
         args: body === undefined ? [path] : [path, body],
         told: (reply) => reply.body,
-        // After any other error a write may have been committed, or may be yet.
+        // After any other error, a write may already be committed or may still commit.
         refused: (error) => method === 'GET' || [400, 403, 404].includes((error as ConsulError).status ?? 0),
       },
       () => send<Body>(link, service, method, path, body),
     );
   return {
-    get: (path) => ask('GET', path),
-    put: (path, body) => ask('PUT', path, body),
+    get: (path) => sendTraced('GET', path),
+    put: (path, body) => sendTraced('PUT', path, body),
   };
 }
 
-/** @throws ConsulError */
+/** @throws ConsulError if the server returns an error or does not respond. */
 function send<Body>(
   { host, port }: ClientLink,
   service: string,
@@ -48,12 +51,12 @@ function send<Body>(
   body: unknown,
 ): Promise<ConsulReply<Body>> {
   const { promise, resolve, reject } = Promise.withResolvers<ConsulReply<Body>>();
-  const unanswered = ({ message }: Error): void => reject(new ConsulError(`${service} did not answer (${message}).`));
-  // A connection for each: one that is kept may be closed by the other side just when it is used again.
-  const asking = open({ host, port, method, path, agent: false });
-  const timer = setTimeout(() => asking.destroy(new Error(`no reply within ${limit} ms`)), limit);
-  asking.once('error', unanswered);
-  asking.once('response', async (response) => {
+  const onNoResponse = ({ message }: Error): void => reject(new ConsulError(`${service} did not answer (${message}).`));
+  // Each request uses a new connection, because the server could close a keep-alive connection just as it is reused.
+  const request = open({ host, port, method, path, agent: false });
+  const timer = setTimeout(() => request.destroy(new Error(`no reply within ${limit} ms`)), limit);
+  request.once('error', onNoResponse);
+  request.once('response', async (response) => {
     try {
       const text = (await response.setEncoding('utf8').toArray()).join('');
       const { statusCode = 0, headers } = response;
@@ -65,9 +68,9 @@ function send<Body>(
       });
     } catch (error) {
       if (error instanceof ConsulError) reject(error);
-      else unanswered(error as Error);
+      else onNoResponse(error as Error);
     }
   });
-  asking.end(body === undefined ? undefined : JSON.stringify(body));
+  request.end(body === undefined ? undefined : JSON.stringify(body));
   return promise.finally(() => clearTimeout(timer));
 }

@@ -14,18 +14,19 @@ import type { ContainerPeers } from '../core/container.ts';
 import type { ServerExecutable } from '../core/executable.ts';
 import { addressHeader } from './cluster-role.ts';
 
-/** The group of a server. */
+/** The cluster that a Consul server belongs to. */
 export interface ConsulGroup extends ContainerPeers {
-  /** Where they gossip, if that is not Consul's own port. */
+  /** Gossip port, if it differs from Consul's default. */
   readonly gossip?: number;
 }
 
 /**
- * Configuration of a Consul server of ours, in its own process or in a container. Raft's times are twice those
- * that Consul advises for production, for a machine that has more to do: a leader without a majority steps down after a second,
- * and the others elect another after two to four.
- * The gossip gives nobody up within a lab: who was would be looked for only every 30 s.
- * Source: Consul's agent configuration reference; raft_multiplier, gossip_lan.
+ * Returns the configuration for a Consul server that runs as a local process or in a container.
+ * To tolerate a busy machine, Raft timeouts are twice those that Consul recommends for production. A leader without a
+ * quorum steps down after one second, and the other servers elect a new leader after two to four seconds.
+ * Gossip is tuned never to mark a member as failed during a lab, because Consul tries to reconnect to failed members
+ * only every 30 seconds.
+ * Source: raft_multiplier and gossip_lan in Consul's agent configuration reference.
  */
 export function consulConfiguration({ id, addresses, secret, gossip = 8301 }: ConsulGroup, more: object): string {
   const digest = (encoding: 'hex' | 'base64', of = ''): string =>
@@ -34,7 +35,7 @@ export function consulConfiguration({ id, addresses, secret, gossip = 8301 }: Co
     server: true,
     bootstrap_expect: addresses.size,
     node_name: id,
-    // Its own would be lost with its data, and who came back empty would be a fourth of three.
+    // A generated node ID would be lost with the data, so a server that restarted empty would join as an extra member.
     node_id: digest('hex', id)
       .slice(0, 32)
       .replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'),
@@ -46,7 +47,7 @@ export function consulConfiguration({ id, addresses, secret, gossip = 8301 }: Co
     performance: { raft_multiplier: 2, rpc_hold_timeout: '3s' },
     gossip_lan: { suspicion_mult: 100 },
     autopilot: { cleanup_dead_servers: false },
-    // They would be written to Raft's log every few seconds.
+    // Network coordinates would be written to the Raft log every few seconds.
     disable_coordinates: true,
     leave_on_terminate: false,
     disable_update_check: true,
@@ -63,7 +64,7 @@ const origin: InstallSource = {
 async function executable(): Promise<string> {
   const found = await firstExecutable([
     ...onPath('consul'),
-    // Few distributions have a package of it; the project's own scripts put it there.
+    // Few distributions package Consul, so the project's setup scripts install it here.
     join(cacheFolder(), 'consul', 'consul'),
     ...inHomebrew('bin/consul'),
   ]);
@@ -71,7 +72,7 @@ async function executable(): Promise<string> {
   return found;
 }
 
-/** A server among others: labs have none that stands alone. */
+/** Runs Consul as a cluster member. No lab uses a standalone Consul server. */
 export const consulExecutable: ServerExecutable = {
   origin,
 
@@ -80,22 +81,22 @@ export const consulExecutable: ServerExecutable = {
     return { path, version: async () => /Consul v(\S+)/.exec(await outputOf(path, ['version']))?.[1] ?? '' };
   },
 
-  async prepare(folder, port, _own, _signal, peers) {
-    if (!peers) throw new Error('Consul was started without a group.');
+  async prepare(folder, port, _secret, _signal, peers) {
+    if (!peers) throw new Error('Consul can only be started as a member of a cluster.');
     const file = join(folder, 'consul.json');
     const { id, members, secret } = peers;
-    // For Raft and requests, and for gossip.
-    const gates = await peers.gateways(['server', 'serf_lan']);
-    const addresses = new Map(members.map((member) => [member, gates.of(member)]));
+    // The `server` port carries Raft and RPC traffic, and `serf_lan` carries gossip.
+    const gateways = await peers.gateways(['server', 'serf_lan']);
+    const addresses = new Map(members.map((member) => [member, gateways.of(member)]));
     const configuration = consulConfiguration(
-      { id, addresses, secret, gossip: gates.ports.serf_lan },
+      { id, addresses, secret, gossip: gateways.ports.serf_lan },
       {
-        bind_addr: gates.own,
+        bind_addr: gateways.own,
         data_dir: join(folder, 'data'),
-        // What else it may listen at is of no use here, and must not meet the others'.
-        client_addr: gates.own,
+        // The other client listeners are unused, but must not collide with those of the other servers.
+        client_addr: gateways.own,
         addresses: { http: '127.0.0.1' },
-        ports: { ...gates.ports, http: port, dns: -1, serf_wan: -1 },
+        ports: { ...gateways.ports, http: port, dns: -1, serf_wan: -1 },
       },
     );
     await writeFile(file, configuration, { mode: 0o600 });

@@ -1,15 +1,15 @@
-/** Questions to a Consul, over its HTTP API. Source: Consul's API documentation, "Consistency Modes" and "Blocking Queries". */
+/** Requests to Consul's HTTP API. Source: Consul's API documentation, "Consistency Modes" and "Blocking Queries". */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Endpoint } from '../core/admin.ts';
 
-/** A server that serves answers within this, ms. */
-const answerLimit = 4000;
+/** A healthy server responds within this many milliseconds. */
+const defaultTimeoutMs = 4000;
 
 export interface ConsulRequest {
   readonly method?: 'GET' | 'PUT' | 'DELETE';
   /** Sent as JSON. */
   readonly body?: unknown;
-  /** Given up after so many ms. */
+  /** Timeout in milliseconds. */
   readonly limit?: number;
   readonly signal?: AbortSignal;
 }
@@ -19,7 +19,7 @@ export interface Reply<Body> {
   readonly headers: Headers;
 }
 
-/** It has answered with an error. */
+/** An error response from Consul. */
 export class ConsulRefusal extends Error {
   readonly status: number;
 
@@ -30,19 +30,20 @@ export class ConsulRefusal extends Error {
 }
 
 /**
- * Asks a Consul and reads its answer, which is JSON.
- * @param path with the query: '/v1/catalog/services?stale'
- * @throws ConsulRefusal; the connection's error; a TimeoutError
+ * Sends a request to Consul and parses the JSON response.
+ * @param path The path and query string, such as '/v1/catalog/services?stale'.
+ * @throws ConsulRefusal if the server returns an error.
+ * @throws Error if the connection fails, or TimeoutError if the request times out.
  */
 export async function requestConsul<Body>(
   { host, port }: Endpoint,
   path: string,
-  { method = 'GET', body, limit = answerLimit, signal }: ConsulRequest = {},
+  { method = 'GET', body, limit = defaultTimeoutMs, signal }: ConsulRequest = {},
 ): Promise<Reply<Body>> {
-  const late = AbortSignal.timeout(limit);
+  const timeout = AbortSignal.timeout(limit);
   const response = await fetch(`http://${host}:${port}${path}`, {
     method,
-    signal: signal ? AbortSignal.any([signal, late]) : late,
+    signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
   });
   const text = await response.text();
@@ -51,22 +52,24 @@ export async function requestConsul<Body>(
 }
 
 /**
- * Does something that needs the leader and may be done twice. During an election a server answers 500 or nothing, and so it does
- * for a moment after one, or after a cut: it knows its leader before it has a connection to it.
- * @throws the last error, when there was no way for 20 s
+ * Retries an idempotent operation that needs the leader. During an election, requests return 500 or time out. They also
+ * do so briefly after an election or a network partition, because a server identifies the leader before it connects to
+ * it.
+ * @throws the last error if the operation is still failing after 20 seconds.
  */
 export async function retryDuringElection<T>(attempt: () => Promise<T>): Promise<T> {
   for (const end = performance.now() + 20_000; ; await delay(30)) {
     try {
       return await attempt();
     } catch (error) {
-      const passes = error instanceof ConsulRefusal ? error.status === 500 : (error as Error).name === 'TimeoutError';
-      if (!passes || performance.now() > end) throw error;
+      const isTransient =
+        error instanceof ConsulRefusal ? error.status === 500 : (error as Error).name === 'TimeoutError';
+      if (!isTransient || performance.now() > end) throw error;
     }
   }
 }
 
-/** For `catch`: takes the answer that there is no such thing for `value`. */
+/** Returns a `catch` handler that treats a 404 response as if its body were `value`. */
 export function ifNotFound<T>(value: T): (error: unknown) => Pick<Reply<T>, 'body'> {
   return (error) => {
     if (error instanceof ConsulRefusal && error.status === 404) return { body: value };

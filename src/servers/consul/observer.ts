@@ -1,4 +1,4 @@
-/** What a Consul says of the services that are registered, by blocking queries to that very server. */
+/** Observes one Consul server's local view of the service catalog, using blocking queries. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { serialQueue } from '../../platform/serial-queue.ts';
 import type { ConnectionListener, Endpoint, Observation, Observe, ObservedState } from '../core/admin.ts';
@@ -7,9 +7,9 @@ import { readWithRetries } from '../core/polling.ts';
 import { readClusterRole } from './cluster-role.ts';
 import { type Reply, requestConsul } from './http-api.ts';
 
-/** So long a query waits for a change, s. */
+/** Seconds that a blocking query waits for a change. */
 const wait = 60;
-/** Before one that has failed is asked again, ms. */
+/** Milliseconds to wait before retrying a failed query. */
 const pause = 50;
 
 interface Registered {
@@ -23,7 +23,7 @@ class CatalogObserver implements Observation {
   readonly #prefixes: readonly string[];
   readonly #saw: (seen: ObservedState) => void;
   readonly #closing = new AbortController();
-  /** By the service's name, where it is. */
+  /** Last reported addresses, by service name. */
   readonly #reported = new Map<string, string>();
   readonly #serially = serialQueue();
 
@@ -47,40 +47,40 @@ class CatalogObserver implements Observation {
     await this.#serially(() => {});
   }
 
-  /** @param index of what was read last */
+  /** @param index The Consul index of the last read. */
   async #follow(index: string, onConnection: ConnectionListener | undefined): Promise<void> {
     let connected = true;
     while (!this.#closing.signal.aborted) {
       try {
-        await this.#ask(`catalog/services?stale&index=${index}&wait=${wait}s`, 2 * wait * 1000);
+        await this.#request(`catalog/services?stale&index=${index}&wait=${wait}s`, 2 * wait * 1000);
         index = await this.#read('register');
         if (!connected) onConnection?.('restored');
         connected = true;
       } catch {
         if (connected && !this.#closing.signal.aborted) onConnection?.('lost');
         connected = false;
-        // It was started anew, perhaps, and counts from the beginning.
+        // The server may have restarted and reset its index.
         index = '0';
         await delay(pause);
       }
     }
   }
 
-  /** Reads the services and tells of them, one reading after the other. Resolves with the index of what it has read. */
+  /** Reads and reports the services, and resolves with the Consul index of the result. Reads never overlap. */
   #read(cause: 'seen' | 'register'): Promise<string> {
     return this.#serially(() => this.#readOnce(cause));
   }
 
   async #readOnce(cause: 'seen' | 'register'): Promise<string> {
-    const { body, headers } = await this.#ask<Readonly<Record<string, unknown>>>('catalog/services?stale');
+    const { body, headers } = await this.#request<Readonly<Record<string, unknown>>>('catalog/services?stale');
     const names = Object.keys(body).filter((name) => this.#prefixes.some((prefix) => name.startsWith(prefix)));
-    const places = await Promise.all(
-      names.map((name) => this.#ask<readonly Registered[]>(`catalog/service/${encodeURIComponent(name)}?stale`)),
+    const registrations = await Promise.all(
+      names.map((name) => this.#request<readonly Registered[]>(`catalog/service/${encodeURIComponent(name)}?stale`)),
     );
-    const now = new Map(names.map((name, i) => [name, placeOf(places[i]?.body ?? [])]));
+    const now = new Map(names.map((name, i) => [name, formatAddresses(registrations[i]?.body ?? [])]));
     for (const name of this.#reported.keys()) if (!now.get(name)) this.#report(name, null, 'deregister');
-    for (const [name, place] of now) {
-      if (place && (cause === 'seen' || place !== this.#reported.get(name))) this.#report(name, place, cause);
+    for (const [name, address] of now) {
+      if (address && (cause === 'seen' || address !== this.#reported.get(name))) this.#report(name, address, cause);
     }
     return headers.get('x-consul-index') ?? '0';
   }
@@ -92,14 +92,14 @@ class CatalogObserver implements Observation {
     this.#saw({ key, value, left: null, cause });
   }
 
-  #ask<Body>(path: string, limit?: number): Promise<Reply<Body>> {
+  #request<Body>(path: string, limit?: number): Promise<Reply<Body>> {
     const { signal } = this.#closing;
     return requestConsul<Body>(this.#endpoint, `/v1/${path}`, { signal, ...(limit === undefined ? {} : { limit }) });
   }
 }
 
-/** 'host:port', of several in the order of the alphabet; '' of none. */
-function placeOf(registered: readonly Registered[]): string {
+/** Returns a sorted, comma-separated list of 'host:port' addresses, or '' if there are none. */
+function formatAddresses(registered: readonly Registered[]): string {
   return registered
     .map(({ Address, ServiceAddress, ServicePort }) =>
       [ServiceAddress || Address, ServicePort].filter(Boolean).join(':'),
@@ -109,9 +109,10 @@ function placeOf(registered: readonly Registered[]): string {
 }
 
 /**
- * Observes services by the beginning of their name; the value is where they are: 'host:port'. `cause` is 'register',
- * 'deregister', or 'seen' for a look. It tells what this server has, also while it knows of no leader; of several changes within a
- * round trip the last is seen. Where 'standing' is among the prefixes, the server's place in its group is told, too.
+ * Observes services by name prefix. Each value is the service's 'host:port', and `cause` is 'register', 'deregister'
+ * or, for a call to `look`, 'seen'.
+ * Reports this server's local state, even while it has no leader. If several changes occur within one round trip, only
+ * the last is reported. If the prefixes include 'standing', the server's cluster role is reported too.
  */
 export const observeConsul: Observe = withClusterRole(
   (endpoint, prefixes, saw, onConnection) => new CatalogObserver(endpoint, prefixes, saw).start(onConnection),

@@ -1,4 +1,4 @@
-/** What others than its servers have put into a Consul: services and nodes of the catalog, keys, sessions. */
+/** The data that clients have stored in Consul: catalog services and nodes, keys and sessions. */
 
 import type { Endpoint } from '../core/admin.ts';
 import { type ConsulRequest, ifNotFound, requestConsul } from './http-api.ts';
@@ -8,11 +8,11 @@ const self = 'consul';
 
 type Request = ConsulRequest & { readonly path: string };
 
-/** One of them. */
+/** A stored service, node, key or session. */
 export interface Item {
-  /** All that tells it from others, the same in each Consul that has it. */
+  /** Fields that identify the item. They are the same on every server that stores it. */
   readonly is: readonly unknown[];
-  /** The request that takes it out again; several may go by the same. */
+  /** The request that deletes the item. Several items may share one request. */
   readonly removal: Request;
 }
 
@@ -25,7 +25,10 @@ interface Registration {
   readonly Port: number;
 }
 
-/** @param mode '?stale': as this very server has it; '': as the leader has it */
+/**
+ * Lists the stored items.
+ * @param mode '?stale' reads this server's local state, and '' reads the leader's.
+ */
 export async function contentOf(endpoint: Endpoint, mode: '' | '?stale'): Promise<Item[]> {
   const read = async <Body>(path: string, none: Body): Promise<Body> =>
     (await requestConsul<Body | null>(endpoint, `/v1/${path}`).catch(ifNotFound(none))).body ?? none;

@@ -6,25 +6,30 @@ import { poll } from '../core/polling.ts';
 import { cancelAll, type EurekaTarget, type Instance, instancesOf, requestEureka } from './http-api.ts';
 import jars from './jars.json' with { type: 'json' };
 
-/** Of the jar that runs: a Eureka does not tell it. */
+/** The version in the JAR's file name, since Eureka does not report its version. */
 export const version: string =
   Object.keys(jars)
     .map((path) => /^eureka-core-([\d.]+)\.jar$/.exec(basename(path))?.[1])
     .find(Boolean) ?? '';
 
-/** A server that serves answers within this, ms. */
+/** A healthy server responds within this many milliseconds. */
 const limit = 8000;
 const at = (endpoint: Endpoint): EurekaTarget => ({ ...endpoint, signal: AbortSignal.timeout(limit) });
 
-/** Whether its lease has run out by the server's own rule. Source: Lease.java of github.com/Netflix/eureka */
+/**
+ * Returns whether the instance's lease has expired, using the server's own rule. Source: Lease.java in
+ * github.com/Netflix/eureka
+ */
 async function isOverdue(server: EurekaTarget, { app, instanceId }: Instance): Promise<boolean> {
-  // The list of all comes from a cache that heartbeats do not change.
+  // Fetch the instance directly, because the full list comes from a cache that heartbeats do not update.
   const { body, date } = await requestEureka<{ instance: Instance }>(server, 'GET', [app, instanceId]);
   const lease = body?.instance.leaseInfo;
   return lease !== undefined && date > lease.lastRenewalTimestamp + 1000 * lease.durationInSecs;
 }
 
-/** The hosts of each application ('payments'), and those of them whose lease has run out ('overdue/payments'). */
+/**
+ * Returns each application's hosts under its name ('payments'), and those with expired leases under 'overdue/payments'.
+ */
 async function contentOf(server: EurekaTarget): Promise<Map<string, string>> {
   const content = new Map<string, string>();
   for (const instance of await instancesOf(server)) {
@@ -36,12 +41,13 @@ async function contentOf(server: EurekaTarget): Promise<Map<string, string>> {
   return content;
 }
 
-/** Eureka: its registry. */
+/** Manages Eureka's service registry. */
 export const eurekaAdmin: ServerAdmin = {
   kind: 'eureka',
 
   async ready(endpoint, signal) {
-    // It begins empty. And its first answers take longer than a reset may.
+    // The server starts empty, so a reset is a harmless probe. It also warms up requests that would otherwise be too
+    // slow for the first real reset.
     await retryUntilReady(signal, 100, () => cancelAll(at(endpoint)));
     return { version };
   },

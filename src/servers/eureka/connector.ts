@@ -1,15 +1,15 @@
-/** A Eureka as a client's code is handed it: each request is told to the tracer, and is sent once. */
+/** The Eureka client passed to the code under test. Every request is traced and is never retried. */
 import { randomBytes } from 'node:crypto';
 import type { Tracer } from '../../instrumentation/tracer.ts';
 import type { Eureka } from '../../learner-api/api.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
 import { type EurekaTarget, instancesOf, register, requestEureka } from './http-api.ts';
 
-/** So long an answer is waited for, ms. */
+/** Request timeout in milliseconds. */
 const limit = 2000;
 
 export async function connect(link: ClientLink, tracer: Tracer, service: string): Promise<Eureka> {
-  // Not that of the run before, whose end may still be on its way from one server to the other.
+  // Each run uses a new instance ID, because the previous run's last requests may still be replicating between servers.
   const id = `${tracer.name}-${randomBytes(4).toString('hex')}`;
   const traced = <T>(name: string, args: readonly string[], send: (server: EurekaTarget) => Promise<T>): Promise<T> =>
     tracer.command({ operation: `eureka.${name}`, service, args }, () =>

@@ -1,35 +1,40 @@
-/** Requests to a Eureka. Source: https://github.com/Netflix/eureka/wiki/Eureka-REST-operations */
+/** Requests to Eureka's REST API. Source: https://github.com/Netflix/eureka/wiki/Eureka-REST-operations */
 import type { Endpoint } from '../core/admin.ts';
 
-// An import of it would load all that it offers, WebSockets too, which takes longer than all the rest of a client.
+// Importing node:http would load all its exports, including WebSocket, which takes longer than the rest of the client's
+// startup.
 const { request } = process.getBuiltinModule('node:http');
 
 export interface Instance {
   readonly instanceId: string;
-  /** In capitals, however it was registered. */
+  /** Application name, always in uppercase. */
   readonly app: string;
   readonly hostName: string;
-  /** When it registered, wherever that was, ms. */
+  /** Time of the original registration in milliseconds, regardless of which server received it. */
   readonly lastDirtyTimestamp: string;
   readonly leaseInfo: { readonly durationInSecs: number; readonly lastRenewalTimestamp: number };
 }
 
-/** A server, and until when it is waited for. */
+/** A server address and a signal that aborts requests to it. */
 export interface EurekaTarget extends Pick<Endpoint, 'host' | 'port'> {
   readonly signal: AbortSignal;
-  /** What it is told so, it does not pass on. */
+  /** Marks requests as replication traffic, which the server does not forward to its peers. */
   readonly asPeer?: boolean;
 }
 
 interface Reply<Body> {
-  /** false: it knows no such thing. */
+  /** False if the server returned 404. */
   readonly found: boolean;
   readonly body: Body | undefined;
-  /** By the server's clock, to the second, ms. */
+  /** The server's time in milliseconds, with one-second precision. */
   readonly date: number;
 }
 
-/** @param names of the application and the instance @throws Error when it refuses, or does not answer */
+/**
+ * Sends a request to Eureka and parses the JSON response.
+ * @param names Path segments for the application name and instance ID.
+ * @throws Error if the server rejects the request or does not respond.
+ */
 export function requestEureka<Body>(
   { host, port, signal, asPeer = false }: EurekaTarget,
   method: string,
@@ -43,23 +48,23 @@ export function requestEureka<Body>(
     'x-netflix-discovery-replication': `${asPeer}`,
   };
   return new Promise((resolve, reject) => {
-    const asking = request({ host, port, signal, method, path, headers, agent: false }, async (response) => {
+    const outgoing = request({ host, port, signal, method, path, headers, agent: false }, async (response) => {
       try {
-        const words = (await response.setEncoding('utf8').toArray()).join('');
+        const content = (await response.setEncoding('utf8').toArray()).join('');
         const { statusCode = 0 } = response;
         const found = statusCode !== 404;
-        if (found && statusCode >= 300) throw new Error(`HTTP ${statusCode} ${words}`.trim());
+        if (found && statusCode >= 300) throw new Error(`HTTP ${statusCode} ${content}`.trim());
         resolve({
           found,
-          body: found && words ? JSON.parse(words) : undefined,
+          body: found && content ? JSON.parse(content) : undefined,
           date: Date.parse(response.headers.date ?? ''),
         });
       } catch (error) {
         reject(error);
       }
     });
-    asking.on('error', (error) => reject(signal.aborted ? new Error('Eureka did not answer in time.') : error));
-    asking.end(sent && JSON.stringify(sent));
+    outgoing.on('error', (error) => reject(signal.aborted ? new Error('Eureka did not answer in time.') : error));
+    outgoing.end(sent && JSON.stringify(sent));
   });
 }
 
@@ -73,17 +78,21 @@ async function allOf(server: EurekaTarget): Promise<Instance[]> {
   return body.applications.application.flatMap(({ instance }) => instance);
 }
 
-/** Registered by a reset, to say when that was. */
+/** Name of the marker instance that records the time of the last reset. */
 const mark = 'RESET';
 
-/** Cancels all. A heartbeat that is still on its way from the peer brings its instance back: so the time is noted, too. */
+/**
+ * Cancels all registrations. Also records the time of the reset, because a heartbeat that is still in flight from the
+ * peer can restore a canceled instance.
+ */
 export async function cancelAll(server: EurekaTarget): Promise<void> {
-  const alone = { ...server, asPeer: true };
-  for (const { app, instanceId } of await allOf(alone)) await requestEureka(alone, 'DELETE', [app, instanceId]);
-  await register(alone, mark, mark, mark);
+  const unreplicated = { ...server, asPeer: true };
+  for (const { app, instanceId } of await allOf(unreplicated))
+    await requestEureka(unreplicated, 'DELETE', [app, instanceId]);
+  await register(unreplicated, mark, mark, mark);
 }
 
-/** Those that have registered since the last reset, in the order of their hosts' names. */
+/** Returns the instances registered since the last reset, sorted by hostname. */
 export async function instancesOf(server: EurekaTarget): Promise<Instance[]> {
   const all = await allOf(server);
   const since = Number(all.find(({ app }) => app === mark)?.lastDirtyTimestamp ?? 0);
@@ -92,7 +101,7 @@ export async function instancesOf(server: EurekaTarget): Promise<Instance[]> {
     .sort((a, b) => a.hostName.localeCompare(b.hostName));
 }
 
-/** With a lease of a second, where 90 are usual. */
+/** Registers an instance with a one-second lease instead of the default 90 seconds. */
 export async function register(server: EurekaTarget, app: string, instanceId: string, hostName: string): Promise<void> {
   const instance = {
     ...{ instanceId, app: app.toUpperCase(), hostName, ipAddr: '127.0.0.1', status: 'UP' },

@@ -1,6 +1,6 @@
 /**
- * Eureka as people run it: Spring Cloud's server.
- * Source of the settings: EurekaServerConfigBean.java of github.com/spring-cloud/spring-cloud-netflix, 4.3
+ * Runs Eureka the way it is usually deployed, as a Spring Cloud server.
+ * Source for the settings: EurekaServerConfigBean.java in github.com/spring-cloud/spring-cloud-netflix, 4.3
  */
 
 import { jarServer } from '../core/jar-server.ts';
@@ -30,20 +30,23 @@ export const server: ServerDefinition = jarServer({
   properties: ({ host, port, folder, peers }) => ({
     ...{ 'server.address': host, 'server.port': port, 'java.io.tmpdir': folder },
     ...{ 'spring.main.banner-mode': 'off', 'logging.level.root': 'error', 'eureka.dashboard.enabled': false },
-    // It would ask for the name of the machine's address, which can take seconds.
+    // Avoids a reverse DNS lookup of the machine's address, which can take seconds.
     'spring.cloud.inetutils.ignored-interfaces': '.+',
-    // Without it a peer on the same host is taken for the server itself.
+    // Without this setting, Eureka mistakes a peer on the same host for itself.
     'eureka.server.my-url': urlOf(`${host}:${port}`),
     'eureka.client.service-url.defaultZone': [`${host}:${port}`, ...peers].map(urlOf).join(),
     ...{ 'eureka.client.register-with-eureka': false, 'eureka.client.fetch-registry': false },
     'eureka.server.wait-time-in-ms-when-sync-empty': 0,
-    // Times that one can wait for: by default answers are up to 30 s old, heartbeats 30 s apart, evictions 60 s.
+    // The defaults are too slow for a lab. Responses can be 30 seconds stale, heartbeats are 30 seconds apart, and
+    // eviction runs every 60 seconds.
     'eureka.server.use-read-only-response-cache': false,
-    // And no other cache: one that is filled just while an instance registers lacks it for three minutes.
+    // Disable the read-write cache too. If it is filled while an instance is registering, it omits that instance for
+    // three minutes.
     'eureka.server.response-cache-auto-expiration-in-seconds': 0,
     'eureka.server.expected-client-renewal-interval-seconds': 1,
     'eureka.server.eviction-interval-timer-in-ms': 200,
-    // In order, so that nothing of one run reaches the peer in the midst of the next; and with the patience for a busy machine.
+    // Replicate in order, so that updates from one run cannot reach the peer during the next. The timeout allows for a
+    // busy machine.
     'eureka.server.max-threads-for-peer-replication': 1,
     'eureka.server.peer-node-read-timeout-ms': 3000,
   }),

@@ -21,8 +21,11 @@ async function withBroker<T>(endpoint: Endpoint, use: (broker: Remoting) => Prom
   return use(broker).finally(() => broker.close());
 }
 
-/** Has a message go its way: the first is slow, and the broker answers before it takes one. */
-async function tryOut(broker: Remoting): Promise<{ readonly version: string }> {
+/**
+ * Sends a test message end to end. The broker responds to requests before it can accept messages, and the first message
+ * is slow.
+ */
+async function warmUp(broker: Remoting): Promise<{ readonly version: string }> {
   await endTransaction(broker, await prepare(broker, groups.reset, 'ready', '{}'), 'commit');
   await reader()(broker);
   const { brokerVersionDesc = '' } = await brokerStats(broker);
@@ -39,11 +42,14 @@ async function reset(broker: Remoting): Promise<void> {
 
 interface Entry extends Pick<ObservedState, 'key' | 'cause'> {
   readonly value: string;
-  /** Why it is no more. */
+  /** The reason that the entry was removed, or undefined if it still exists. */
   readonly gone: string | undefined;
 }
 
-/** As `docs/history.md` tells it. Messages come first: of a half message that has ended, the message is known by then. */
+/**
+ * Returns the broker's state as described in `docs/history.md`. Delivered messages come first, so that each is reported
+ * before the end of its half message.
+ */
 async function contentOf(broker: Remoting, read: Reader = reader()): Promise<Entry[]> {
   const { halves, messages, acknowledged } = await read(broker);
   return [
@@ -60,10 +66,10 @@ async function contentOf(broker: Remoting, read: Reader = reader()): Promise<Ent
   ];
 }
 
-/** RocketMQ: one broker without a name server, with one topic. */
+/** Manages a single RocketMQ broker that has one topic and no name server. */
 export const rocketMqAdmin: ServerAdmin = {
   kind: 'rocketmq',
-  ready: (endpoint, signal) => retryUntilReady(signal, 100, () => withBroker(endpoint, tryOut)),
+  ready: (endpoint, signal) => retryUntilReady(signal, 100, () => withBroker(endpoint, warmUp)),
   reset: (endpoint) => withBroker(endpoint, reset),
 
   async fingerprint(endpoint) {
@@ -73,7 +79,7 @@ export const rocketMqAdmin: ServerAdmin = {
   },
 
   async observe(endpoint, prefixes, saw, onConnection) {
-    const told = new Map<string, Entry>();
+    const reported = new Map<string, Entry>();
     const read = reader();
     let broker = new Remoting(endpoint);
     const polling = poll(async (signal) => {
@@ -82,9 +88,9 @@ export const rocketMqAdmin: ServerAdmin = {
       for (const entry of await contentOf(broker, read)) {
         const { key, value, cause, gone } = entry;
         if (!prefixes.some((prefix) => key.startsWith(prefix))) continue;
-        if (told.get(key)?.value !== value) saw({ key, value, left: null, cause });
-        if (gone && !told.get(key)?.gone) saw({ key, value: null, left: null, cause: gone });
-        told.set(key, entry);
+        if (reported.get(key)?.value !== value) saw({ key, value, left: null, cause });
+        if (gone && !reported.get(key)?.gone) saw({ key, value: null, left: null, cause: gone });
+        reported.set(key, entry);
       }
     }, onConnection);
     const { look, close } = await closeOnError(polling, () => broker.close());

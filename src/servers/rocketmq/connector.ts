@@ -1,4 +1,4 @@
-/** RocketMQ as a client's code is handed it: each request is told to the tracer, and is sent once. */
+/** The RocketMQ client passed to the code under test. Every request is traced and is never retried. */
 
 import type { Tracer } from '../../instrumentation/tracer.ts';
 import type { RocketMq, RocketMqMessage } from '../../learner-api/api.ts';
@@ -18,7 +18,7 @@ import {
   topics,
 } from './topics.ts';
 
-/** So long the broker keeps a consumer waiting before it is asked anew, ms; it looks at the time every 5 s. */
+/** Long-polling timeout in milliseconds. The broker checks for timed-out polls only every 5 seconds. */
 const longPoll = 1000;
 
 export async function connect(link: ClientLink, tracer: Tracer, service: string): Promise<RocketMq> {
@@ -26,7 +26,7 @@ export async function connect(link: ClientLink, tracer: Tracer, service: string)
   let checked = Promise.withResolvers<undefined>();
   let connection: Remoting | undefined;
 
-  /** The connection, made anew when it has broken. */
+  /** Returns the connection, reconnecting if it has broken. */
   function broker(): Remoting {
     if (connection?.isOpen) return connection;
     connection = new Remoting(link, ({ code, body }) => {
@@ -66,7 +66,7 @@ export async function connect(link: ClientLink, tracer: Tracer, service: string)
 
   async function resume(): Promise<void> {
     for (const { state, place } of (await reader()(broker())).halves) {
-      // Of a message's id only the place in the log is read.
+      // The broker reads only the commit log offset from the message ID.
       const msgId = place.toString(16).padStart(32, '0');
       if (state === 'given up') await broker().ask('resume', { topic: topics.delivered, msgId });
     }
@@ -74,26 +74,27 @@ export async function connect(link: ClientLink, tracer: Tracer, service: string)
 
   const traced = <T>(name: string, args: object, send: () => Promise<T>): Promise<T> =>
     tracer.command(
-      { operation: `rocketmq.${name}`, service, args, told: (reply) => (reply ? about(reply) : null) },
+      { operation: `rocketmq.${name}`, service, args, told: (reply) => (reply ? summarize(reply) : null) },
       send,
     );
 
   return {
     prepare: (key, body) => traced('prepare', { key }, () => prepare(broker(), producers, key, body)),
-    commit: (half) => traced('commit', about(half), () => endTransaction(broker(), half as StoredMessage, 'commit')),
+    commit: (half) =>
+      traced('commit', summarize(half), () => endTransaction(broker(), half as StoredMessage, 'commit')),
     rollback: (half) =>
-      traced('rollback', about(half), () => endTransaction(broker(), half as StoredMessage, 'rollback')),
+      traced('rollback', summarize(half), () => endTransaction(broker(), half as StoredMessage, 'rollback')),
     nextCheck: () => traced('check', [], nextCheck),
     receive: () => traced('receive', [], receive),
     acknowledge: (message) =>
-      traced('ack', about(message), () =>
+      traced('ack', summarize(message), () =>
         storeOffset(broker(), groups.consumers, topics.delivered, message.offset + 1),
       ),
     resume: () => traced('resume', [], resume),
   };
 }
 
-/** What a history tells of a message. */
-function about({ key, checks }: Partial<RocketMqMessage>): object {
+/** Returns the message fields that are recorded in the history. */
+function summarize({ key, checks }: Partial<RocketMqMessage>): object {
   return checks ? { key, checks } : { key };
 }

@@ -1,7 +1,7 @@
 /**
- * RocketMQ's own protocol, with headers in JSON. The official client for Node speaks gRPC, which takes two more JVMs, and is
- * told addresses that lead around a lab's links.
- * Source: RemotingCommand.java and RequestCode.java of github.com/apache/rocketmq, 5.3.3
+ * RocketMQ's Remoting protocol, with JSON headers. The official Node client is not used because its gRPC protocol
+ * requires two more JVMs, and it discovers addresses that bypass the lab's links.
+ * Source: RemotingCommand.java and RequestCode.java in github.com/apache/rocketmq, 5.3.3
  */
 import { connect, type Socket } from 'node:net';
 import type { Address } from '../../network/link.ts';
@@ -20,45 +20,45 @@ export const requests = {
 } as const;
 
 export interface Frame {
-  /** Of a request what it is, of an answer how it went: 0 is well. */
+  /** The request type, or the status of a response, where 0 means success. */
   readonly code: number;
   readonly remark?: string;
   readonly extFields?: Readonly<Record<string, string>>;
   readonly body: Buffer;
 }
 
-/** The broker has answered with an error. */
+/** An error response from the broker. */
 export class Refusal extends Error {
   override readonly name = 'ReplyError';
 }
 
-/** Answers that say 'nothing there': no new message, ask again, no offset. */
+/** Response codes that are not errors: success, no new message, retry immediately, and no stored offset. */
 const harmless = [0, 19, 20, 22];
-const isAnswer = 1;
-/** Of a client, as the broker numbers them: 5.0.0. */
+const responseFlag = 1;
+/** The broker's numeric code for client version 5.0.0. */
 const version = 413;
-/** A broker that serves answers within this, ms. */
+/** A healthy broker responds within this many milliseconds. */
 const limit = 8000;
 
-/** One connection; once it has broken, it stays so. */
+/** A connection to a broker. It never reconnects. */
 export class Remoting {
-  /** Resolves with why it has ended. */
+  /** Resolves with the reason when the connection closes. */
   readonly ended: Promise<Error>;
   readonly #socket: Socket;
   readonly #waiting = new Map<number, PromiseWithResolvers<Frame>>();
   #bytes = Buffer.alloc(0);
-  #asked = 0;
+  #nextRequestId = 0;
 
-  /** @param asked called with what the broker asks by itself */
-  constructor({ host, port }: Address, asked: (frame: Frame) => void = () => {}) {
+  /** @param onRequest Called for each request that the broker initiates. */
+  constructor({ host, port }: Address, onRequest: (frame: Frame) => void = () => {}) {
     const socket = connect({ host, port, noDelay: true });
     this.#socket = socket;
     socket.on('error', () => {
-      // Its end tells.
+      // The 'close' handler reports the error.
     });
     socket.on('data', (bytes) => {
       try {
-        this.#receive(bytes, asked);
+        this.#receive(bytes, onRequest);
       } catch (error) {
         socket.destroy(error as Error);
       }
@@ -75,14 +75,18 @@ export class Remoting {
     return !this.#socket.destroyed;
   }
 
-  /** @throws Refusal; the connection's error */
+  /**
+   * Sends a request and returns the response.
+   * @throws Refusal if the broker returns an error.
+   * @throws Error if the connection fails or the request times out.
+   */
   async ask(
     request: keyof typeof requests,
     fields: Readonly<Record<string, string | number | boolean>>,
     body = '',
   ): Promise<Frame> {
     if (!this.isOpen) throw await this.ended;
-    const opaque = this.#asked++;
+    const opaque = this.#nextRequestId++;
     const extFields = Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, String(value)]));
     const header = JSON.stringify({ code: requests[request], language: 'OTHER', version, opaque, flag: 0, extFields });
     const frame = Buffer.concat([Buffer.alloc(8), Buffer.from(header), Buffer.from(body)]);
@@ -93,9 +97,9 @@ export class Remoting {
     this.#socket.write(frame);
     const timer = setTimeout(() => this.#socket.destroy(new Error(`No reply within ${limit} ms.`)), limit);
     try {
-      const answer = await waiting.promise;
-      if (!harmless.includes(answer.code)) throw new Refusal(`${answer.remark ?? 'Refused'} (${answer.code})`);
-      return answer;
+      const response = await waiting.promise;
+      if (!harmless.includes(response.code)) throw new Refusal(`${response.remark ?? 'Refused'} (${response.code})`);
+      return response;
     } finally {
       clearTimeout(timer);
       this.#waiting.delete(opaque);
@@ -106,15 +110,15 @@ export class Remoting {
     this.#socket.destroy();
   }
 
-  #receive(more: Buffer, asked: (frame: Frame) => void): void {
+  #receive(more: Buffer, onRequest: (frame: Frame) => void): void {
     this.#bytes = Buffer.concat([this.#bytes, more]);
     while (this.#bytes.length >= 8 && this.#bytes.length >= 4 + this.#bytes.readInt32BE()) {
       const [headerEnd, end] = [8 + this.#bytes.readUIntBE(5, 3), 4 + this.#bytes.readInt32BE()];
       const { flag, opaque, ...header } = JSON.parse(this.#bytes.toString('utf8', 8, headerEnd));
       const frame = { ...header, body: this.#bytes.subarray(headerEnd, end) };
       this.#bytes = this.#bytes.subarray(end);
-      if (flag & isAnswer) this.#waiting.get(opaque)?.resolve(frame);
-      else asked(frame);
+      if (flag & responseFlag) this.#waiting.get(opaque)?.resolve(frame);
+      else onRequest(frame);
     }
   }
 }

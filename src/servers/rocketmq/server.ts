@@ -1,4 +1,4 @@
-/** Source of the settings: BrokerConfig.java and MessageStoreConfig.java of github.com/apache/rocketmq, 5.3.3 */
+/** Source for the settings: BrokerConfig.java and MessageStoreConfig.java in github.com/apache/rocketmq, 5.3.3 */
 
 import { jarServer } from '../core/jar-server.ts';
 import type { ServerDefinition } from '../core/server.ts';
@@ -12,7 +12,10 @@ const errorsOnly = [
   "<root level='ERROR'><appender-ref ref='out'/></root></configuration>",
 ].join('');
 
-/** As RocketMQ's own `BrokerStartup`, but for what no setting can say. In Java 8, which its official image has. */
+/**
+ * Follows RocketMQ's `BrokerStartup`, with changes that cannot be made through settings. Targets the official image's
+ * Java 8.
+ */
 const main = `
 import java.lang.reflect.Method;
 import java.nio.file.*;
@@ -36,32 +39,33 @@ public class Main {
             error.printStackTrace();
             System.exit(1);
         });
-        // Its own log is many files, and it prints how it has set up each.
+        // The default logging configuration creates many files and prints setup messages for each.
         Files.write(Paths.get(System.getProperty("rmq.logback.configurationFile")), "${errorsOnly}".getBytes());
         NettyServerConfig network = configured(new NettyServerConfig());
         BrokerController broker = new BrokerController(
             configured(new BrokerConfig()), network, new NettyClientConfig(), configured(new MessageStoreConfig()));
-        if (!broker.initialize()) throw new IllegalStateException("Its store cannot be loaded.");
-        // Only now: its second port would be two below, which may be taken, and is any free one this way.
+        if (!broker.initialize()) throw new IllegalStateException("The broker could not load its message store.");
+        // Set the port after initialization, so that the second listener gets any free port.
+        // Otherwise it would use this port minus two, which may be taken.
         network.setListenPort(Integer.getInteger("port"));
-        // Its port for replicas would be open to every network, whatever bindAddress says: it has none.
+        // There are no replicas, and the replication port would listen on all interfaces despite bindAddress.
         Object store = broker.getMessageStore();
         FieldUtils.writeField(store, "haService", new DefaultHAService() {
             @Override public void start() {}
         }, true);
         broker.start();
-        // It spins until its first flush. Source: https://github.com/apache/rocketmq/pull/10517
+        // This service spins until its first flush. Source: https://github.com/apache/rocketmq/pull/10517
         ((ServiceThread) FieldUtils.readField(broker, "transactionMetricsFlushService", true)).makeStop();
-        // Its housekeeping refuses every message on a disk that is 90 % full, as many a laptop's is.
+        // Housekeeping makes the broker reject all messages if the disk is 90% full, which is common on laptops.
         ((ExecutorService) FieldUtils.readField(store, "scheduledExecutorService", true)).shutdown();
-        // These wake up a hundred times a second, for what no lab uses.
+        // These services wake up a hundred times a second, and no lab needs them.
         ((BrokerFastFailure) FieldUtils.readField(broker, "brokerFastFailure", true)).shutdown();
         broker.getPopMessageProcessor().getPopBufferMergeService().makeStop();
         broker.getPopMessageProcessor().getPopLongPollingService().makeStop();
         broker.getSubscriptionGroupManager().findSubscriptionGroupConfig("${groups.reset}");
         broker.getTopicConfigManager().updateTopicConfig(new TopicConfig("${topics.delivered}", 1, 1, 6));
         broker.getTopicConfigManager().createTopicOfTranCheckMaxTime(1, 6);
-        // What puts new messages into their queues would look a thousand times a second.
+        // Dispatch messages to their queues from here, because the dispatcher polls a thousand times a second.
         ServiceThread dispatcher = (ServiceThread) FieldUtils.readField(store, "reputMessageService", true);
         dispatcher.shutdown();
         Method dispatch = dispatcher.getClass().getMethod("doReput");
@@ -84,16 +88,17 @@ export const server: ServerDefinition = jarServer({
   properties: ({ host, port, folder }) => ({
     ...{ 'user.home': folder, bindAddress: host, brokerIP1: '127.0.0.1', port },
     'rmq.logback.configurationFile': `${folder}/logback.xml`,
-    // Times that one can wait for: by default 6 s until a check is due, a pass every 30 s, ends noted every 3 s.
+    // The defaults are too slow for a lab. A transaction status check is due after 6 seconds, checks run every 30
+    // seconds, and commits and rollbacks are recorded every 3 seconds.
     ...{ transactionTimeOut: 500, transactionCheckInterval: 250, transactionOpBatchInterval: 20 },
-    // A request passes two threads, not five.
+    // Each request passes through two threads instead of five.
     ...{ serverSelectorThreads: 1, serverNettyWorkerGroupEnable: false },
-    // Each level of delay is looked at ten times a second, and no lab delays a message.
+    // The broker polls each delay level ten times a second, and no lab uses delayed messages.
     messageDelayLevel: '1s',
-    // Small files, and none for what no lab uses.
+    // Keep files small, and disable features that no lab uses.
     ...{ mappedFileSizeCommitLog: 2 ** 24, mappedFileSizeConsumeQueue: 600_000 },
     ...{ messageIndexEnable: false, timerWheelEnable: false, enableCompaction: false, 'tls.server.mode': 'disabled' },
-    // It would refuse what has waited for 200 ms on a busy machine.
+    // Fast failure rejects requests that have been queued for 200 ms, which can happen on a busy machine.
     brokerFastFailureEnable: false,
     autoCreateTopicEnable: false,
   }),

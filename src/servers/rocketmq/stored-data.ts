@@ -1,14 +1,20 @@
-/** What a broker holds of today's producers: their half messages, and those that were delivered. */
+/** Reads the half messages and delivered messages that producers have sent since the last reset. */
 import type { Remoting } from './remoting.ts';
 import { dispatched, groups, offsetOf, producersOf, pull, type StoredMessage, topics } from './topics.ts';
 
 export interface HalfMessage extends StoredMessage {
-  /** checked: the broker goes on asking. ended: it has taken note of a commit or a rollback of the last copy. */
+  /**
+   * 'checked' while the broker is still checking the transaction's status, and 'ended' once it has recorded a commit or
+   * rollback for the latest copy.
+   */
   readonly state: 'checked' | 'ended' | 'given up';
 }
 
 export interface Content {
-  /** The last copy of each: the broker writes it anew before each check, and once more when it gives up. */
+  /**
+   * The latest copy of each half message. The broker writes a new copy before each status check, and another when it
+   * gives up.
+   */
   readonly halves: readonly HalfMessage[];
   readonly messages: readonly StoredMessage[];
   /** Offset of the first message that no consumer has acknowledged. */
@@ -17,12 +23,13 @@ export interface Content {
 
 export type Reader = (broker: Remoting) => Promise<Content>;
 
-/** For one who asks again and again between two resets: what was read once is not read again. */
+/** Returns an incremental reader that fetches each message only once. It is valid until the next reset. */
 export function reader(): Reader {
   const [copies, givenUp, messages] = [new Topic(topics.half), new Topic(topics.givenUp), new Topic(topics.delivered)];
   let readUpTo: number | undefined;
   return async (broker) => {
-    // These first: whatever the checks have passed, its next copy or its message is written by then.
+    // Read the offsets first. Once the status check offset has passed a half message, any next copy or delivered
+    // message has already been written.
     const [passed, acknowledged] = await Promise.all([
       offsetOf(broker, groups.checks, topics.half),
       offsetOf(broker, groups.consumers, topics.delivered),
@@ -41,9 +48,9 @@ export function reader(): Reader {
   };
 }
 
-/** A topic since the last reset, as far as it has been read. */
+/** The messages read so far from a topic, starting at the last reset. */
 class Topic {
-  /** What today's producers have in it. */
+  /** Messages from the current producer group. */
   readonly own: StoredMessage[] = [];
   readonly #name: string;
   #at: { offset: number; readonly producers: string } | undefined;

@@ -1,7 +1,7 @@
 /**
- * The topics of a lab's broker, a queue each, and the messages in them. Nothing is ever deleted there: a reset stores where each
- * topic has come to, and producers are of another group from then on.
- * Source: MessageDecoder.java and TransactionalMessageBridge.java of github.com/apache/rocketmq, 5.3.3
+ * The topics on a lab's broker, each with one queue, and their messages. Messages are never deleted. Instead, a reset
+ * stores each topic's end offset, and later producers use a new producer group.
+ * Source: MessageDecoder.java and TransactionalMessageBridge.java in github.com/apache/rocketmq, 5.3.3
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -12,27 +12,30 @@ export const topics = {
   half: 'RMQ_SYS_TRANS_HALF_TOPIC',
   givenUp: 'TRANS_CHECK_MAX_TIME_TOPIC',
 } as const;
-/** Who has an offset stored: the last reset, the lab's consumers, and the broker's own checks. */
+/**
+ * Consumer groups that store offsets for the last reset, the lab's consumers, and the broker's transaction status
+ * checks.
+ */
 export const groups = { reset: 'distributed-lab', consumers: 'consumers', checks: 'CID_RMQ_SYS_TRANS' } as const;
 
 export interface StoredMessage {
-  /** The producer's name for it, the same in each copy. */
+  /** The producer-assigned message ID, which is the same in every copy. */
   readonly id: string;
   readonly key: string;
   readonly body: string;
   readonly producers: string;
-  /** How often the broker has checked it. */
+  /** Number of transaction status checks for this message. */
   readonly checks: number;
-  /** In its queue. */
+  /** Offset in the message's queue. */
   readonly offset: number;
-  /** In the broker's log. */
+  /** Offset in the broker's commit log. */
   readonly place: number;
 }
 
-/** Bits of a message's flag that say that an address in it is one of IPv6. */
+/** Flag bits that mark a message's host addresses as IPv6. */
 const longAddresses = [0x10, 0x20];
 
-/** Messages as the broker stores them, one after the other. */
+/** Decodes consecutive messages in the broker's storage format. */
 export function messagesIn(all: Buffer): StoredMessage[] {
   if (all.length === 0) return [];
   const flag = all.readInt32BE(36);
@@ -49,7 +52,10 @@ export function messagesIn(all: Buffer): StoredMessage[] {
   return [{ id, key, body, producers, checks: Number(checks), offset, place }, ...messagesIn(all.subarray(at))];
 }
 
-/** The next messages from an offset on. @param wait so long for the first, ms */
+/**
+ * Pulls a batch of messages, starting at an offset.
+ * @param wait Milliseconds to wait for the first message.
+ */
 export async function pull(broker: Remoting, topic: string, from: number, wait = 0): Promise<StoredMessage[]> {
   const [subscribed, suspended] = [4, 2];
   const { body } = await broker.ask('pull', {
@@ -74,12 +80,12 @@ export async function storeOffset(
   await broker.ask('storeOffset', { consumerGroup, topic, queueId: 0, commitOffset });
 }
 
-/** The group of producers since the last reset. */
+/** Returns the name of the producer group in use since the last reset. */
 export async function producersOf(broker: Remoting): Promise<string> {
   return `producers-${await offsetOf(broker, groups.reset, topics.half)}`;
 }
 
-/** What a message's flag says of its transaction. */
+/** Transaction states as encoded in a message's flags. */
 const transaction = { prepared: 4, commit: 8, rollback: 12 } as const;
 
 /** Sends a half message. */
@@ -87,7 +93,7 @@ export async function prepare(broker: Remoting, producers: string, key: string, 
   const id = randomUUID();
   const properties = Object.entries({ KEYS: key, UNIQ_KEY: id, TRAN_MSG: true, PGROUP: producers });
   const i = properties.map(([name, value]) => `${name}\u0001${value}\u0002`).join('');
-  // A letter for each field: SendMessageRequestHeaderV2.java.
+  // The single-letter field names are defined in SendMessageRequestHeaderV2.java.
   const fields = {
     a: producers,
     b: topics.delivered,
@@ -111,7 +117,7 @@ export async function prepare(broker: Remoting, producers: string, key: string, 
   };
 }
 
-/** Tells the broker what becomes of one copy of a half message. */
+/** Commits or rolls back one copy of a half message. */
 export async function endTransaction(
   broker: Remoting,
   half: StoredMessage,
@@ -128,15 +134,15 @@ export async function endTransaction(
   });
 }
 
-/** What the broker says of itself. */
+/** Returns the broker's runtime statistics. */
 export async function brokerStats(broker: Remoting): Promise<Readonly<Record<string, string>>> {
   return JSON.parse((await broker.ask('figures', {})).body.toString()).table;
 }
 
-/** So often the broker puts what is new in its log into the queues, ms. */
+/** Milliseconds between dispatches of new commit log entries to the queues. */
 export const dispatchEvery = 5;
 
-/** Resolves when all that is in the broker's log can be pulled, with where the log ends. */
+/** Waits until every message in the commit log can be pulled, and returns the log's end offset. */
 export async function dispatched(broker: Remoting): Promise<number> {
   for (;;) {
     const { dispatchBehindBytes, commitLogMaxOffset } = await brokerStats(broker);
@@ -145,7 +151,7 @@ export async function dispatched(broker: Remoting): Promise<number> {
   }
 }
 
-/** Where the next message of a topic will be. */
+/** Returns the offset that the topic's next message will have. */
 export async function lastOffsetOf(broker: Remoting, topic: string): Promise<number> {
   return Number((await broker.ask('lastOffset', { topic, queueId: 0 })).extFields?.offset);
 }

@@ -249,7 +249,7 @@ export const verdict = v.object({
   /**
    * Why the run was aborted, such as `"service-down"`, `"cancelled"`, `"timeout"` or `"observer-disconnected"`.
    * Problems in the client's code are `"does-not-compile"`, `"does-not-fit"`, `"threw"`, `"hung"`, `"ended-early"`,
-   * `"flooded"` and `"out-of-memory"`.
+   * `"flooded"` and `"out-of-memory"`. `"starved"` means that the machine was overloaded.
    */
   reason: v.optional(v.string()),
   /**

@@ -10,7 +10,7 @@ import { lastStates } from '../../checkers/core/row-changes.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { sender } from './harness.ts';
-import { paymentIn, statusLabels } from './tables.ts';
+import { paymentIn, statusLabel } from './tables.ts';
 
 /** Returns a violation for the first payment whose stored state differs from the confirmed state, if there is one. */
 export function findFalseSuccess(events: readonly HistoryEvent[]): CheckResult | undefined {
@@ -34,7 +34,7 @@ export function findFalseSuccess(events: readonly HistoryEvent[]): CheckResult |
     const stored = payments.get(id);
     if (stored === status) continue;
     const en = `${sender} confirmed that ${id} is ${status}, but the accounts database ${stored ? `shows it as ${stored}` : 'has no such payment'}.`;
-    const zh = `${sender} 确认 ${id} ${statusLabels[status]['zh-cn']}，accounts ${stored ? `里却是${statusLabels[stored]['zh-cn']}` : '里却没有这笔付款'}。`;
+    const zh = `${sender} 确认 ${id} ${statusLabel(status)['zh-cn']}，accounts ${stored ? `里却是${statusLabel(stored)['zh-cn']}` : '里却没有这笔付款'}。`;
     const sentence = text(en, zh);
     return { outcome: 'violated', name: 'false-success', sentence, operations: [op], ...blame(operations, op) };
   }

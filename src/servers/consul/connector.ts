@@ -51,7 +51,8 @@ function send<Body>(
   body: unknown,
 ): Promise<ConsulReply<Body>> {
   const { promise, resolve, reject } = Promise.withResolvers<ConsulReply<Body>>();
-  const onNoResponse = ({ message }: Error): void => reject(new ConsulError(`${service} did not answer (${message}).`));
+  const onNoResponse = ({ message }: Error): void =>
+    reject(new ConsulError(`${service} did not respond (${message}).`));
   // Each request uses a new connection, because the server could close a keep-alive connection just as it is reused.
   const request = open({ host, port, method, path, agent: false });
   const timer = setTimeout(() => request.destroy(new Error(`no reply within ${limit} ms`)), limit);

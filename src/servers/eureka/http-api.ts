@@ -63,7 +63,7 @@ export function requestEureka<Body>(
         reject(error);
       }
     });
-    outgoing.on('error', (error) => reject(signal.aborted ? new Error('Eureka did not answer in time.') : error));
+    outgoing.on('error', (error) => reject(signal.aborted ? new Error('Eureka did not respond in time.') : error));
     outgoing.end(sent && JSON.stringify(sent));
   });
 }
@@ -74,7 +74,7 @@ async function allOf(server: EurekaTarget): Promise<Instance[]> {
     'GET',
     [],
   );
-  if (!body) throw new Error('It has no registry yet.');
+  if (!body) throw new Error('Eureka has not loaded its registry yet.');
   return body.applications.application.flatMap(({ instance }) => instance);
 }
 

@@ -1,5 +1,5 @@
 /**
- * The channel through which a driver hook, in any language, tells the sandbox where commands come from.
+ * The channel through which a driver hook, in any language, reports each command's origin to the sandbox.
  *
  * It consists of files in a folder that only the user can access. A hook appends a record synchronously before it sends
  * the command, so the record is readable when the proxy sees the command, even if the program then exits or is paused.
@@ -14,14 +14,14 @@
  */
 export const channelVariable = 'DISTRIBUTED_LAB_SOURCE_LINES';
 export const channelVersion = 1;
-/** A segment of this size is full. */
+/** Size in bytes at which a segment is considered full. */
 export const segmentBytes: number = 512 * 1024;
 export const maxRecordBytes: number = 8 * 1024;
 
 export interface Origin {
   /** An absolute path. */
   readonly file?: string | undefined;
-  /** Counts from 1. */
+  /** One-based line number. */
   readonly line?: number | undefined;
   readonly task?: string | undefined;
 }

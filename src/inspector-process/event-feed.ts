@@ -1,9 +1,15 @@
-/** Hands events to a reader at the reader's pace, in bounded memory. A reader that falls behind restarts from the history. */
+/**
+ * Delivers events at the reader's pace, using bounded memory. A reader that falls too far behind receives the complete
+ * history again.
+ */
 import type { Inspector } from '../inspector/inspector.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import type { EventBatch } from '../protocol/inspector/process-messages.ts';
 
-/** Approximate characters of JSON. A batch is small enough for the extension host to parse without a noticeable pause. */
+/**
+ * Approximate sizes in characters of JSON. A batch is small enough for the extension host to parse without a noticeable
+ * pause.
+ */
 export const feedLimits = { batch: 400_000, backlog: 16e6 } as const;
 
 const sizeOf = (event: HistoryEvent): number => 200 + (event.type === 'state' ? (event.value?.length ?? 0) : 0);

@@ -1,4 +1,6 @@
-/** Runs one Inspector session in a process of its own, so that neither labs nor the extension host can stall the proxy. */
+/**
+ * Runs one Inspector session in a dedicated process, so that neither labs nor the extension host can stall the proxy.
+ */
 import type { AttachSession } from '../inspector/attach.ts';
 import type { StartedSandbox } from '../inspector/sandbox/sandbox.ts';
 import type { Session } from '../inspector/session.ts';

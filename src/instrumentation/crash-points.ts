@@ -1,18 +1,21 @@
-/** Places between commands at which the lab has a client stand. What comes there waits; whatever else the client does goes on. */
+/**
+ * Pauses a client at points between commands. Only the operation that reaches a crash point waits, while the rest of
+ * the client keeps running.
+ */
 import type { Boundary } from '../protocol/client-messages.ts';
 import type { CommandBoundary, SourceLine } from '../protocol/history.ts';
 
 interface Armed {
   readonly boundary: Boundary;
-  /** So many that fit may still be passed. */
+  /** Number of matching commands to let through before pausing. */
   left: number;
 }
 
-/** A command at one of its two boundaries. */
+/** A command that is about to be sent or has just completed. */
 export interface CommandAtBoundary extends CommandBoundary {
-  /** All that is sent. */
+  /** The command's full arguments. */
   readonly args: unknown;
-  /** The operation that issues it. */
+  /** Name of the operation that issues the command. */
   readonly during: string;
   readonly line: SourceLine | undefined;
 }
@@ -20,25 +23,25 @@ export interface CommandAtBoundary extends CommandBoundary {
 export class CrashPoints {
   readonly #reached: (id: number, at: CommandBoundary) => void;
   readonly #armed = new Map<number, Armed>();
-  readonly #standing = new Map<number, () => void>();
-  /** By operation and server, when the last command that waits may go. */
+  readonly #paused = new Map<number, () => void>();
+  /** Promises that resolve when the last queued command may proceed, keyed by operation and server. */
   readonly #lines = new Map<string, Promise<unknown>>();
 
-  /** @param reached tells the lab that something stands there now */
+  /** @param reached notifies the lab that a command has paused at a crash point */
   constructor(reached: (id: number, at: CommandBoundary) => void) {
     this.#reached = reached;
   }
 
-  /** Commands that are sent from now on count. */
+  /** Arms a crash point. Only commands sent after this call count toward it. */
   arm(id: number, boundary: Boundary): void {
     this.#armed.set(id, { boundary, left: boundary.nth - 1 });
   }
 
-  /** Nothing stands there any more, and what stands there goes on. */
+  /** Disarms a crash point and resumes any command that is paused at it. */
   release(id: number): void {
     this.#armed.delete(id);
-    this.#standing.get(id)?.();
-    this.#standing.delete(id);
+    this.#paused.get(id)?.();
+    this.#paused.delete(id);
   }
 
   /** Whether a command that is sent now may have to wait. */
@@ -46,7 +49,7 @@ export class CrashPoints {
     return this.#armed.size > 0 || this.#lines.size > 0;
   }
 
-  /** As {@link at}, and behind what its operation has issued to the same server before. */
+  /** Like {@link at}, but also waits for earlier commands from the same operation to the same server. */
   inLine(command: CommandAtBoundary): Promise<unknown> | undefined {
     const line = `${command.parent} ${command.service}`;
     const waits = [this.#lines.get(line), this.at(command)];
@@ -57,25 +60,28 @@ export class CrashPoints {
     return turn;
   }
 
-  /** A command is at a boundary. undefined: it goes on at once; otherwise it does when this resolves. */
+  /**
+   * Checks a command against the armed crash points. Returns a promise that resolves when the command is resumed, or
+   * undefined if it can proceed immediately.
+   */
   at(command: CommandAtBoundary): Promise<void> | undefined {
     let point: number | undefined;
     for (const [id, armed] of this.#armed) {
-      if (!fits(armed.boundary, command)) continue;
+      if (!matches(armed.boundary, command)) continue;
       armed.left -= 1;
       if (armed.left < 0) point ??= id;
     }
     if (point === undefined) return undefined;
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#armed.delete(point);
-    this.#standing.set(point, resolve);
+    this.#paused.set(point, resolve);
     const { side, operation, service, words, parent } = command;
     this.#reached(point, { side, operation, service, words, parent });
     return promise;
   }
 }
 
-function fits(boundary: Boundary, at: CommandAtBoundary): boolean {
+function matches(boundary: Boundary, at: CommandAtBoundary): boolean {
   const { words, line } = boundary;
   return (
     (['side', 'operation', 'service', 'during'] as const).every((name) => (boundary[name] ?? at[name]) === at[name]) &&
@@ -84,7 +90,7 @@ function fits(boundary: Boundary, at: CommandAtBoundary): boolean {
   );
 }
 
-/** What is sent, in one line: a statement, a command's arguments, a request. */
+/** Formats a statement, a request or a command's arguments as a single line. */
 export function commandText(args: unknown): string {
   const parts = Array.isArray(args) ? args : [args];
   const words = parts.map((one) => (typeof one === 'object' && one !== null ? JSON.stringify(one) : String(one)));

@@ -1,51 +1,69 @@
-/** A database as a service's code is handed it: its own, with few sessions that are made when they are needed. */
+/**
+ * The handle through which a service accesses its own database, backed by a small pool of connections opened on demand.
+ */
 
 import type { Database, PostgresResult, Session } from '../learner-api/api.ts';
 import type { ClientLink } from '../protocol/client-messages.ts';
 import type { SourceLine } from '../protocol/history.ts';
 import { isRefusal, type Tracer, toHistoryValue } from './tracer.ts';
 
-/** What a statement came to; `command` is the server's word for what it did, where it says: 'COMMIT', or 'ROLLBACK' in its stead. */
+/**
+ * The result of a statement. `command` is the server's command tag, if any. A failed COMMIT can have the tag
+ * 'ROLLBACK'.
+ */
 export interface StatementResult<Row> extends PostgresResult<Row> {
   readonly command: string;
 }
 
-/** A statement's connection, and whom to tell of it. */
+/** The connection that runs a statement and the tracer that records it. */
 export interface QueryContext<Client> {
   readonly client: Client;
   readonly tracer: Tracer;
   readonly service: string;
-  /** Where it was asked for, where that is not on the stack any more. */
+  /** The calling line, for cases where it is no longer on the stack. */
   readonly line?: SourceLine | undefined;
 }
 
-/** A connection of `pg` or `mysql2`. Either event means that it has ended. */
+/** A `pg` or `mysql2` connection. Either event means that the connection has ended. */
 interface SqlClient {
   on(event: 'end' | 'error', listener: () => void): unknown;
 }
 
 /** Adapts the client library of an SQL server. */
 export interface SqlDriver<Client> {
-  /** Opens a connection, which the server can tell by the client's name. @throws the connection's error */
+  /**
+   * Opens a connection that identifies itself to the server by the client's name.
+   * @throws the driver's error if the connection fails.
+   */
   open(link: ClientLink, tracer: Tracer): Promise<Client>;
-  /** Runs a statement, and tells the tracer of it. @throws the server's error, or the connection's */
-  run<Row>(asking: QueryContext<Client>, statement: string, values?: readonly unknown[]): Promise<StatementResult<Row>>;
-  /** Whether a transaction is open, or one that has failed. */
+  /**
+   * Runs a statement and reports it to the tracer.
+   * @throws the driver's error if the server rejects the statement or the connection fails.
+   */
+  run<Row>(
+    context: QueryContext<Client>,
+    statement: string,
+    values?: readonly unknown[],
+  ): Promise<StatementResult<Row>>;
+  /** Returns whether the connection is in a transaction, including a failed one. */
   isInTransaction(client: Client): boolean;
   close(client: Client): void;
 }
 
-/** So many rows of a reply are told on the history. */
+/** Maximum number of rows recorded in the history for each response. */
 export const maxRecordedRows = 5;
 
 export function recordedRows<Row>({ rows, rowCount }: PostgresResult<Row>): unknown {
   return { rowCount, rows: rows.slice(0, maxRecordedRows).map((row) => toHistoryValue(JSON.stringify(row))) };
 }
 
-/** A process has no more sessions at a database; who needs another waits. */
-const most = 8;
+/** Maximum number of connections from one process to one database. Additional callers wait. */
+const maxConnections = 8;
 
-/** One of them is made at once, so that a database that cannot be reached is known from the start. @throws the connection's error */
+/**
+ * Creates a database handle. Opens one connection immediately to detect an unreachable database early.
+ * @throws the driver's error if the connection fails.
+ */
 export async function connectDatabase<Client extends SqlClient>(
   driver: SqlDriver<Client>,
   link: ClientLink,
@@ -65,7 +83,7 @@ export async function connectDatabase<Client extends SqlClient>(
       else pool.discard(client);
     }
   };
-  /** The line that asks, told before there is a session: after that it is not on the stack any more. */
+  /** Captures the calling line, which is no longer on the stack by the time a session is available. */
   const here = (): SourceLine | undefined => tracer.lineOf(new Error());
   return {
     query: (statement, values, line = here()) => session((one) => one.query(statement, values, line)),
@@ -76,9 +94,9 @@ export async function connectDatabase<Client extends SqlClient>(
         try {
           const result = await withinTransaction(one, work);
           const { command } = await one.query('COMMIT', [], line);
-          // So Postgres answers where a statement has failed and the error was not passed on.
+          // Postgres responds to COMMIT with ROLLBACK if a statement failed and the caller swallowed the error.
           if (command === 'ROLLBACK')
-            throw new Error('The transaction was rolled back: one of its statements had failed.');
+            throw new Error('The transaction was rolled back because one of its statements failed.');
           return result;
         } catch (error) {
           if (one.isInTransaction) await one.query('ROLLBACK', [], line).catch(() => {});
@@ -88,9 +106,9 @@ export async function connectDatabase<Client extends SqlClient>(
   };
 }
 
-const sessionOver = 'This session is over: its function has returned.';
+const sessionOver = 'This session has ended because its callback returned. Await every query inside the callback.';
 
-/** Runs `work` so that none of its statements can follow COMMIT or ROLLBACK, where it would commit on its own. */
+/** Runs `work` and prevents its statements from running after COMMIT or ROLLBACK, where they would autocommit. */
 async function withinTransaction<T>(session: Session, work: (session: Session) => Promise<T>): Promise<T> {
   const pending = new Set<Promise<unknown>>();
   let over = false;
@@ -109,11 +127,11 @@ async function withinTransaction<T>(session: Session, work: (session: Session) =
   }
 }
 
-/** A session in somebody's hands; over when they are done with it. */
+/** A session on a pooled connection. It ends when the caller's callback finishes. */
 class PooledSession<Client> implements Session {
   readonly #driver: SqlDriver<Client>;
   readonly #to: QueryContext<Client>;
-  #underWay = 0;
+  #inFlight = 0;
   #broken = false;
   #over = false;
 
@@ -122,37 +140,43 @@ class PooledSession<Client> implements Session {
     this.#to = to;
   }
 
-  /** A function and no method, for it is often taken out: `transaction(async ({ query }) => …)`. */
+  /** An arrow function, because callers often destructure it: `transaction(async ({ query }) => …)`. */
   readonly query = async <Row = Record<string, unknown>>(
     statement: string,
     values?: readonly unknown[],
     line?: SourceLine,
   ): Promise<StatementResult<Row>> => {
     if (this.#over) throw new Error(sessionOver);
-    this.#underWay += 1;
+    this.#inFlight += 1;
     try {
       return await this.#driver.run<Row>({ ...this.#to, line }, statement, values);
     } catch (error) {
       if (!isRefusal(error)) this.#broken = true;
       throw error;
     } finally {
-      this.#underWay -= 1;
+      this.#inFlight -= 1;
     }
   };
 
-  /** Whether a transaction is open, or one that has failed. Of a broken session the server ends it by itself. */
+  /**
+   * Whether the session is in a transaction, including a failed one. False if the connection is broken, because the
+   * server then rolls back automatically.
+   */
   get isInTransaction(): boolean {
     return !this.#broken && this.#driver.isInTransaction(this.#to.client);
   }
 
-  /** Ends it. Whether another may have its connection: all was answered, and nothing is left open. */
+  /**
+   * Ends the session. Returns true if the connection is reusable: it is healthy and has no pending statement or open
+   * transaction.
+   */
   end(): boolean {
     this.#over = true;
-    return !this.#broken && this.#underWay === 0 && !this.isInTransaction;
+    return !this.#broken && this.#inFlight === 0 && !this.isInTransaction;
   }
 }
 
-/** Connections, each in the hands of one at a time. */
+/** A connection pool. Each connection is used by one caller at a time. */
 class Pool<Client extends SqlClient> {
   readonly #driver: SqlDriver<Client>;
   readonly #open: () => Promise<Client>;
@@ -165,9 +189,12 @@ class Pool<Client extends SqlClient> {
     this.#open = open;
   }
 
-  /** A connection that is free, or a new one. @throws the connection's error */
+  /**
+   * Returns an idle connection or opens a new one.
+   * @throws the driver's error if the connection fails.
+   */
   async take(): Promise<Client> {
-    while (this.#taken >= most) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    while (this.#taken >= maxConnections) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     this.#taken += 1;
     const free = this.#free.pop();
     if (free) return free;
@@ -176,23 +203,23 @@ class Pool<Client extends SqlClient> {
       for (const event of ['end', 'error'] as const) client.on(event, () => this.#forget(client));
       return client;
     } catch (error) {
-      this.#given();
+      this.#freeSlot();
       throw error;
     }
   }
 
   release(client: Client): void {
     this.#free.push(client);
-    this.#given();
+    this.#freeSlot();
   }
 
-  /** Closes a connection that nobody is to have again. */
+  /** Closes a connection that must not be reused. */
   discard(client: Client): void {
-    this.#given();
+    this.#freeSlot();
     this.#driver.close(client);
   }
 
-  #given(): void {
+  #freeSlot(): void {
     this.#taken -= 1;
     this.#waiting.shift()?.();
   }

@@ -1,4 +1,4 @@
-/** Stamps what a client does and sends it to the lab process: operations, and the commands that they issue. */
+/** Timestamps a client's operations and the commands they issue, and sends them to the lab process. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { clientSourceLine } from '../platform/node/stack-trace.ts';
 import type { FromClient } from '../protocol/client-messages.ts';
@@ -7,42 +7,47 @@ import { CrashPoints, commandText } from './crash-points.ts';
 
 type Sent = Extract<FromClient, { type: 'event' }>['event'];
 
-/** Commands are numbered from here on, so that they never meet the operations that the lab process numbers. */
+/** Base for command numbers, high enough to avoid the operation numbers that the lab process assigns. */
 const firstCommand = 1_000_000;
 
-/** How an operation ended, and what is worth telling of it. */
+/** The outcome of an operation, with the details to record. */
 export interface Outcome extends Partial<Pick<Completion, 'token' | 'lease' | 'error' | 'value' | 'fence' | 'line'>> {
   readonly type: Completion['type'];
 }
 
 /** A command to a service. */
 export interface Command<T> {
-  /** 'redis.set', 'postgres.query' */
+  /** Command name, such as 'redis.set' or 'postgres.query'. */
   readonly operation: string;
-  /** Id of the service. */
+  /** Service ID. */
   readonly service: string;
   readonly key?: string | undefined;
-  /** What is sent. */
+  /** The arguments sent to the service. */
   readonly args: unknown;
-  /** Where it was asked for, where that is not on the stack any more. */
+  /** The calling line, for cases where it is no longer on the stack. */
   readonly line?: SourceLine | undefined;
-  /** Its server takes commands in the order in which they are issued: it does not overtake one of its operation that stands. */
+  /**
+   * Whether the server processes commands in the order they are issued. If so, this command must not overtake a paused
+   * command from the same operation.
+   */
   readonly inOrder?: boolean;
-  /** What the history tells of the reply; by default all of it, as far as JSON can carry it. */
+  /** Converts the response to the value recorded in the history. Defaults to {@link toHistoryValue}. */
   told?(reply: T): unknown;
-  /** The client's session at that server, now. */
+  /** Returns the ID of the client's current session on the server. */
   session?(): string;
-  /** Whether an error means that the command was certainly not carried out; any other leaves that open. */
+  /**
+   * Returns true if the error proves that the command was not executed. After any other error, the outcome is unknown.
+   */
   refused?(error: Error): boolean;
 }
 
-/** What is done now: an operation that was asked for. */
+/** The operation in progress. */
 interface Current {
   readonly op: number;
   readonly operation: string;
 }
 
-/** Records that a watch which a command has set tells of a change. */
+/** Records a notification from a watch that a command set. */
 export type WatchListener = (key: string, event: string) => void;
 
 export class Tracer {
@@ -52,7 +57,7 @@ export class Tracer {
   readonly #offset: number;
   readonly #send: (message: FromClient) => void;
   readonly #current = new AsyncLocalStorage<Current>();
-  /** Where this client is to stand. */
+  /** This client's crash points. */
   readonly points: CrashPoints;
   #commands: number;
   #lastSent = 0;
@@ -60,9 +65,9 @@ export class Tracer {
   readonly #atEnd = new Set<() => void>();
 
   /**
-   * @param labs folder of the labs: lines of their files are told relative to it
-   * @param ordinal of the client in the run, so that numbers of commands are unique in the run
-   * @param firstCommand number of the first, where others were sent in an earlier life
+   * @param labs the labs folder, which lab source paths are recorded relative to
+   * @param ordinal the client's index, which keeps command numbers unique within the run
+   * @param firstCommand the first command number, if the client sent commands before a restart
    */
   constructor(
     options: { name: string; labs: string; ordinal: number; firstCommand?: number },
@@ -78,30 +83,33 @@ export class Tracer {
     this.points = new CrashPoints((id, at) => this.#send({ type: 'crash-point', client: this.name, id, at }));
   }
 
-  /** The run begins: its clock has this zero. */
+  /** Starts the run. Timestamps are relative to `epoch`. */
   begin(epoch: bigint): void {
     this.#epoch = epoch;
   }
 
-  /** The run is over, and the process stays: nothing more is told, and the client's code stands for good at its next command. */
+  /**
+   * Ends the run without exiting the process. No more events are sent, and the client's code blocks forever at its next
+   * command.
+   */
   end(): void {
     this.#isOver = true;
     for (const close of this.#atEnd) close();
   }
 
-  /** Has something closed at the {@link end}. What it returns takes that back. */
+  /** Registers a cleanup callback for {@link end}. Returns a function that unregisters it. */
   onEnd(close: () => void): () => void {
     if (this.#isOver) close();
     this.#atEnd.add(close);
     return () => this.#atEnd.delete(close);
   }
 
-  /** Does something, unless the run is over: then whoever waits for it does so for good. */
+  /** Calls `act`, or returns a promise that never settles if the run has ended. */
   unlessEnded<T>(act: () => Promise<T>): Promise<T> {
     return this.#isOver ? never() : act();
   }
 
-  /** Resolves after so many ms; never, when the run is over first. */
+  /** Resolves after `ms` milliseconds. Never resolves if the run ends first. */
   readonly pause = (ms: number): Promise<void> =>
     new Promise((resolve) => {
       const timer = setTimeout(() => {
@@ -111,32 +119,35 @@ export class Tracer {
       const forget = this.onEnd(() => clearTimeout(timer));
     });
 
-  /** Now, ns since the run began. */
+  /** Returns the time since the start of the run, in nanoseconds. */
   now(): number {
     return Number(process.hrtime.bigint() - this.#epoch);
   }
 
-  /** When this client last sent a command to a service, ns; its lease cannot be older. */
+  /**
+   * Time at which this client last sent a command, in nanoseconds. A lease granted by that command cannot have started
+   * earlier.
+   */
   get lastSent(): number {
     return this.#lastSent;
   }
 
-  /** Tells that this client has a session of this name at a service, and by which library. */
+  /** Reports the ID of this client's session on a service, and the library that opened it. */
   session(service: string, library: string, id: string): void {
     this.#send({ type: 'session', client: this.name, service, library, id });
   }
 
-  /** Tells that this client can ask a service again, after its connection had broken. */
+  /** Reports that this client has reconnected to a service. */
   connected(service: string): void {
     this.#send({ type: 'connected', client: this.name, service });
   }
 
-  /** Has what follows from `act` count as nothing that an operation does. */
+  /** Runs `act` outside the current operation, so its commands are not recorded. */
   untraced<T>(act: () => T): T {
     return this.#current.exit(act);
   }
 
-  /** Runs an operation that the lab process asked for, and tells it what became of it. */
+  /** Runs an operation requested by the lab process and reports the outcome. */
   async operation(current: Current, act: () => Promise<Outcome>): Promise<void> {
     const { op } = current;
     let outcome: Outcome;
@@ -149,9 +160,9 @@ export class Tracer {
   }
 
   /**
-   * Runs an operation that another process asks for, and resolves with its reply.
-   * @param parent number of the command that asks; without one nothing is recorded
-   * @throws what it throws
+   * Runs an operation requested by another process and returns the response.
+   * @param parent number of the calling command; if undefined, nothing is recorded
+   * @throws any error that `act` throws.
    */
   async served(
     {
@@ -176,20 +187,20 @@ export class Tracer {
   }
 
   /**
-   * Records a command to a service, from the moment it is sent to its reply, and stands before or after where the lab says so.
-   * A command outside any operation (a library's own greeting) is not recorded.
+   * Records a command and its response, pausing before or after the command if a crash point matches. Commands outside
+   * an operation, such as a library's handshake, are not recorded.
    */
-  command<T>(command: Command<T>, send: (notice: WatchListener, op?: number) => Promise<T>): Promise<T> {
+  command<T>(command: Command<T>, send: (onWatch: WatchListener, op?: number) => Promise<T>): Promise<T> {
     if (this.#isOver) return never();
     const current = this.#current.getStore();
     if (current === undefined) return send(() => {});
     const { op: parent, operation: during } = current;
     const { operation, service, args, line = this.lineOf(new Error()) } = command;
-    const asked = { ...command, line, parent };
-    if (!this.points.isArmed) return this.#sent(asked, send);
+    const issued = { ...command, line, parent };
+    if (!this.points.isArmed) return this.#sent(issued, send);
     const at = { operation, service, args, words: commandText(args).slice(0, 200), parent, during, line };
     const before = this.points[command.inOrder ? 'inLine' : 'at']({ ...at, side: 'before' });
-    const sent = before ? before.then(() => this.#sent(asked, send)) : this.#sent(asked, send);
+    const sent = before ? before.then(() => this.#sent(issued, send)) : this.#sent(issued, send);
     return sent.finally(() => this.points.at({ ...at, side: 'after' }));
   }
 
@@ -205,7 +216,7 @@ export class Tracer {
       session,
       refused = isRefusal,
     }: Command<T> & { readonly parent: number },
-    send: (notice: WatchListener, op?: number) => Promise<T>,
+    send: (onWatch: WatchListener, op?: number) => Promise<T>,
   ): Promise<T> {
     const op = this.#offset + this.#commands++;
     const where = line ? { line } : {};
@@ -221,9 +232,9 @@ export class Tracer {
     this.#lastSent = this.now();
     this.#emit({ type: 'invoke', time: this.#lastSent, ...fields, value: toHistoryValue(args) });
     const watched = { process: this.name, service, setBy: op, parent, ...where };
-    const notice: WatchListener = (about, event) =>
+    const onWatch: WatchListener = (about, event) =>
       this.#emit({ type: 'watch', time: this.now(), ...watched, key: about, event });
-    const sent = send(notice, op);
+    const sent = send(onWatch, op);
     sent.then(
       (reply) =>
         this.#emit({
@@ -239,7 +250,7 @@ export class Tracer {
     return sent;
   }
 
-  /** What became of an operation that threw: it may have happened all the same. */
+  /** Returns an indeterminate outcome, because an operation that threw may still have taken effect. */
   #thrown(error: unknown): Outcome {
     const line = this.lineOf(error);
     return { type: 'info', error: describeThrown(error), ...(line ? { line } : {}) };
@@ -249,7 +260,7 @@ export class Tracer {
     this.#send({ type: 'event', client: this.name, event });
   }
 
-  /** The line of the client's own code that an error comes from. */
+  /** Returns the line of the client's own code where an error originated. */
   lineOf(error: unknown): SourceLine | undefined {
     return error instanceof Error ? clientSourceLine(String(error.stack ?? ''), this.#labs) : undefined;
   }
@@ -257,25 +268,28 @@ export class Tracer {
 
 const never = <T>(): Promise<T> => new Promise(() => {});
 
-/** What an error says; anything can be thrown. */
+/** Formats a thrown value, which may not be an Error. */
 export function describeThrown(error: unknown): string {
   return error instanceof Error ? `${error.name === 'Error' ? '' : `${error.name}: `}${error.message}` : String(error);
 }
 
-/** Whether a server has refused a command, which is an answer; any other error leaves the outcome open. */
+/** Returns whether the error is a rejection from the server. After any other error, the outcome is unknown. */
 export function isRefusal(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
-  // By what the server has sent, and not by the names of classes: those are others in a bundle.
+  // Check the fields that the server sent, because bundling changes class names.
   const { code, severity } = error as { code?: unknown; severity?: unknown };
   const isPostgres = typeof severity === 'string' && typeof code === 'string' && /^[0-9A-Z]{5}$/.test(code);
   const isMariaDb = typeof (error as { sqlState?: unknown }).sqlState === 'string';
   return isPostgres || isMariaDb || error.name === 'ReplyError';
 }
 
-/** So deep a value is told. */
+/** Maximum nesting depth of a recorded value. */
 const depth = 4;
 
-/** A value as JSON can carry it: buffers and bigints as text; long text, long lists and what lies deep cut. */
+/**
+ * Makes a value JSON-safe. Converts buffers and bigints to strings, and truncates long strings, long lists and deeply
+ * nested values.
+ */
 export function toHistoryValue(value: unknown, left = depth): unknown {
   if (typeof value === 'string') return value.length > 500 ? `${value.slice(0, 500)}…` : value;
   if (typeof value === 'bigint') return value.toString();

@@ -1,6 +1,6 @@
 /**
- * The connection between one client and one service: a TCP proxy on a loopback port of its own that does not move
- * when the service restarts, and on which the network's faults can be placed.
+ * A TCP proxy that injects network faults between one client and one service. Each link has its own loopback port,
+ * which stays the same when the service restarts.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { listenOnLoopback } from './listen.ts';
@@ -18,7 +18,7 @@ interface Connection {
   readonly replies: Pipe;
 }
 
-/** Which way: what the client sends, what the server answers. */
+/** Traffic direction: client to server (`requests`) or server to client (`replies`). */
 export type Direction = 'requests' | 'replies';
 
 export class Link {
@@ -31,7 +31,7 @@ export class Link {
     replies: { held: false, delay: 0 },
   };
 
-  /** A link without a port of its own, for use with {@link carry}. */
+  /** Creates a link that does not listen on a port, for use with {@link carry}. */
   constructor(name: string, target: () => Address, admits: () => boolean = () => true) {
     this.name = name;
     this.#target = target;
@@ -42,9 +42,9 @@ export class Link {
   }
 
   /**
-   * Opens a link on a random port of 127.0.0.1.
-   * @param target asked at each new connection, so a service may come back at another port
-   * @param admits asked at each new connection; false resets it, as if the service were down
+   * Opens a link on a random port on 127.0.0.1.
+   * @param target called for each new connection, so a service can restart on a different port
+   * @param admits called for each new connection; returning false resets it, as if the service were down
    */
   static async open(name: string, target: () => Address, admits?: () => boolean): Promise<Link> {
     const link = new Link(name, target, admits);
@@ -58,30 +58,33 @@ export class Link {
     return address.port;
   }
 
-  /** Where its connections lead at present. */
+  /** The address that new connections are forwarded to. */
   get target(): Address {
     return this.#target();
   }
 
-  /** Bytes that wait in the link, one way. */
+  /** Returns the number of bytes queued in one direction. */
   waiting(direction: Direction): number {
     let bytes = 0;
     for (const connection of this.#connections) bytes += connection[direction].waiting;
     return bytes;
   }
 
-  /** A partition: nothing passes either way, nothing is refused, nothing is lost; as a cut cable under TCP. `flow` heals it. */
+  /**
+   * Partitions the link by holding traffic in both directions. As with TCP over an unplugged cable, no connection is
+   * refused and no data is lost. Call `flow` to heal the partition.
+   */
   cut(): void {
     this.hold('requests');
     this.hold('replies');
   }
 
-  /** Keeps what goes one way; TCP itself stays up. */
+  /** Holds traffic in one direction. The TCP connections stay open. */
   hold(direction: Direction): void {
     this.#flows[direction].held = true;
   }
 
-  /** Lets what was held go, in order, and what comes after it. */
+  /** Delivers the held traffic in order and resumes forwarding. */
   flow(direction?: Direction): void {
     for (const way of direction ? [direction] : (['requests', 'replies'] as const)) {
       this.#flows[way].held = false;
@@ -89,7 +92,7 @@ export class Link {
     }
   }
 
-  /** Resolves when something waits one way because of a hold; never, when nothing comes. */
+  /** Resolves once traffic is being held in the given direction. Never resolves if no traffic arrives. */
   held(direction: Direction): Promise<void> {
     if ([...this.#connections].some((connection) => connection[direction].waiting > 0)) return Promise.resolve();
     return new Promise((resolve) => {
@@ -98,8 +101,9 @@ export class Link {
   }
 
   /**
-   * As {@link held}, of a reply to what was asked since then: those on other connections, to earlier requests, do not count.
-   * @param since as `performance.now()`
+   * Like {@link held}, but waits for the reply to a request sent at or after `since`. Ignores replies to earlier
+   * requests on other connections.
+   * @param since a `performance.now()` timestamp
    */
   answered(since: number): Promise<void> {
     const isAnswered = ({ requests, replies }: Connection): boolean =>
@@ -113,35 +117,37 @@ export class Link {
     });
   }
 
-  /** Lets through what waits because of a hold; what comes after it is held again. */
+  /** Delivers the traffic held so far, and keeps holding later traffic. */
   releaseHeld(direction: Direction): void {
     this.flow(direction);
     this.hold(direction);
   }
 
-  /** Every byte arrives so many ms later, each way; order is kept. 0 ends it. */
+  /** Delays traffic by `ms` milliseconds in each direction, preserving its order. Pass 0 to remove the delay. */
   delay(ms: number): void {
     this.#flows.requests.delay = ms;
     this.#flows.replies.delay = ms;
   }
 
-  /** Resets all connections; what was under way is lost. New connections are taken again. */
+  /** Resets all connections, dropping any data in flight. New connections are still accepted. */
   sever(): void {
     for (const { client, server } of this.#connections) {
       reset(client);
       reset(server);
     }
-    // What they have held is held no more, though their sockets say so only later.
+    // The sockets emit 'close' later, but their queued bytes must stop counting as held immediately.
     this.#connections.clear();
   }
 
-  /** Connects somebody to the link's target, who has come by its port or by another way. */
+  /**
+   * Connects a client socket to the link's target. The socket may come from the link's listener or from another one.
+   */
   accept(client: Socket): void {
     const { host, port } = this.#target();
     this.carry(client, connect({ host, port, noDelay: true, allowHalfOpen: true }));
   }
 
-  /** Has a connection pass here that was not made by the link: between `client` and `server`, which is at its target. */
+  /** Routes an existing pair of sockets through the link. `server` must be connected to the link's target. */
   carry(client: Socket, server: Socket, options?: Record<Direction, PipeOptions>): void {
     const connection: Connection = {
       client,

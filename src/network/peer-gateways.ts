@@ -1,66 +1,70 @@
 /**
- * Gates before servers that tell one another where they are, and use TCP and UDP. Each server listens at an address of its
- * own on loopback and tells the others that of its gate; what comes there passes by us, to the same port of the server.
+ * TCP and UDP gateways for servers that advertise their addresses to each other. Each server listens on its own
+ * loopback address but advertises the address of its gateway, which forwards traffic to the same port on the server.
  */
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Link } from './link.ts';
 
-/** What passes between two of them. `from` is undefined where nothing tells who it is. */
+/** Controls the traffic between two members. `from` is undefined if the sender cannot be identified. */
 export interface PeerRouting {
   link(from: string | undefined, to: string, port: number): Promise<Link>;
-  /** Whether a message gets through. */
+  /** Returns whether UDP datagrams are delivered between two members. */
   isOpen(from: string, to: string): boolean;
 }
 
-/** So many groups may find their addresses taken before it is given up. */
-const tries = 5;
+/** Maximum number of attempts to find an unused address block. */
+const maxAttempts = 5;
 
 export class PeerGateways {
   readonly ports: readonly number[];
   readonly #members: readonly string[];
-  /** The first three bytes of all their addresses. */
+  /** The first three octets, shared by all member and gateway addresses. */
   readonly #block: string;
-  readonly #passage: PeerRouting;
+  readonly #routing: PeerRouting;
   readonly #listeners: Server[] = [];
   readonly #sockets = new Set<Socket>();
-  /** By port and member. */
+  /** UDP sockets, keyed by port and member. */
   readonly #messages = new Map<string, UdpSocket>();
 
-  private constructor(members: readonly string[], ports: readonly number[], passage: PeerRouting) {
+  private constructor(members: readonly string[], ports: readonly number[], routing: PeerRouting) {
     const byte = (): number => 1 + Math.floor(Math.random() * 254);
     this.ports = ports;
     this.#members = members;
     this.#block = `127.${byte()}.${byte()}`;
-    this.#passage = passage;
+    this.#routing = routing;
   }
 
-  /** @throws the socket's error; its code is 'EADDRNOTAVAIL' where loopback has one address only, as on macOS */
-  static async open(members: readonly string[], ports: readonly number[], passage: PeerRouting): Promise<PeerGateways> {
-    for (let left = tries; ; left -= 1) {
-      const gates = new PeerGateways(members, ports, passage);
+  /**
+   * Opens a gateway for each member.
+   * @throws the socket's error if binding fails. The code is 'EADDRNOTAVAIL' if there is only one loopback address, as
+   * on macOS.
+   */
+  static async open(members: readonly string[], ports: readonly number[], routing: PeerRouting): Promise<PeerGateways> {
+    for (let left = maxAttempts; ; left -= 1) {
+      const gateways = new PeerGateways(members, ports, routing);
       try {
-        for (const member of members) for (const port of ports) await gates.#open(member, port);
-        return gates;
+        for (const member of members) for (const port of ports) await gateways.#open(member, port);
+        return gateways;
       } catch (error) {
-        await gates.close();
+        await gateways.close();
         if (left === 1 || (error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
       }
     }
   }
 
-  /** Where a member listens itself. */
+  /** Returns the address that a member listens on. */
   own(member: string): string {
     return `${this.#block}.${1 + this.#members.indexOf(member)}`;
   }
 
-  /** Where the others reach it. */
+  /** Returns the address of a member's gateway, which its peers connect to. */
   of(member: string): string {
     return `${this.#block}.${101 + this.#members.indexOf(member)}`;
   }
 
-  /** Breaks the connections that have come in, too. */
+  /** Closes the gateways and all accepted connections. */
   async close(): Promise<void> {
     for (const socket of this.#sockets) socket.destroy();
     for (const socket of this.#messages.values()) socket.close();
@@ -71,7 +75,7 @@ export class PeerGateways {
     const listener = createServer({ noDelay: true, allowHalfOpen: true, pauseOnConnect: true }, (socket) => {
       this.#sockets.add(socket);
       socket.once('close', () => this.#sockets.delete(socket)).on('error', () => socket.destroy());
-      this.#passage.link(this.#memberAt(socket.remoteAddress), member, port).then(
+      this.#routing.link(this.#memberAt(socket.remoteAddress), member, port).then(
         (link) => {
           link.accept(socket);
           socket.resume();
@@ -89,8 +93,8 @@ export class PeerGateways {
     await once(messages, 'listening');
     messages.on('message', (message, { address }) => {
       const from = this.#memberAt(address);
-      if (from === undefined || !this.#passage.isOpen(from, member)) return;
-      // It goes out by the sender's gate, which is where an answer is to go.
+      if (from === undefined || !this.#routing.isOpen(from, member)) return;
+      // Send from the sender's gateway so that the response comes back through it.
       this.#messages.get(`${port} ${from}`)?.send(message, port, this.own(member));
     });
     messages.on('error', () => {});

@@ -1,35 +1,38 @@
 import type { Socket } from 'node:net';
 
-/** How bytes go one way on a link; shared by its connections, read at every step. */
+/** The fault state of one direction of a link. All of the link's connections share it and check it for every chunk. */
 export interface Flow {
   held: boolean;
-  /** ms */
+  /** Delay in milliseconds. */
   delay: number;
-  /** Called when bytes begin to wait because of the hold. */
+  /** Called when data arrives while the flow is held. */
   onHeld?: (() => void) | undefined;
 }
 
 export interface PipeOptions {
   /** Receives each chunk on arrival, before any hold or delay. A chunk that is not forwarded is lost. */
   intercept?(bytes: Buffer, forward: (bytes: Buffer) => void): void;
-  /** Called after a chunk was written to the sink. */
+  /** Called after a chunk is written to the sink. */
   onSent?(bytes: Buffer): void;
   /** Keeps the source open after the sink has closed, until the opposite pipe has delivered the sink's last bytes. */
   readonly lingers?: boolean;
 }
 
-/** More than this waiting, and the source is not read from: TCP's own backpressure then reaches the sender. */
+/** Number of queued bytes at which the source is paused, so that TCP backpressure reaches the sender. */
 const limit = 1 << 20;
 
 type Item = { readonly due: number } & ({ readonly bytes: Buffer } | { readonly ending: 'end' | 'reset' });
 
-/** Closes a socket at once, with a reset where that is still possible: once its end is on the way, Node leaks the handle and then hangs at exit. */
+/**
+ * Closes a socket immediately, with a TCP reset if possible. Resetting a socket after `end()` makes Node leak the
+ * handle and hang at exit.
+ */
 export function reset(socket: Socket): void {
   if (socket.writableEnded) socket.destroy();
   else socket.resetAndDestroy();
 }
 
-/** Moves bytes, and the end of the stream, from one socket to another under a {@link Flow}; never out of order. */
+/** Forwards data and the end of the stream from one socket to another, in order, subject to a {@link Flow}. */
 export class Pipe {
   readonly #source: Socket;
   readonly #sink: Socket;
@@ -68,16 +71,16 @@ export class Pipe {
     return this.#waiting;
   }
 
-  /** When something came last, as `performance.now()`. */
+  /** The `performance.now()` timestamp of the most recent arrival. */
   get lastAt(): number {
     return this.#lastAt;
   }
 
-  /** Sends what may go now. */
+  /** Sends all queued data that is not held or delayed. */
   push(): void {
     if (this.#sinkGone) {
       if (this.#options.lingers) this.#source.resume();
-      // Behind a cut, nobody hears that the other side is gone.
+      // During a partition, the source must not be able to detect that its peer has closed.
       else if (!this.#flow.held) this.#source.destroy();
       return;
     }

@@ -1,6 +1,6 @@
 /**
- * A server's way out: a SOCKS proxy of ours, for one that connects to addresses which it has heard of from others and not
- * only to those that it was given. Source: RFC 1928, of which it speaks CONNECT, without authentication.
+ * A SOCKS proxy for a server's outbound connections. It is needed when a server connects to addresses that it discovers
+ * from its peers as well as to configured ones. Implements the CONNECT command of RFC 1928, without authentication.
  */
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
@@ -8,7 +8,7 @@ import type { Address, Link } from './link.ts';
 import { listenOnLoopback } from './listen.ts';
 
 const version = 5;
-/** Bytes of an address, by its kind (IPv4, IPv6); a name's length is told by its first byte. */
+/** Address length in bytes, by address type (IPv4, IPv6). A domain name has its length in the first byte. */
 const lengths: Readonly<Record<number, number>> = { 1: 4, 4: 16 };
 const reply = { granted: 0, refused: 5 } as const;
 
@@ -23,22 +23,22 @@ export class SocksProxy {
   }
 
   /**
-   * Opens it on a random port of 127.0.0.1.
-   * @param route the link that a connection to a port is to take, on whatever address of this machine; undefined: it is refused
+   * Opens the proxy on a random port on 127.0.0.1.
+   * @param route returns the link for a destination port, regardless of the host, or undefined to refuse the connection
    */
   static async open(route: (port: number) => Link | undefined): Promise<SocksProxy> {
-    const exit = new SocksProxy(route);
-    await listenOnLoopback(exit.#listener);
-    return exit;
+    const proxy = new SocksProxy(route);
+    await listenOnLoopback(proxy.#listener);
+    return proxy;
   }
 
   get port(): number {
     const address = this.#listener.address();
-    if (address === null || typeof address === 'string') throw new Error('the exit is closed');
+    if (address === null || typeof address === 'string') throw new Error('The SOCKS proxy is closed.');
     return address.port;
   }
 
-  /** Breaks the connections that it has made, too. */
+  /** Closes the proxy and all its connections. */
   async close(): Promise<void> {
     for (const socket of this.#sockets) socket.destroy();
     if (this.#listener.listening) await new Promise<void>((resolve) => this.#listener.close(() => resolve()));
@@ -52,11 +52,11 @@ export class SocksProxy {
       const link = this.#route(await requested(client));
       const server = link && (await connected(link.target));
       if (!link || !server) {
-        client.end(answer(reply.refused)).resume();
+        client.end(encodeReply(reply.refused)).resume();
       } else if (client.destroyed) {
         server.destroy();
       } else {
-        client.write(answer(reply.granted));
+        client.write(encodeReply(reply.granted));
         link.carry(client, server);
         client.resume();
       }
@@ -66,7 +66,7 @@ export class SocksProxy {
   }
 }
 
-/** What a client says before it is let through. */
+/** Reads a client's SOCKS handshake. */
 class HandshakeReader {
   readonly #socket: Socket;
   #bytes = Buffer.alloc(0);
@@ -79,10 +79,13 @@ class HandshakeReader {
     for (const event of ['end', 'close']) socket.once(event, this.#end);
   }
 
-  /** So many bytes, when they have come. @throws when they will not */
+  /**
+   * Waits for the next `length` bytes.
+   * @throws Error if the connection ends first.
+   */
   async next(length: number): Promise<Buffer> {
     while (this.#bytes.length < length) {
-      if (this.#ended) throw new Error('it has ended');
+      if (this.#ended) throw new Error('The connection ended during the SOCKS handshake.');
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
@@ -92,7 +95,7 @@ class HandshakeReader {
     return bytes;
   }
 
-  /** It is over: what else has come is left to be read from the socket, which stands still until it is resumed. */
+  /** Finishes the handshake. Pauses the socket and puts any unread bytes back. */
   over(): void {
     this.#socket.pause().off('data', this.#receive);
     if (this.#bytes.length > 0) this.#socket.unshift(this.#bytes);
@@ -109,21 +112,25 @@ class HandshakeReader {
   };
 }
 
-/** The port that the client wants to go to. @throws when it says something else, or nothing more */
+/**
+ * Performs the handshake and returns the destination port.
+ * @throws Error if the handshake is invalid or incomplete.
+ */
 async function requested(client: Socket): Promise<number> {
-  const said = new HandshakeReader(client);
-  const [greeting, methods] = await said.next(2);
-  await said.next(methods ?? 0);
+  const handshake = new HandshakeReader(client);
+  const [greeting, methods] = await handshake.next(2);
+  await handshake.next(methods ?? 0);
   client.write(Buffer.from([version, 0]));
-  const [spoken, command, , kind = 0] = await said.next(4);
-  if (greeting !== version || spoken !== version || command !== 1) throw new Error('not a CONNECT of SOCKS 5');
-  await said.next(lengths[kind] ?? (await said.next(1))[0] ?? 0);
-  const port = (await said.next(2)).readUInt16BE();
-  said.over();
+  const [requestVersion, command, , kind = 0] = await handshake.next(4);
+  if (greeting !== version || requestVersion !== version || command !== 1)
+    throw new Error('Expected a SOCKS 5 CONNECT request.');
+  await handshake.next(lengths[kind] ?? (await handshake.next(1))[0] ?? 0);
+  const port = (await handshake.next(2)).readUInt16BE();
+  handshake.over();
   return port;
 }
 
-/** undefined: nobody listens there. */
+/** Connects to an address. Returns undefined if the connection fails. */
 async function connected({ host, port }: Address): Promise<Socket | undefined> {
   const socket = connect({ host, port, noDelay: true, allowHalfOpen: true });
   try {
@@ -134,6 +141,6 @@ async function connected({ host, port }: Address): Promise<Socket | undefined> {
   }
 }
 
-function answer(status: number): Buffer {
+function encodeReply(status: number): Buffer {
   return Buffer.from([version, status, 0, 1, 0, 0, 0, 0, 0, 0]);
 }

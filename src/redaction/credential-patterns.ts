@@ -2,7 +2,7 @@
 
 export const mask = '***';
 
-/** The end of the name of a variable, field or option that holds a password. */
+/** Matches the suffix of a variable, field or option name that indicates a password. */
 export const passwordName = '(?:password|passwd|mysql_pwd|rediscli_auth|requirepass)';
 
 const urlUser = String.raw`:(?:\\?/){2}[^\s:/"'\`<>\\]{0,256}:`;
@@ -18,7 +18,7 @@ const positions: readonly RegExp[] = [
   ),
 ];
 
-/** Help texts and templates in source code show where a password goes. */
+/** Password placeholders in help text and source code templates. */
 const placeholder = /^(?:password|密码|\*\*\*|%[sv]|\$?\{.*|\$[A-Z_]+|['+].*['+])$/;
 
 export function maskByPosition(text: string): string {
@@ -29,29 +29,29 @@ export function maskByPosition(text: string): string {
   );
 }
 
-/** The passwords that {@link maskByPosition} would mask, as written. */
+/** Returns the passwords that {@link maskByPosition} would mask, without decoding them. */
 export function passwordsByPosition(text: string): string[] {
   return positions
     .flatMap((position) => Array.from(text.matchAll(position), ([, , found = '']) => found))
     .filter((found) => !placeholder.test(found));
 }
 
-/** The credentials of the URLs in `text`, each as `url://user:password@`. */
+/** Returns the credentials of the URLs in `text`, each as `url://user:password@`. */
 export function urlsWithPasswords(text: string): string[] {
   return [...text.matchAll(inUrl)].flatMap(([all, , found = '']) => (placeholder.test(found) ? [] : `url${all}@`));
 }
 
-/** Tolerates a missing scheme and unescaped characters, because an invalid address is the one that errors quote. */
+/** Tolerates a missing scheme and unescaped characters, because error messages often quote invalid addresses. */
 const address = /^(\s*(?:[\w+.:-]{1,40}:\/\/|(?![\w+.:-]{1,40}:\/\/|[a-z]:[\\/]))([^\s:/]*):)(.+)@(?!sha256:)/is;
 
-/** The credentials of a string that is one address, as written. */
+/** Extracts the credentials from a single address, without decoding them. */
 export function credentialsOf(url: string): { user: string; password: string } | undefined {
   const [, , user = '', password] = address.exec(url) ?? [];
   // In http://host:4873/@scope, the colon precedes a port.
   return password === undefined || (user !== '' && /^\d+\/(.*\/)?$/.test(password)) ? undefined : { user, password };
 }
 
-/** Masks the password in a string that is an address, even an invalid one. */
+/** Masks the password in an address, even if the address is invalid. */
 export function redactUrl(url: string): string {
   return maskByPosition(url.replace(address, `$1${mask}@`));
 }

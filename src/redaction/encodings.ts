@@ -24,7 +24,7 @@ function characterPattern(character: string): string {
   return `(?:${forms.join('|')})`;
 }
 
-/** Regular expression source that matches `value` with any of its characters percent-encoded or escaped. */
+/** Returns regular expression source that matches `value` with any of its characters percent-encoded or escaped. */
 export function encodedPattern(value: string): string {
   // A run of backslashes is matched as a whole, which avoids exponential backtracking.
   return value.replace(/\\+|./gsu, (part) => {
@@ -34,7 +34,7 @@ export function encodedPattern(value: string): string {
   });
 }
 
-/** The usual ways to write `value`. */
+/** Returns the common encodings of `value`. */
 export function spellingsOf(value: string): string[] {
   const valid = value.toWellFormed();
   const json = JSON.stringify(value).slice(1, -1);

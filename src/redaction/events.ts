@@ -1,4 +1,7 @@
-/** Redacts history events. Names, numbers and source locations stay, so the result can be checked and opened as before. */
+/**
+ * Redacts history events. Names, numbers and source locations are preserved, so the result can still be checked and
+ * opened.
+ */
 import type { HistoryEvent } from '../protocol/history.ts';
 import { mask } from './credential-patterns.ts';
 import { processRedactor } from './process-secrets.ts';
@@ -30,7 +33,7 @@ export function redactEvent<E extends HistoryEvent>(event: E, redactor: Redactor
     if (hasCredentials) copy[field] = mapStrings(copy[field], (text) => (redactor.isPassword(text) ? mask : text));
     copy[field] = redactor.json(copy[field]);
   }
-  // Checkers interpret the errors of servers, but only quote those that the client's code throws.
+  // Checkers interpret server errors, but only quote errors thrown by the client's code.
   if (event.type === 'info' && event.service === undefined && event.error) copy.error = redactor.output(event.error);
   return copy as E;
 }

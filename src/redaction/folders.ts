@@ -1,9 +1,9 @@
-/** Replaces the paths of folders, in any separator style, letter case and encoding, including file URLs. */
+/** Replaces folder paths in any separator style, letter case and encoding, including file URLs. */
 import { encodedPattern, replaceTruncated, spellingsOf } from './encodings.ts';
 
 export interface Folder {
   readonly path: string;
-  /** Replaces the path. With '.', paths inside the folder become relative. */
+  /** Replacement for the path. With '.', paths inside the folder become relative. */
   readonly label: string;
 }
 
@@ -40,7 +40,10 @@ function replacerOf({ path, label }: Folder): (text: string) => string {
   };
 }
 
-/** The innermost folder wins. The root of a file system is ignored. */
+/**
+ * Returns a function that replaces folder paths with their labels. The innermost folder takes precedence, and a file
+ * system root is ignored.
+ */
 export function folderShortener(folders: readonly Folder[]): (text: string) => string {
   const replacers = folders.toSorted((a, b) => b.path.length - a.path.length).map(replacerOf);
   return (text) => (/[\\/%]/.test(text) ? replacers.reduce((rest, replace) => replace(rest), text) : text);

@@ -5,14 +5,14 @@
 import { mask, maskByPosition, passwordName } from './credential-patterns.ts';
 import { encodedPattern, replaceTruncated, spellingsOf } from './encodings.ts';
 
-/** A shorter prefix of a truncated password cannot be told from other text. */
+/** A shorter prefix of a truncated password is indistinguishable from other text. */
 const minPrefixLength = 3;
 const commonWords = /^(?:postgres(?:ql)?|redis|mysql|mariadb|zookeeper|password|default|admin|false)$/i;
 const assignment = String.raw`(?:${passwordName}(?:\\?["'] ?[:=,] ?\\?["']|(?: ?[:=(] ?)["']?| ["'])|(?:\bauth|requirepass|identified by)[ (]["']?)`;
 /** Escapes and color codes end in a letter or a digit, but are not part of the next word. */
 const wordStart = String.raw`(?:(?<![A-Za-z0-9])|(?<=\\[nrt]|(?:%|\\x|\\u00)[\da-fA-F]{2}|\[[\d;]{0,20}m))`;
 
-/** False for a word, a number or a name such as `order-1`, which may also be a key or a value in a lab. */
+/** Returns false for a word, a number or a name such as `order-1`, which may also be a key or a value in a lab. */
 function isDistinctive(password: string): boolean {
   if (password.length >= 20) return true;
   if (/^(?:[a-z]+|\d+)$/i.test(password)) return password.length >= 16;
@@ -85,7 +85,7 @@ export class PasswordMask {
     return text.replace(this.#asWord, mask);
   }
 
-  /** The passwords that {@link asWords} would mask. */
+  /** Returns the passwords that {@link asWords} would mask. */
   wordsIn(text: string): string[] {
     const found = [...new Set(text.match(this.#asWord))].join('\n');
     return found ? this.#words.filter(({ pattern }) => found.search(pattern) >= 0).map(({ word }) => word) : [];

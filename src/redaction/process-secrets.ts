@@ -8,11 +8,11 @@ import { resolve } from 'node:path';
 import type { Folder } from './folders.ts';
 import { isPasswordField, Redactor } from './redactor.ts';
 
-/** Deeper than any setting. */
+/** Recursion limit. No valid setting is nested this deeply. */
 const maxSettingDepth = 6;
 let shared: Redactor | undefined;
 
-/** The folder under its own path and under the target of its symbolic links, which is what stack traces show. */
+/** Returns the folder with both its given path and its real path, because stack traces resolve symbolic links. */
 export function withRealPath(folder: Folder): Folder[] {
   try {
     return [...new Set([folder.path, realpathSync.native(folder.path)])].map((path) => ({ ...folder, path }));
@@ -33,7 +33,10 @@ function privateFolders(): Folder[] {
   }
 }
 
-/** Initially knows the home folder, the installation folder, and the passwords in the environment and the arguments. */
+/**
+ * Returns the process-wide redactor, initialized with the home folder, the installation folder, and any passwords in
+ * the environment and command-line arguments.
+ */
 export function processRedactor(): Redactor {
   if (shared) return shared;
   shared = new Redactor(privateFolders().flatMap(withRealPath));

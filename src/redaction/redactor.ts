@@ -4,7 +4,7 @@ import { credentialsOf, mask, passwordName, passwordsByPosition } from './creden
 import { type Folder, folderShortener } from './folders.ts';
 import { PasswordMask } from './known-passwords.ts';
 
-/** More than the runs that execute in parallel use. */
+/** High enough to cover the passwords of all concurrent runs. */
 const maxTemporaryPasswords = 128;
 /** Longer passwords are matched in pieces, because the size of a regular expression is limited. */
 const maxPieceLength = 128;
@@ -42,7 +42,7 @@ export class Redactor {
     this.#passwords = new Set(passwords);
   }
 
-  /** An independent copy that also shortens `folders`. */
+  /** Returns an independent copy that also shortens `folders`. */
   withFolders(folders: readonly Folder[]): Redactor {
     return new Redactor([...folders, ...this.#folders], [...this.#passwords, ...this.#temporary]);
   }
@@ -57,7 +57,7 @@ export class Redactor {
     this.#compiled = undefined;
   }
 
-  /** For a password that is valid for one run. Only the most recent ones are remembered. */
+  /** Adds a password that is valid for one run. Only the most recent temporary passwords are kept. */
   addTemporaryPassword(password: string): void {
     this.#temporary = [...this.#temporary, password].slice(-maxTemporaryPasswords);
     this.#compiled = undefined;
@@ -72,7 +72,7 @@ export class Redactor {
         this.addPassword(percentDecoded(written));
       }
       if (!found || !/^https?:/i.test(address)) continue;
-      // The form in an HTTP Authorization header.
+      // Also mask the encoding used in an HTTP Authorization header.
       this.addPassword(Buffer.from(percentDecoded(`${found.user}:${found.password}`)).toString('base64'));
     }
   }
@@ -81,17 +81,17 @@ export class Redactor {
     return this.#passwords.has(text);
   }
 
-  /** For messages, and for data that checkers read. */
+  /** Redacts a message, or data that checkers read. */
   text(text: string): string {
     return this.#shorten(this.#mask.inText(text));
   }
 
-  /** For the output and source code of a program. Also masks passwords that look like ordinary words. */
+  /** Redacts a program's output or source code. Also masks passwords that look like ordinary words. */
   output(text: string): string {
     return this.#mask.asWords(this.text(text));
   }
 
-  /** The passwords in `text` that only {@link output} masks. */
+  /** Returns the passwords in `text` that only {@link output} masks. */
   wordsIn(text: string): string[] {
     return this.#mask.wordsIn(text);
   }

@@ -38,7 +38,7 @@ function mapFiles(event: HistoryEvent, change: (file: string) => string): Histor
 export class SourcePaths {
   readonly #homes = homes();
 
-  /** The event as it is stored. */
+  /** Converts an event's paths to their stored form. */
   shorten(event: HistoryEvent): HistoryEvent {
     return mapFiles(event, (file) => {
       const home = this.#homes.find(([, absolute]) => absolute !== '/' && isInside(file, absolute));

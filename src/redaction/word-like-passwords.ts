@@ -1,4 +1,4 @@
-/** Masks passwords that look like ordinary words in the data of events. A checker may depend on such a word. */
+/** Masks passwords that look like ordinary words in event data. A checker may depend on such a word. */
 import type { HistoryEvent } from '../protocol/history.ts';
 import { PasswordMask } from './known-passwords.ts';
 import { mapStrings } from './redactor.ts';

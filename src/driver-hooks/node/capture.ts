@@ -8,7 +8,9 @@ import { budget } from './token-bucket.ts';
 
 const maxFrames = 40;
 
-/** Stack captures are limited for each category, so that a flood of cache reads leaves the lines of locks intact. */
+/**
+ * Stack captures are rate-limited per category, so lock commands still get source lines during a flood of cache reads.
+ */
 const budgets = {
   lock: budget(500, 2000),
   sql: budget(500, 2000),
@@ -34,7 +36,7 @@ function callerPosition(): Position | undefined {
     const name = frame.getFileName();
     if (!name || name === __filename || !(name.startsWith('file:') || isAbsolute(name))) continue;
     if (isLibrary(name)) {
-      // Frames beyond pg-pool's hand-over belong to the code that released the connection.
+      // Frames beyond pg-pool's handoff belong to the code that released the connection.
       if (frame.getFunctionName() === '_pulseQueue') return undefined;
       continue;
     }
@@ -44,7 +46,7 @@ function callerPosition(): Position | undefined {
   return undefined;
 }
 
-/** Never throws. Returns undefined when nothing is known or the category is over its budget. */
+/** Returns the current call's origin, or undefined if it is unknown or the category is over budget. Never throws. */
 export function captureOrigin(category: keyof typeof budgets): Origin | undefined {
   if (!budgets[category]()) return undefined;
   const position = safely(callerPosition);

@@ -1,4 +1,7 @@
-/** ioredis creates a Command during the user's call and encodes it later, after any time in a pipeline or offline queue. */
+/**
+ * ioredis creates a Command during the user's call and encodes it later, possibly after holding it in a pipeline or the
+ * offline queue.
+ */
 import type { Origin } from '../channel.ts';
 import { afterMethod, type Class, type ModuleHook, wrapMethod } from './patch.ts';
 import { redisOrigin } from './redis-origin.ts';
@@ -12,7 +15,7 @@ interface Command {
 const origins = new WeakMap<Command, Origin>();
 /** A pipeline collects its encoded commands in a stream object, which writes them as one chunk. */
 const pipelines = new WeakMap<object, Span[]>();
-/** The encoded but unwritten commands of the running `sendCommand`. */
+/** Commands that the current `sendCommand` call has encoded but not yet written. */
 let encoded: Span[] | undefined;
 
 function hookCommand({ default: { prototype } }: { default: Class }): void {

@@ -1,15 +1,15 @@
-/** Wraps methods of Node and of drivers without changing what the program observes. */
+/** Wraps Node and driver methods without changing their observable behavior. */
 
 export type Method = (this: unknown, ...args: unknown[]) => unknown;
 
-/** Receives the exports of a driver's file, which have the given shape in the supported versions. */
+/** A driver file and the hook to install on its exports. Hooks assume the export shape of the supported versions. */
 export type ModuleHook = readonly [file: RegExp, install: (exports: never) => void];
 
 export interface Class {
   readonly prototype: object;
 }
 
-/** A failure in hook code costs a source line and must never reach the program. */
+/** Runs hook code and swallows any error. A failure may lose a source line, but must never affect the program. */
 export function safely<T>(action: () => T): T | undefined {
   try {
     return action();
@@ -18,7 +18,7 @@ export function safely<T>(action: () => T): T | undefined {
   }
 }
 
-/** Does nothing if the method is missing. An inherited method is looked up on each call, so later patches of it apply. */
+/** Wraps a method if it exists. An inherited method is looked up on each call, so later patches to it still apply. */
 export function wrapMethod<Self>(
   target: object,
   name: string,
@@ -36,7 +36,7 @@ export function wrapMethod<Self>(
   Object.defineProperty(target, name, { value: wrapper, writable: true, configurable: true });
 }
 
-/** Calls `listener` ahead of a method. The listener may replace elements of `args`. */
+/** Calls `listener` before a method runs. The listener may replace elements of `args`. */
 export function beforeMethod<Self>(
   target: object,
   name: string,
@@ -48,7 +48,7 @@ export function beforeMethod<Self>(
   });
 }
 
-/** Calls `listener` when a method has returned. */
+/** Calls `listener` after a method returns. */
 export function afterMethod<Self, Result>(
   target: object,
   name: string,

@@ -7,7 +7,7 @@ import { type Chunk, describingWrites } from './sockets.ts';
 
 interface Client {
   readonly _queryQueue?: object[];
-  /** The name in older versions. Newer ones print a warning when it is read. */
+  /** The queue's name in older versions of pg. Newer versions print a warning when this property is read. */
   readonly queryQueue?: object[];
 }
 
@@ -16,7 +16,7 @@ interface Call {
   readonly origin: Origin | undefined;
 }
 
-/** By client: the statement that a library is about to send on the user's behalf. */
+/** The statement that a library is about to send on the user's behalf, keyed by client. */
 const delegated = new WeakMap<object, Call>();
 const queryOrigins = new WeakMap<object, Origin | undefined>();
 
@@ -95,7 +95,7 @@ function hookPool({ prototype }: Class): void {
   });
 }
 
-/** A COMMIT or ROLLBACK that Knex sends by itself has the origin of its BEGIN: the call of `transaction()`. */
+/** Attributes Knex's automatic COMMIT or ROLLBACK to the `transaction()` call that issued the BEGIN. */
 function hookKnexTransaction({ prototype }: Class): void {
   const starts = new WeakMap<object, Origin | undefined>();
   beforeMethod<object>(prototype, 'query', (transaction, [client, sql]) => {

@@ -1,4 +1,4 @@
-/** The origin of a Redis command, for both Redis drivers. */
+/** Determines the origin of a Redis command. Shared by both Redis drivers. */
 import type { Origin } from '../channel.ts';
 import { captureOrigin } from './capture.ts';
 
@@ -23,8 +23,9 @@ function digestOf(script: string): string {
 }
 
 /**
- * Lock libraries repeat a script from a timer, or after NOSCRIPT, when the user's call is no longer on the stack. The same
- * script with the same keys and token continues the earlier call.
+ * Returns the origin of a script call. Lock libraries repeat a script from a timer or after NOSCRIPT, when the user's
+ * call is no longer on the stack. Such a call inherits the origin of an earlier call with the same script, keys and
+ * token.
  */
 function scriptOrigin(isDigest: boolean, args: readonly unknown[], origin: Origin | undefined): Origin | undefined {
   const [script, keyCount, ...rest] = args;

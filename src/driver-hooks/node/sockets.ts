@@ -22,7 +22,7 @@ interface Recording {
   offset: number;
 }
 
-/** Null marks a connection that does not lead to a sandbox. */
+/** Null marks a connection to something other than a sandbox. */
 const recordings = new WeakMap<Socket, Recording | null>();
 let describeWrite: DescribeWrite | undefined;
 

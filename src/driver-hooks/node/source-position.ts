@@ -10,7 +10,7 @@ export interface Position {
   readonly line: number;
 }
 
-/** `line` and `column` count from 0; `offset` counts characters from the start of the running script. */
+/** `line` and `column` are zero-based. `offset` is the number of characters from the start of the running script. */
 type Locate = (line: number, column: number, offset: number) => Position | undefined;
 
 const maxScripts = 2000;
@@ -70,7 +70,7 @@ function locatorOf(name: string): Locate {
   const mapUrl = mapUrlOf(code);
   const mapped = mapUrl ? safely(() => loadMap(mapUrl, url)) : undefined;
   return (line, column, offset) => {
-    // A loader transformed the code, or the file has been edited since.
+    // A loader transformed the code, or the file was edited after it was loaded.
     if (lineStarts[line] !== offset - column) return undefined;
     return mapped ? mapped(line, column, offset) : { file, line: line + 1 };
   };

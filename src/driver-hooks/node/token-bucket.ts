@@ -1,7 +1,7 @@
 /** Saved before a test framework can replace the clock. */
 const { uptime } = process;
 
-/** A token bucket. The returned function says whether one more costly action is allowed now. */
+/** Creates a token bucket. The returned function takes a token, or returns false if none is available. */
 export function budget(perSecond: number, burst: number): () => boolean {
   let tokens = burst;
   let refilled = uptime();

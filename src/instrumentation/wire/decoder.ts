@@ -1,12 +1,14 @@
 /** The interface of the protocol decoders, which the lab relay and the sandbox proxy share. */
 
-/** Follows one connection. Chunks may end anywhere. After a method throws, the decoder must not be used again. */
+/** Decodes one connection. Chunks may end anywhere. After a method throws, the decoder must not be used again. */
 export interface Decoder {
   fromClient(chunk: Buffer): void;
   fromServer(chunk: Buffer): void;
-  /** While a command is being reported: the position of its last byte among all bytes that the client has sent. */
+  /**
+   * Position of the current command's last byte in the client's stream. Valid only while the command is being reported.
+   */
   readonly offset: number;
-  /** Whether the server still owes a reply, including replies to unreported requests. */
+  /** Whether any reply is outstanding, including replies to unreported requests. */
   readonly awaitsReply: boolean;
   /** Whether the current command needs more data from the client, as COPY FROM does. */
   readonly awaitsInput?: boolean;
@@ -16,7 +18,7 @@ export interface DecodedCommand {
   readonly operation: string;
   readonly key?: string | undefined;
   readonly args: readonly unknown[];
-  /** The client has turned replies off. */
+  /** Whether the client has turned replies off. */
   readonly hasNoReply?: boolean;
   readonly setsWatch?: boolean;
 }
@@ -45,5 +47,5 @@ export interface DecoderListener {
 /** The first byte that a TLS client sends. Source: RFC 8446, 5.1 */
 export const tlsHandshake = 22;
 
-/** Replaces a credential. */
+/** Placeholder for a credential. */
 export const redacted = '(redacted)';

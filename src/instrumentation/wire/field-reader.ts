@@ -16,7 +16,7 @@ export class FieldReader {
 
   /** @returns the offset of the skipped bytes */
   skip(length: number): number {
-    if (length < 0 || length > this.remaining) throw new RangeError('A message ends too soon.');
+    if (length < 0 || length > this.remaining) throw new RangeError('Unexpected end of message.');
     this.#at += length;
     return this.#at - length;
   }
@@ -34,13 +34,13 @@ export class FieldReader {
     return this.#bytes.readBigUInt64BE(this.skip(8));
   }
 
-  /** Length-prefixed bytes. */
+  /** Reads length-prefixed bytes. */
   counted(): Buffer | null {
     const length = this.int();
     return length < 0 ? null : this.take(length);
   }
 
-  /** Zero-terminated text, or the rest of a truncated message. */
+  /** Reads a null-terminated string, or the rest of the message if it is truncated. */
   terminated(): string {
     const start = this.#at;
     const zero = this.#bytes[start] === 0 ? start : this.#bytes.indexOf(0, start);
@@ -49,7 +49,7 @@ export class FieldReader {
     return this.#bytes.toString('utf8', start, end);
   }
 
-  /** Items after a count of `width` bytes. A truncated message yields fewer items. */
+  /** Reads a list prefixed by a count that is `width` bytes wide. A truncated message yields fewer items. */
   list<T>(width: 2 | 4, item: (index: number) => T): T[] {
     const items: T[] = [];
     if (this.remaining < width) return items;

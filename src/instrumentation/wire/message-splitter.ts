@@ -2,8 +2,8 @@ export interface Framing {
   /** Longer messages may be truncated to this many bytes. */
   readonly maxKept: number;
   /**
-   * The total length of the message at `start`, or undefined if its header is incomplete.
-   * @throws RangeError when the header is invalid
+   * Returns the total length of the message at `start`, or undefined if its header is incomplete.
+   * @throws RangeError if the header is invalid.
    */
   lengthAt(bytes: Buffer, start: number): number | undefined;
 }

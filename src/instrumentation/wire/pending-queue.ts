@@ -6,7 +6,7 @@ interface Entry<T> {
   next: Entry<T> | undefined;
 }
 
-/** Requests that wait for replies, oldest first. Unlike `Array.shift`, removal stays fast in long pipelines. */
+/** Requests awaiting replies, oldest first. Unlike `Array.shift`, removal stays fast in long pipelines. */
 export class PendingQueue<T> {
   #first: Entry<T> | undefined;
   #last: Entry<T> | undefined;

@@ -1,4 +1,7 @@
-/** Stands between a program and a server of its lab: it reads what passes, tells the tracer, and stops it where the lab says so. */
+/**
+ * A proxy between a program and a lab server. It decodes the traffic, reports it to the tracer and pauses it at crash
+ * points.
+ */
 import { connect, createServer, type Socket } from 'node:net';
 import { listenOnLoopback } from '../../network/listen.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
@@ -10,24 +13,24 @@ export interface RelayOptions {
   readonly link: ClientLink;
   readonly wire: WireProtocol;
   readonly tracer: Tracer;
-  /** Id of the server. */
+  /** Server ID. */
   readonly service: string;
-  /** Runs what belongs to the operation that the program uses this connection for. */
+  /** Runs `act` in the context of the operation that is using this connection. */
   within<T>(connection: object, act: () => T): T;
-  /** Says something to the program's author. */
+  /** Logs a message for the program's author. */
   log(line: string): void;
 }
 
-/** @returns the port of 127.0.0.1 at which the program finds the server */
+/** Starts the relay and returns the port on 127.0.0.1 that the program should connect to. */
 export async function openTracingRelay(relaying: RelayOptions): Promise<number> {
-  // By path. A watch outlives the connection that set it.
+  // Keyed by path and shared across connections, because a watch outlives the connection that set it.
   const watches = new Map<string, WatchListener>();
   return listenOnLoopback(createServer((program) => new RelayConnection(program, watches, relaying)).unref());
 }
 
 class Refused extends Error {}
 
-/** What the decoder has found out about the current request. */
+/** The decoded command and reply for the current request. */
 interface Exchange {
   command?: DecodedCommand | undefined;
   reply?: DecodedReply;
@@ -38,21 +41,27 @@ async function outcomeOf({ reply }: Exchange): Promise<unknown> {
   return reply?.value;
 }
 
-/** One connection of the program. Its commands are passed on one after the other, each when the one before is answered. */
+/**
+ * Relays one of the program's connections. Each command is forwarded only after the previous one has received its
+ * reply.
+ */
 class RelayConnection {
   readonly #program: Socket;
   readonly #server: Socket;
   readonly #decoder: Decoder;
   readonly #watches: Map<string, WatchListener>;
   readonly #relaying: RelayOptions;
-  /** Whole requests that wait for their turn, and the beginning of the next. */
+  /** Complete requests waiting to be forwarded. The next field buffers an incomplete request. */
   readonly #requests: { readonly bytes: Buffer; readonly prompt: Buffer | undefined }[] = [];
-  #asked = Buffer.alloc(0);
-  /** Whole messages that wait until the program may have its reply, and the beginning of the next. */
+  #partialRequest = Buffer.alloc(0);
+  /**
+   * Complete server messages, held until the program may receive its reply. The next field buffers an incomplete
+   * message.
+   */
   readonly #messages: Buffer[] = [];
   #received = Buffer.alloc(0);
   #isBusy = false;
-  /** From now on all passes as it is. */
+  /** Whether decoding has failed and all traffic is being forwarded unchanged. */
   #isOpen = false;
   #exchange: Exchange = {};
   #waiting: PromiseWithResolvers<void> | undefined;
@@ -78,11 +87,12 @@ class RelayConnection {
     for (const socket of [program, this.#server]) {
       socket.setNoDelay(true);
       socket.on('error', () => {
-        // Its end tells.
+        // Handled by the 'close' listener.
       });
       socket.on('close', () => this.#end());
     }
-    // A server's last message says why it closed the connection. A reset loses the held messages instead.
+    // Deliver the server's last message, which explains why it closed the connection. On a reset, held messages are
+    // lost.
     this.#server.on('end', () => this.#deliver());
     program.on('data', (bytes) => (this.#isOpen ? this.#server.write(bytes) : this.#reading(() => this.#take(bytes))));
     this.#server.on('data', (bytes) =>
@@ -102,7 +112,7 @@ class RelayConnection {
     } catch {
       const { service, log } = this.#relaying;
       log(
-        `What the program and ${service} say is not understood. That connection passes unchanged, and is not on the history.`,
+        `Could not decode the traffic between the program and ${service}. Traffic on this connection is forwarded unchanged and is not recorded in the history.`,
       );
       this.#open();
       return undefined;
@@ -112,24 +122,24 @@ class RelayConnection {
   #open(): void {
     this.#isOpen = true;
     this.#program.write(Buffer.concat([...this.#messages.splice(0), this.#received]));
-    this.#server.write(Buffer.concat([...this.#requests.splice(0).map(({ bytes }) => bytes), this.#asked]));
-    this.#waiting?.reject(new Error('The reply was not read.'));
+    this.#server.write(Buffer.concat([...this.#requests.splice(0).map(({ bytes }) => bytes), this.#partialRequest]));
+    this.#waiting?.reject(new Error('The response could not be decoded.'));
   }
 
   #take(bytes: Buffer): void {
-    this.#asked = Buffer.concat([this.#asked, bytes]);
-    if (this.#asked[0] === tlsHandshake) {
+    this.#partialRequest = Buffer.concat([this.#partialRequest, bytes]);
+    if (this.#partialRequest[0] === tlsHandshake) {
       const { service, log } = this.#relaying;
       log(
-        `The program speaks TLS to ${service}, which a lab cannot read. Use the address as it is given, without TLS.`,
+        `The program connected to ${service} using TLS, which the lab cannot decode. Use the address exactly as provided, without TLS.`,
       );
       this.#end();
       return;
     }
     const { frameRequest } = this.#relaying.wire;
-    for (let next = frameRequest(this.#asked); next; next = frameRequest(this.#asked)) {
-      const request = this.#asked.subarray(0, next.end);
-      this.#asked = this.#asked.subarray(next.end);
+    for (let next = frameRequest(this.#partialRequest); next; next = frameRequest(this.#partialRequest)) {
+      const request = this.#partialRequest.subarray(0, next.end);
+      this.#partialRequest = this.#partialRequest.subarray(next.end);
       if (next.isHeartbeat) this.#server.write(request);
       else this.#requests.push({ bytes: request, prompt: next.prompt });
       if (!this.#isBusy) void this.#work();
@@ -156,20 +166,20 @@ class RelayConnection {
   async #pass(exchange: Exchange): Promise<unknown> {
     const { command } = exchange;
     if (command) {
-      return this.#trace(command, async (notice) => {
-        if (command.setsWatch) this.#watches.set(command.key ?? '', notice);
+      return this.#trace(command, async (onWatch) => {
+        if (command.setsWatch) this.#watches.set(command.key ?? '', onWatch);
         await this.#roundTrip();
         return outcomeOf(exchange);
       });
     }
     await this.#roundTrip();
-    // A statement that fails while it is being prepared becomes a command only now.
+    // A statement that fails during preparation is reported as a command only after the reply arrives.
     return exchange.command && this.#trace(exchange.command, () => outcomeOf(exchange));
   }
 
   #trace(
     { operation, key, args }: DecodedCommand,
-    send: (notice: WatchListener) => Promise<unknown>,
+    send: (onWatch: WatchListener) => Promise<unknown>,
   ): Promise<unknown> {
     const { tracer, service, within } = this.#relaying;
     const refused = (error: Error): boolean => error instanceof Refused;
@@ -189,7 +199,7 @@ class RelayConnection {
     if (bytes) this.#server.write(prompt ? Buffer.concat([bytes, prompt]) : bytes);
   }
 
-  /** Sends the data that the current command waits for, such as the rows of COPY FROM. */
+  /** Sends the data that the current command is waiting for, such as the rows for COPY FROM. */
   #sendInput(): void {
     while (this.#decoder.awaitsInput && this.#requests[0]) {
       this.#decoder.fromClient(this.#requests[0].bytes);

@@ -1,9 +1,9 @@
-/** How the protocol of a kind of server is read: what `connector/wire.ts` in its folder exports. */
+/** Describes how to decode a server type's wire protocol. Exported by `connector/wire.ts` in the server's folder. */
 import type { ClientLink } from '../../protocol/client-messages.ts';
 import type { DecodedCommand, Decoder, DecoderListener } from './decoder.ts';
 
 export interface WireProtocol {
-  /** Where a program finds the server, by how the names of its variables end: `{ URL: 'redis://…' }`. */
+  /** Returns the server's addresses for a program, keyed by environment variable suffix: `{ URL: 'redis://…' }`. */
   addresses(link: ClientLink, client: string): Readonly<Record<string, string>>;
   /** Creates the decoder for one connection. */
   decoder(listener: DecoderListener): Decoder;
@@ -12,18 +12,18 @@ export interface WireProtocol {
    * @throws Error when the bytes belong to another protocol
    */
   frameRequest(bytes: Buffer): Frame | undefined;
-  /** Likewise for the server's messages. Needed only if some of them must not be held back. */
+  /** Finds the first server message. Needed only if some messages must not be held back. */
   frameReply?(bytes: Buffer): Frame | undefined;
-  /** The command as labs record it, or undefined to omit it. By default it is unchanged. */
+  /** Returns the command as labs should record it, or undefined to omit it. By default, it is recorded unchanged. */
   recorded?(command: DecodedCommand): DecodedCommand | undefined;
 }
 
 export interface Frame {
   readonly end: number;
-  /** It only keeps a session alive, so it overtakes a paused command. */
+  /** Whether the message only keeps a session alive, and may therefore overtake a paused command. */
   readonly isHeartbeat?: boolean;
-  /** A published message, which does not wait for the reply to a blocking command. */
+  /** Whether this is a published message, which is delivered without waiting for the reply to a blocking command. */
   readonly isPublication?: boolean;
-  /** Sent after the request, where the server would otherwise buffer its reply. */
+  /** Bytes to send after the request if the server would otherwise buffer its reply. */
   readonly prompt?: Buffer;
 }

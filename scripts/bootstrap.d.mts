@@ -1,4 +1,4 @@
-/** Whether what is installed in a checkout is what its lock file says. */
+/** Returns whether a checkout's installed packages match its lockfile. */
 export function installed(folder?: string): boolean;
-/** Installs the dependencies if they are not there, then runs a file of this folder on the Node that came with them. */
+/** Installs any missing dependencies, then runs a script from this folder on the project's own Node. */
 export function bootstrap(script: string): Promise<never>;

@@ -1,6 +1,6 @@
 /**
- * From whatever Node a machine has (20 or later) and nothing installed to the Node of VS Code with all dependencies:
- * installs them if they are not there, then runs a TypeScript file of this folder on the Node that came with them.
+ * Bootstraps a fresh checkout using the system's Node (20 or later). Installs any missing dependencies, which include
+ * the Node version that VS Code uses, and then runs a TypeScript script from this folder on that version.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -12,7 +12,10 @@ const { LC_ALL, LC_MESSAGES, LANG } = process.env;
 const chinese = /^zh/i.test(LC_ALL || LC_MESSAGES || LANG || '');
 const node = join(root, 'node_modules', 'node', 'bin', windows ? 'node.exe' : 'node');
 
-/** Whether what is installed is what the lock file says. npm notes what it has installed at the end of its work. */
+/**
+ * Returns whether the installed packages match the lockfile. npm writes node_modules/.package-lock.json only when an
+ * installation finishes.
+ */
 export function installed(folder = root) {
   const versions = (file) => {
     const { packages } = JSON.parse(readFileSync(join(folder, file), 'utf8'));
@@ -31,7 +34,7 @@ export function installed(folder = root) {
 
 let isInterrupted = false;
 
-/** Runs a program in the foreground and passes on the signals that would end it. Resolves with its exit code. */
+/** Runs a program in the foreground, forwards termination signals to it and returns its exit code. */
 function foreground(command, args, options) {
   return new Promise((resolve, reject) => {
     const pass = (signal) => {
@@ -48,7 +51,10 @@ function foreground(command, args, options) {
   });
 }
 
-/** What npm has kept saves asking about 500 packages again; where that is older than a version in the lock file, it asks after all. */
+/**
+ * Installs from npm's cache to avoid looking up about 500 packages. Retries online on failure, because the cached
+ * metadata may predate a version in the lockfile.
+ */
 async function install() {
   const code = await installWith('--prefer-offline');
   return code === 0 || isInterrupted ? code : installWith();
@@ -60,7 +66,7 @@ function installWith(...more) {
   const args = [verb, '--include=dev', '--no-audit', '--no-fund', '--loglevel=error', ...more];
   const what = chinese
     ? '安装项目依赖（约一分钟，仅此一次）：'
-    : 'Installing the dependencies of the project (about a minute, once): ';
+    : 'Installing project dependencies (first run only, about a minute): ';
   console.log(`${what}npm ${args.join(' ')}`);
   const npm = process.env.npm_execpath;
   return npm
@@ -68,7 +74,7 @@ function installWith(...more) {
     : foreground('npm', args, { stdio: 'inherit', shell: windows });
 }
 
-/** @param {string} script a file of this folder */
+/** @param {string} script name of a file in this folder */
 export async function bootstrap(script) {
   const major = Number(process.versions.node.split('.')[0]);
   if (major < 20) {
@@ -82,13 +88,11 @@ export async function bootstrap(script) {
   if (!installed() || !existsSync(node)) {
     const code = await install();
     if (code !== 0) {
-      console.error(
-        'The dependencies could not be installed; npm says why above. Mend that and run the command again.',
-      );
+      console.error('Could not install the dependencies. Fix the npm error shown above and run the command again.');
       process.exit(code);
     }
   }
-  // The channel tells the script when this process is gone, even by SIGKILL.
+  // The IPC channel lets the script detect that this process has exited, even after SIGKILL.
   const code = await foreground(node, [join(import.meta.dirname, script), ...process.argv.slice(2)], {
     stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
     env: { ...process.env, PATH: [join(root, 'node_modules', '.bin'), process.env.PATH].join(delimiter) },

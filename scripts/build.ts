@@ -20,7 +20,7 @@ const dist = join(root, 'dist');
 const production = process.argv.includes('--production');
 const watching = process.argv.includes('--watch');
 
-/** The oldest Node that `dlab` runs on; `engines` of package.json and bin/dlab.mjs say it, too. */
+/** The oldest Node version that `dlab` supports. Keep it in sync with bin/dlab.mjs and `engines` in package.json. */
 const oldestNode: BuildOptions = { target: 'node20.16', inject: ['src/platform/node/install-polyfills.ts'] };
 
 const common: BuildOptions = {
@@ -35,8 +35,8 @@ const common: BuildOptions = {
 };
 
 /**
- * Testcontainers without what it brings and ours never use: addons of ssh2, which does without them when they do not load, and
- * undici, which waits for a server by HTTP and does not load on Node 20.
+ * Excludes two unused dependencies of Testcontainers: ssh2's optional native addons, and undici, which is used for HTTP
+ * wait strategies and does not load on Node 20.
  */
 const lightContainers: Plugin = {
   name: 'light-containers',
@@ -49,19 +49,30 @@ const lightContainers: Plugin = {
   },
 };
 
-/** Testcontainers takes a third of a second to load: nothing may load it before a lab starts in containers. */
+/**
+ * Fails the build if Testcontainers is imported eagerly. It takes a third of a second to load and is needed only when a
+ * lab runs in containers.
+ */
 const keepTestcontainersLazy: Plugin = {
   name: 'keep-testcontainers-lazy',
   setup(build) {
     const entries = Object.values(build.initialOptions.entryPoints as Record<string, string>);
     build.onEnd(({ metafile }) => {
       const path = metafile && eagerPath(metafile, entries, (input) => input.includes('node_modules/testcontainers/'));
-      return path ? { errors: [{ text: `Testcontainers is loaded at start: ${path.join(' -> ')}` }] } : {};
+      return path
+        ? {
+            errors: [
+              { text: `Testcontainers must be loaded lazily, but is imported at startup: ${path.join(' -> ')}` },
+            ],
+          }
+        : {};
     });
   },
 };
 
-/** The chain of static imports from an entry to an output that holds a matching input, if there is one. */
+/**
+ * Returns a chain of static imports from an entry point to an output that contains a matching input, if there is one.
+ */
 function eagerPath(
   { outputs }: Metafile,
   entries: string[],
@@ -87,13 +98,13 @@ function eagerPath(
   return undefined;
 }
 
-/** A module of Node that is loaded when it is asked for something. */
+/** Returns the source of a proxy that loads a built-in Node module on first use. */
 const lazily = (name: string): string =>
   `const load = () => process.getBuiltinModule('${name}');
   module.exports = new Proxy(() => {}, { get: (_, key) => load()[key], apply: (_, self, args) => load()(...args) });`;
 
-/** What ioredis loads and ours hardly ever use, and what is there in its stead. */
-const seldom: Readonly<Record<string, string>> = {
+/** Stubs for modules that ioredis imports but this project rarely or never uses. */
+const redisStubs: Readonly<Record<string, string>> = {
   './cluster': 'exports.default = class Cluster {};',
   './SentinelConnector': 'exports.default = class SentinelConnector {};',
   './connectors/SentinelConnector': 'exports.default = class SentinelConnector {};',
@@ -102,29 +113,35 @@ const seldom: Readonly<Record<string, string>> = {
   assert: lazily('assert'),
 };
 
-/** ioredis in a third of the time, which is a good part of a client's start. */
+/** Cuts ioredis's load time, a large part of client startup, to a third. */
 const lightRedis: Plugin = {
   name: 'light-redis',
   setup(build) {
-    build.onResolve({ filter: /^(\.\/cluster|\.\/(connectors\/)?SentinelConnector|debug|tls|assert)$/ }, (asked) =>
-      /[\\/](ioredis|redis-errors)[\\/]/.test(asked.importer) ? { path: asked.path, namespace: 'seldom' } : undefined,
+    build.onResolve({ filter: /^(\.\/cluster|\.\/(connectors\/)?SentinelConnector|debug|tls|assert)$/ }, (request) =>
+      /[\\/](ioredis|redis-errors)[\\/]/.test(request.importer)
+        ? { path: request.path, namespace: 'seldom' }
+        : undefined,
     );
-    build.onLoad({ filter: /.*/, namespace: 'seldom' }, ({ path }) => ({ contents: seldom[path] ?? '' }));
+    build.onLoad({ filter: /.*/, namespace: 'seldom' }, ({ path }) => ({ contents: redisStubs[path] ?? '' }));
     build.onLoad({ filter: /[\\/]@ioredis[\\/]commands[\\/].*\.json$/ }, async ({ path }) => ({
       contents: `module.exports = JSON.parse(${JSON.stringify(await readFile(path, 'utf8'))});`,
     }));
     build.onLoad({ filter: /[\\/]ioredis[\\/]built[\\/]utils[\\/]Commander\.js$/ }, async ({ path }) => {
       const source = await readFile(path, 'utf8');
       const adding = 'commands.forEach(';
-      if (!source.includes(adding)) throw new Error(`${path} has another way to add its commands.`);
-      // For each of 500 methods V8 copies the list of those before, but not where one was deleted.
+      if (!source.includes(adding))
+        throw new Error(`${path} no longer registers its commands as expected. Update the light-redis plugin.`);
+      // V8 copies the property list for each of the 500 methods added, unless a property has been deleted from the
+      // object.
       const first = 'Commander.prototype.a = Commander.prototype.b = 0; delete Commander.prototype.a;';
       return { contents: source.replace(adding, `${first} delete Commander.prototype.b; ${adding}`) };
     });
   },
 };
 
-/** mysql2 without Amazon's certificates. Its tables of encodings stay: it reads the names of columns with them. */
+/**
+ * Excludes the AWS certificates from mysql2. The encoding tables stay because they are needed to decode column names.
+ */
 const lightMySql: Plugin = {
   name: 'light-mysql',
   setup(build) {
@@ -135,7 +152,7 @@ const lightMySql: Plugin = {
   },
 };
 
-/** What speaks to MariaDB is as large as all the rest of a client, and few need it: it has a file of its own. */
+/** Moves the MariaDB driver to a separate bundle. It is as large as the rest of the client, and few labs need it. */
 const mySqlApart: Plugin = {
   name: 'mysql-apart',
   setup(build) {
@@ -160,7 +177,10 @@ const extension: BuildOptions = {
   define: { 'import.meta.dirname': '__dirname', 'import.meta.filename': '__filename' },
 };
 
-/** The lab process, the command line and the clients; what several of them need is in chunks beside them. */
+/**
+ * The lab and Inspector processes, the CLI and their supporting scripts. Shared code is split into chunks in the same
+ * folder.
+ */
 const programs: BuildOptions = {
   ...common,
   ...oldestNode,
@@ -179,7 +199,7 @@ const programs: BuildOptions = {
   splitting: true,
   platform: 'node',
   banner: {
-    // CommonJS dependencies in an ES module still expect these three.
+    // CommonJS dependencies bundled into an ES module still need these three variables.
     js: [
       "import { createRequire as bundleCreateRequire } from 'node:module';",
       'const require = bundleCreateRequire(import.meta.url);',
@@ -189,11 +209,14 @@ const programs: BuildOptions = {
   },
 };
 
-/** A client. Not as ES modules, which load all that a module of Node offers when they import one thing of it. */
+/**
+ * The client process. It is CommonJS because an ES import of a built-in module loads everything that the module
+ * exports.
+ */
 const client: BuildOptions = {
   ...common,
   ...oldestNode,
-  // The fewer lines, the sooner V8 knows the line of a command.
+  // V8 finds a command's source line faster when the bundle has fewer lines.
   minifySyntax: true,
   minifyWhitespace: true,
   entryPoints: {
@@ -233,7 +256,7 @@ const webview: BuildOptions = {
   define: { 'process.env.NODE_ENV': production ? '"production"' : '"development"' },
 };
 
-/** Clients run these files as they are, and people read them: no bundling. */
+/** Copies lab and pattern sources without bundling them, because clients run them directly and users read them. */
 async function copySources(): Promise<void> {
   const wanted = (file: string): boolean => !basename(file).startsWith('.');
   for (const folder of ['labs', 'patterns']) {
@@ -247,7 +270,7 @@ async function copySources(): Promise<void> {
   await writeFile(join(dist, 'package.json'), `${JSON.stringify(about)}\n`);
 }
 
-/** In a process of its own, so that a watching build never sees a stale module. */
+/** Runs the generators in child processes, so that watch mode never uses a stale module. */
 async function writeCatalogue(): Promise<void> {
   const run = promisify(execFile);
   await Promise.all([
@@ -256,7 +279,7 @@ async function writeCatalogue(): Promise<void> {
   ]);
 }
 
-/** Removes what an earlier build left; the folder itself stays, as programs of it may be running. */
+/** Removes stale output from earlier builds. Keeps the folder itself, because programs may be running from it. */
 async function removeStale(results: readonly BuildResult[]): Promise<void> {
   const made = new Set(results.flatMap(({ metafile }) => Object.keys(metafile?.outputs ?? {})));
   for await (const file of glob('dist/{*.*js,*.map,webview/*}', { cwd: root })) {
@@ -287,7 +310,7 @@ async function keepBuilding(): Promise<void> {
   const announce: Plugin = {
     name: 'announce',
     setup(build) {
-      // The words that the background task in .vscode/tasks.json waits for.
+      // The background task in .vscode/tasks.json matches these messages.
       build.onStart(() => {
         if (building++ === 0) console.log('[watch] build started');
       });
@@ -314,7 +337,7 @@ const started = performance.now();
 try {
   await buildOnce();
 } catch (error) {
-  // esbuild has printed its own errors, with the lines of the source.
+  // esbuild has already printed its errors, with source lines.
   if (!(error instanceof Error && 'errors' in error)) throw error;
   process.exit(1);
 }

@@ -1,4 +1,7 @@
-/** `npm run golden`: writes the golden files anew, with the words that verdicts have now, and the manual's tables. Read the diff before you commit it. */
+/**
+ * `npm run golden` regenerates the golden verdict files and the tables in the manual. Review the diff before committing
+ * it.
+ */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { root } from './setup/project-paths.ts';

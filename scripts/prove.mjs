@@ -1,4 +1,7 @@
-/** `npm run prove`: the full test suite. Suite names and lab IDs select a part: `npm run prove -- search redis-lock`. */
+/**
+ * `npm run prove` runs the full test suite. Pass suite names and lab IDs to run a subset: `npm run prove -- search
+ * redis-lock`.
+ */
 import { bootstrap } from './bootstrap.mjs';
 
 process.env.DISTRIBUTED_LAB_PROVE = '1';

@@ -1,7 +1,7 @@
 /**
- * `npm run record [-- <lab>…]` records the runs that unit tests check: each scene with each client and sample answer, on real
- * servers. It skips recordings that are up to date, then writes the golden files. An unexpected verdict is never retried: the
- * script prints the path of its history and exits with code 1.
+ * `npm run record [-- <lab>…]` records the runs that unit tests check: each scene with each client and sample solution,
+ * on real servers. It skips recordings that are up to date, then writes the golden files. A run with an unexpected
+ * verdict is never retried. The script prints the path of its history and exits with code 1.
  */
 import { globSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,7 +23,10 @@ if (labs.length < named.length) exitWithUsage('record [-- <lab>…]', all);
 const failures: string[] = [];
 let runCount = 0;
 
-/** Records a client or an answer until its first unexpected verdict. Returns the runs whose recordings are to be kept. */
+/**
+ * Records a client or a sample solution, stopping at the first unexpected verdict. Returns the runs whose recordings
+ * should be kept.
+ */
 async function recordCode(bench: SessionContext, lab: Lab, code: Code): Promise<Run[]> {
   for (let run = firstStaleRun(lab, code); run; run = firstStaleRun(lab, code)) {
     if (!(await record(bench, lab, run))) return runsOf(lab, code);
@@ -38,7 +41,7 @@ function firstStaleRun(lab: Lab, code: Code): Run | undefined {
   return runsOf(lab, code).find(({ isCurrent }) => !isCurrent);
 }
 
-/** Returns whether the verdict was the expected one. Only then is the recording saved. */
+/** Runs a scene and saves the recording if the verdict is as expected. Returns whether it was saved. */
 async function record({ session, signal }: SessionContext, lab: Lab, run: Run): Promise<boolean> {
   const { code, scene } = run;
   const client = code.kind === 'client' ? code.id : mine;
@@ -46,7 +49,7 @@ async function record({ session, signal }: SessionContext, lab: Lab, run: Run): 
     retryInfrastructureFailures(() => session.runInBackground({ scene: scene.id, client, mine: own }, signal)),
   );
   const { outcome, reason = '', name = reason, sentence } = verdict;
-  // An abort detects a wrong answer only if the code was called and caused the abort.
+  // An abort counts as detecting an incorrect solution only if the solution was called and caused the abort.
   const wasCalled = readFileSync(file, 'utf8').includes('"type":"invoke"');
   const isExpected = wasCalled && isAsClaimed(run, outcome) && (outcome !== 'aborted' || isFailure(verdict));
   const line = `${lab.id} · ${scene.id} · ${code.id} · ${outcome} ${name} · ${(duration / 1000).toFixed(1)} s`;

@@ -1,8 +1,9 @@
 /**
- * `npm run test:places -- <lab> [--seconds 60] [--brief] [file…]` runs the fault search on the given files, or on a lab's solution,
- * reference and answers, and prints the injection points at which each fails. `--brief` skips random schedules and stops at the
- * first failure. Files in a `wrong` or `searched` folder must fail and all others must pass; otherwise the exit code is 1.
- * The word `reference` stands for the lab's reference.
+ * `npm run test:places -- <lab> [--seconds 60] [--brief] [file…]` runs the fault search on the given files, or on a
+ * lab's solution, reference and sample solutions, and prints the injection points at which each fails. `--brief` skips
+ * random schedules and stops at the first failure. Files in a `wrong` or `searched` folder must fail and all others
+ * must pass; otherwise the exit code is 1.
+ * Pass `reference` instead of a file to search the lab's reference client.
  */
 import { basename, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -35,7 +36,7 @@ function caseOf(name: string): SearchCase {
   return { id: basename(file), kind: /[/\\](wrong|searched)[/\\]/.test(file) ? 'wrong' : 'right', file };
 }
 
-/** The counts of a search, and a line for each fault case that ran and did not pass. */
+/** Returns a summary line, followed by a line for each fault case that ran and did not pass. */
 function detailsOf({ places = [], tries, ms, orders }: SearchResult): string[] {
   const counts = Object.entries(countOutcomes(places)).flatMap(([name, count]) =>
     count > 0 ? `, ${count} ${name}` : [],
@@ -56,7 +57,7 @@ await withLab(lab, async (bench) => {
     const { result, lines } = await runSearch(bench, lab, code, limits);
     const isExpected = result.found === (code.kind === 'wrong');
     if (!isExpected) process.exitCode = 1;
-    const outcome = result.found ? (result.verdict.name ?? result.verdict.reason) : 'held';
+    const outcome = result.found ? (result.verdict.name ?? result.verdict.reason) : 'passed';
     console.log([`${isExpected ? '✓' : '✗'} ${code.id}: ${outcome}`, ...lines, ...detailsOf(result)].join('\n      '));
   }
 });

@@ -1,4 +1,4 @@
-/** `npm start`: installs what is missing, builds, and opens VS Code with the extension in it. */
+/** `npm start` installs missing dependencies, builds the extension and opens it in VS Code. */
 import { bootstrap } from './bootstrap.mjs';
 
 await bootstrap('start.ts');

@@ -1,4 +1,4 @@
-/** What `npm start` does once the dependencies are there. */
+/** The main part of `npm start`, which runs after the npm dependencies are installed. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { checkLocale } from '../src/cli/arguments/locale.ts';
@@ -18,11 +18,14 @@ import { type InstalledRuntimes, installedRuntimes, packagesOf } from './setup/s
 import { provideExtension } from './setup/vsix.ts';
 
 const next = text(
-  'In VS Code press F1, type "Distributed Lab: Start a Lab…" and choose a lab.',
+  'In VS Code, press F1, type "Distributed Lab: Start a Lab…" and choose a lab.',
   '在 VS Code 中按 F1，输入“Distributed Lab: 开始实验…”（英文界面里是 Start a Lab…），选择一个实验。',
 );
 
-/** Labs need a container engine or servers: where there is neither, servers are the smaller thing to install. */
+/**
+ * Ensures that labs have a container engine or local servers. If neither is available, installs the servers, which are
+ * smaller.
+ */
 async function provideRuntime(): Promise<void> {
   const found = await installedRuntimes();
   if (found.containers) return;
@@ -31,25 +34,25 @@ async function provideRuntime(): Promise<void> {
     await provideConsul();
   } catch (error) {
     interrupted.throwIfAborted();
-    // One lab needs it, and says so.
+    // Not fatal: the labs that need Consul report that it is missing.
     printMessage(error instanceof Error ? error.message : String(error));
   }
 }
 
 async function provideServers(found: InstalledRuntimes): Promise<void> {
   if (await mayInstall()) {
-    const title = text('Installing the servers that labs need', '安装实验所需的服务器');
+    const title = text('Installing servers for the labs', '安装实验所需的服务器');
     try {
       await unlockSudo();
       return await step(title, (detail) => install(packagesOf(found), detail));
     } catch (error) {
       interrupted.throwIfAborted();
-      // VS Code and a part of the labs are still of use.
+      // Not fatal: VS Code and some of the labs still work.
       printMessage(error instanceof Error ? error.message : String(error));
     }
   }
   const why = text(
-    'There is no container engine, and these servers are missing. Install them (or Docker or Podman) to run every lab:',
+    'No container engine is available, and the following servers are missing. To run every lab, install Docker, Podman or these servers:',
     '没有找到容器引擎，并且缺少以下服务器。请安装它们（或者 Docker、Podman），才能运行全部实验：',
   );
   printMessage(
@@ -57,7 +60,7 @@ async function provideServers(found: InstalledRuntimes): Promise<void> {
   );
 }
 
-/** Opens the person's own VS Code; false where it cannot run the extension. */
+/** Opens the user's own VS Code. Returns false if it cannot run the extension. */
 async function openDesktop(workspace: string): Promise<boolean> {
   const title = text('Opening VS Code', '打开 VS Code');
   try {
@@ -68,15 +71,15 @@ async function openDesktop(workspace: string): Promise<boolean> {
     console.log(
       say(
         text(
-          'This VS Code does not take the extension; opening one of our own.',
-          '这个 VS Code 无法安装本扩展，改用自带的 VS Code。',
+          'Could not install the extension in your VS Code. Starting VS Code for the browser instead.',
+          '无法在你的 VS Code 中安装本扩展，改用浏览器版 VS Code。',
         ),
       ),
     );
     return false;
   }
   console.log(
-    `\n${say(text(`The folder ${workspace} is open in VS Code.`, `已在 VS Code 中打开文件夹 ${workspace}。`))}\n${say(next)}`,
+    `\n${say(text(`Opened ${workspace} in VS Code.`, `已在 VS Code 中打开文件夹 ${workspace}。`))}\n${say(next)}`,
   );
   return true;
 }
@@ -94,14 +97,14 @@ async function openInBrowser(workspace: string, id: string): Promise<void> {
   ${say(text('Password', '密码'))}  ${password}
 
   ${say(next)}
-  ${say(text('Ctrl+C here ends it all.', '在这里按 Ctrl+C 结束全部程序。'))}
+  ${say(text('Press Ctrl+C in this terminal to stop VS Code and all labs.', '在此终端按 Ctrl+C 可停止 VS Code 和所有实验。'))}
 `);
   await served.ended;
   interrupted.throwIfAborted();
-  throw new Error('code-server has ended by itself.');
+  throw new Error('code-server exited unexpectedly. Run npm start to restart it.');
 }
 
-/** VS Code for the browser, and its Chinese, which it can do without. */
+/** Installs VS Code for the browser and, if possible, its Chinese language pack. */
 async function provideBrowserVsCode(): Promise<void> {
   await Promise.all([
     installCodeServer(),

@@ -1,4 +1,4 @@
-/** `npm test`: installs what is missing and runs every test. `npm test -- unit panel` runs only those suites. */
+/** `npm test` installs missing dependencies and runs the tests. `npm test -- unit panel` runs only the named suites. */
 import { bootstrap } from './bootstrap.mjs';
 
 await bootstrap('test.ts');

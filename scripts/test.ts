@@ -1,6 +1,6 @@
 /**
- * What `npm test` does once the dependencies are there: puts on the machine what the suites need, runs each stage as soon as
- * that is there, several side by side, and adds up.
+ * The main part of `npm test`, which runs after the npm dependencies are installed. Installs the suites' prerequisites,
+ * runs stages in parallel as their prerequisites become ready, and prints the totals.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { thisMachine } from '../src/engine/scheduling/concurrency-limit.ts';
@@ -25,7 +25,7 @@ sweepWhenInterrupted();
 
 const times: Time[] = [];
 const takeTurn = outputQueue((text) => process.stdout.write(text));
-// A test file keeps about half a processor busy.
+// Each test file uses about half a core.
 const laneOf = lanes(Math.min(2 * thisMachine.processors, 6), {
   count: 3,
   async isIdle() {

@@ -1,8 +1,8 @@
 /**
- * How long the extension takes to activate, by the extension host's own measure, in a real VS Code: loading its code and
- * running `activate`. It is activated once the host has settled, as by a person who clicks on the flask; at start-up all
- * extensions share one thread and the figure says more of the others. Needs the packaged extension (`npm run package`).
- * usage: npm run bench:activation [-- <times>]
+ * Measures the extension's activation time in a real VS Code, as reported by the extension host: loading the code plus
+ * running `activate`. The benchmark waits for the host to settle and then clicks the flask icon. During startup, all
+ * extensions share one thread, so the figure would mostly reflect the others. Run `npm run package` first.
+ * Usage: npm run bench:activation [-- <times>]
  */
 import { CodeServer } from '../../test/support/code-server.ts';
 import { launchChromium, Window } from '../../test/support/vscode.ts';
@@ -14,13 +14,13 @@ const browser = await launchChromium();
 try {
   const measured: number[] = [];
   for (let i = 0; i < times; i++) {
-    // High enough for the whole list: rows out of sight are not there.
+    // The list renders only visible rows, so the window must be tall enough to show them all.
     const window = await Window.open(browser, server.url, { height: 2400 });
     await window.ready();
     const row = (name: string) =>
       window.page.locator('.runtime-extensions-editor .monaco-list-row').filter({ hasText: name }).first();
     await window.command('Developer: Show Running Extensions');
-    // The last to be activated by itself, on 'onStartupFinished'.
+    // This is the last extension to activate automatically, on 'onStartupFinished'.
     await row('Merge Conflict').locator('.activation-time').waitFor();
     await window.page.keyboard.press('Escape');
     await window.openView();
@@ -32,7 +32,7 @@ try {
     console.log(`${i + 1}: ${ms} ms`);
     await window.close();
   }
-  console.log(`activation: median ${median(measured)} ms, worst ${Math.max(...measured)} ms of ${times}`);
+  console.log(`activation: median ${median(measured)} ms, max ${Math.max(...measured)} ms (n = ${times})`);
 } finally {
   await browser.close();
   await server.close();

@@ -11,13 +11,16 @@ import { median } from './statistics.ts';
 
 const names = process.argv.slice(2);
 const unknown = names.find((name) => !labs.some(({ id }) => id === name));
-if (unknown !== undefined) throw new Error(`There is no lab '${unknown}'.`);
+if (unknown !== undefined) throw new Error(`Unknown lab '${unknown}'.`);
 
 const key = 'lock:order-42';
 const clients = 50;
 const lease = 10_000_000;
 
-/** So many operations, acquire and release in turn by 50 clients; in the broken one a client near the end comes in too early. */
+/**
+ * Generates a history in which 50 clients take turns acquiring and releasing a lock. If `broken` is set, a client near
+ * the end acquires the lock while it is still held.
+ */
 function makeHistory(operations: number, broken: boolean): HistoryEvent[] {
   const events: HistoryEvent[] = [];
   let time = 0;
@@ -45,9 +48,10 @@ for (const operations of [40_000, 1_000_000]) {
       const began = process.hrtime.bigint();
       const { violation } = analyzeHolds(events, key);
       times.push(Number(process.hrtime.bigint() - began));
-      if ((violation !== undefined) !== broken) throw new Error('the checker is wrong about this history');
+      if ((violation !== undefined) !== broken)
+        throw new Error('The checker returned the wrong result for this history.');
     }
-    const what = `${operations.toLocaleString('en')} operations, ${broken ? 'broken' : 'valid'}`;
+    const what = `${operations.toLocaleString('en')} operations, ${broken ? 'with a violation' : 'valid'}`;
     console.log(`${what}: median ${formatDuration(median(times))}, first ${formatDuration(times[0] ?? 0)}`);
   }
 }

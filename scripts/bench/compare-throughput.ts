@@ -1,4 +1,7 @@
-/** Compares the throughput of several variants in short alternating batches, so that changes in machine load affect all alike. */
+/**
+ * Compares the throughput of several variants in short alternating batches, so that changes in machine load affect them
+ * equally.
+ */
 import { digits, median, printTable, quantile, timed } from './statistics.ts';
 
 export const batchSize = 500;
@@ -14,7 +17,7 @@ export interface Variant {
 
 interface Batch {
   readonly perSecond: number;
-  /** In milliseconds. */
+  /** Request latencies in milliseconds. */
   readonly latencies: readonly number[];
 }
 
@@ -44,7 +47,7 @@ export async function compareThroughput(
   return results;
 }
 
-/** Prints each variant's latency and median throughput, also relative to the first variant. */
+/** Prints each variant's latency, median throughput and throughput relative to the first variant. */
 export function printThroughput(results: readonly Result[], baseline: string, latencyDecimals: number): void {
   const rows = results.map(({ name, goal, batches }) => {
     const rates = batches.map(({ perSecond }) => perSecond);
@@ -57,5 +60,5 @@ export function printThroughput(results: readonly Result[], baseline: string, la
       ...[0.5, 0.99].map((share) => `${digits(quantile(latencies, share), latencyDecimals)} ms`),
     ];
   });
-  printTable(['', 'throughput', `of ${baseline}`, 'goal', 'median', 'p99'], rows);
+  printTable(['', 'throughput', `vs. ${baseline}`, 'goal', 'median', 'p99'], rows);
 }

@@ -1,11 +1,15 @@
 /**
- * What an idempotency key costs: `npm run bench:idempotency -- [--payments 5000] [--workers 8]`. New payments, each of a key
- * of its own, in one run: without the key, with it in a table or a column of the same Postgres, and with it in a Redis; first as the service's code
- * alone, then as requests over HTTP on the loopback, as they come to a service. In short goes, in turn, so that a machine
- * whose speed changes does so to all. Each payment has to be charged once, and the balances have to fit to the cent; else it
- * fails. The figure that counts is the throughput as a share of the same work without the key; the goal is for requests. A key
- * in the same Postgres is a statement before the payment and one after it: what two that do nothing cost is shown beside it. At
- * the end it counts what one payment needs, which is the same on every machine.
+ * Measures the overhead of idempotency keys.
+ * Usage: npm run bench:idempotency -- [--payments 5000] [--workers 8]
+ *
+ * Every payment is new and has a unique key. The variants use no key, a key table or key column in the same Postgres
+ * database, or a key in Redis. They are measured first as direct calls and then as HTTP requests over loopback, in
+ * short alternating batches so that changes in machine speed affect them equally. The benchmark fails unless every
+ * payment is charged exactly once and the balances match to the cent.
+ *
+ * The main result is throughput relative to the variant with no key. The goal applies to HTTP requests. A key table
+ * adds one statement before the payment and one after it, so a variant with two no-op statements is included for
+ * comparison. The last table shows the database work per payment, which does not depend on the machine.
  */
 import { createServer, request as open } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -34,13 +38,13 @@ type Pay = (key: string, payment: Payment) => Promise<Answer>;
 
 const goal = 0.9;
 const customers = 1000;
-/** Cents. */
-const wealth = 1_000_000_000;
+/** Initial balance of each account, in cents. */
+const initialBalance = 1_000_000_000;
 
-/** Room in each page for the next version of a row, so that no index grows. */
+/** The fill factor leaves room in each page for new row versions, so updates do not grow the index. */
 const content = `
 CREATE TABLE account (customer int PRIMARY KEY, balance bigint NOT NULL CHECK (balance >= 0)) WITH (fillfactor = 50);
-INSERT INTO account SELECT id, ${wealth} FROM generate_series(1, ${customers}) AS id;
+INSERT INTO account SELECT id, ${initialBalance} FROM generate_series(1, ${customers}) AS id;
 CREATE TABLE charge (
   id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, customer int NOT NULL REFERENCES account, amount bigint NOT NULL
 );
@@ -60,7 +64,7 @@ const keyedCharges: KeyedTable<Payment> = {
     );
     return { status: 201, body: { charge: rows[0]?.id, amount } };
   },
-  read: () => Promise.reject(new Error('each payment is a new one')),
+  read: () => Promise.reject(new Error('Unexpected duplicate: every payment should have a new key.')),
 };
 
 async function charge(session: Session, { customer, amount }: Payment): Promise<Answer> {
@@ -72,7 +76,7 @@ async function charge(session: Session, { customer, amount }: Payment): Promise<
   return { status: 201, body: { charge: rows[0]?.id, amount } };
 }
 
-/** A server that answers payments at `/<name>`, with the key in a header; what asks it for them keeps its connections. */
+/** Serves each variant at `/<name>`, with the key in a header, and returns clients that use keep-alive connections. */
 async function overHttp(services: Readonly<Record<string, Pay>>): Promise<{ by: typeof services; close(): void }> {
   const server = createServer(async (request, response) => {
     const body: Buffer[] = [];
@@ -84,7 +88,7 @@ async function overHttp(services: Readonly<Record<string, Pay>>): Promise<{ by: 
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
-  const asking = (name: string): Pay => {
+  const clientFor = (name: string): Pay => {
     const options = { host: '127.0.0.1', port, method: 'POST', path: `/${encodeURIComponent(name)}` };
     return (key, payment) =>
       new Promise((resolve, reject) => {
@@ -98,7 +102,7 @@ async function overHttp(services: Readonly<Record<string, Pay>>): Promise<{ by: 
       });
   };
   return {
-    by: Object.fromEntries(Object.keys(services).map((name) => [name, asking(name)])),
+    by: Object.fromEntries(Object.keys(services).map((name) => [name, clientFor(name)])),
     close: () => void server.close(),
   };
 }
@@ -112,7 +116,7 @@ async function newPayment(pay: Pay): Promise<void> {
   const payment = { customer: 1 + Math.floor(Math.random() * customers), amount: 1 + (keys % 100) };
   taken += payment.amount;
   const { status } = await pay(`key-${keys}`, payment);
-  if (status !== 201) throw new Error(`a new payment was answered ${status}`);
+  if (status !== 201) throw new Error(`A new payment returned status ${status} instead of 201.`);
 }
 
 async function compare(title: string, services: Readonly<Record<string, Pay>>, target?: number): Promise<void> {
@@ -123,17 +127,20 @@ async function compare(title: string, services: Readonly<Record<string, Pay>>, t
   }));
   const results = await compareThroughput(variants, load.payments, load.workers);
   process.stdout.write(`${title}: ${load.payments} new payments each, ${load.workers} at a time\n`);
-  printThroughput(results, 'without', 2);
+  printThroughput(results, 'no key', 2);
 }
 
-/** What a payment sends to Postgres and has it write, by one worker. @param sent how many statements were sent so far */
+/**
+ * Prints the Postgres round trips and WAL writes per payment, measured with a single worker.
+ * @param sent returns the number of statements sent so far
+ */
 async function count(
   services: Readonly<Record<string, Pay>>,
   database: TestDatabase,
   sent: () => number,
 ): Promise<void> {
   const written = async (): Promise<{ flushes: number; bytes: number }> => {
-    // It is the worker's session, which tells of its writes only now and then.
+    // This query reuses the worker's session, which otherwise reports its WAL statistics only periodically.
     await database.query('SELECT pg_stat_force_next_flush()');
     const { rows } = await database.query<{ flushes: number; bytes: number }>(
       'SELECT wal_sync::float8 AS flushes, wal_bytes::float8 AS bytes FROM pg_stat_wal',
@@ -150,19 +157,23 @@ async function count(
     const each = [statements, after.flushes - before.flushes, after.bytes - before.bytes].map((all) => all / batchSize);
     rows.push([name, ...each.map((value, i) => digits(value, i === 2 ? 0 : 1))]);
   }
-  process.stdout.write('One payment\n');
-  printTable(['', 'round trips', 'flushes to disk', 'bytes of WAL'], rows);
+  process.stdout.write('Per payment\n');
+  printTable(['', 'round trips', 'disk flushes', 'WAL bytes'], rows);
 }
 
-/** @throws Error when a payment was not charged once, or a cent is lost */
+/** @throws Error if a payment was not charged exactly once or the balances do not match. */
 async function audit(database: TestDatabase): Promise<void> {
   const { rows } = await database.query<{ charges: string; charged: string; left: string }>(
     'SELECT count(*) AS charges, sum(amount) AS charged, (SELECT sum(balance) FROM account) AS left FROM (SELECT amount FROM charge UNION ALL SELECT amount FROM keyed_charge) AS c',
   );
   const [{ charges, charged, left }] = rows as [(typeof rows)[number]];
-  const wrong = Number(charges) !== keys || Number(charged) !== taken || Number(left) !== customers * wealth - taken;
-  if (wrong) throw new Error(`${keys} payments of ${taken} cents; ${charges} charges of ${charged}, ${left} are left`);
-  process.stdout.write('each payment charged once, no cent lost\n');
+  const wrong =
+    Number(charges) !== keys || Number(charged) !== taken || Number(left) !== customers * initialBalance - taken;
+  if (wrong)
+    throw new Error(
+      `Expected ${keys} charges totaling ${taken} cents, but found ${charges} totaling ${charged}, with a remaining balance of ${left}.`,
+    );
+  process.stdout.write('Every payment was charged exactly once, and the balances match.\n');
 }
 
 const { values } = parseArgs({
@@ -198,15 +209,15 @@ try {
       return answer;
     });
   const services: Readonly<Record<string, Pay>> = {
-    'without a key': (_, payment) => plain(payment),
-    'key in the same Postgres': (key, payment) => inPostgres.answer(key, payment),
-    'key in the row of the charge': (key, payment) => answerByRow(database, keyedCharges, { key }, payment),
-    'key in a Redis': (key, payment) => inRedis.answer(key, payment),
-    'without a key, two empty statements more': (_, payment) => longer(payment),
+    'no key': (_, payment) => plain(payment),
+    'key table in the same Postgres': (key, payment) => inPostgres.answer(key, payment),
+    'key column in the charge row': (key, payment) => answerByRow(database, keyedCharges, { key }, payment),
+    'key in Redis': (key, payment) => inRedis.answer(key, payment),
+    'no key, plus two no-op statements': (_, payment) => longer(payment),
   };
-  await compare('The code alone', services);
+  await compare('Direct calls', services);
   const http = await overHttp(services);
-  await compare('As requests over HTTP', http.by, goal);
+  await compare('HTTP requests', http.by, goal);
   http.close();
   await count(services, database, () => sent);
   await audit(database);

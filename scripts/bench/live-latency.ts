@@ -1,11 +1,11 @@
 /**
- * How soon what a client does is on the screen, the whole way: ten client processes, a real Redis, the lab process, the
- * host's end of it in this process, and the panel in a real browser, at about 1,000 events a second. Told of the first run in
- * a page, which has yet to be compiled, and of the next.
- * usage: [CHROMIUM=/usr/bin/chromium] node scripts/bench/live-latency.ts
+ * Measures end-to-end latency from a client's event to the screen, at about 1,000 events per second. The setup consists
+ * of ten client processes, a real Redis, the lab process, the host-side code (in this process) and the panel in a real
+ * browser. It reports both the page's first run, before JIT compilation, and the next run.
+ * Usage: [CHROMIUM=/usr/bin/chromium] node scripts/bench/live-latency.ts
  *
- * A client stamps its events; the page tells when the frame that has them is painted. The clocks are the machine's. Messages
- * reach the page as JSON over a connection, as those of VS Code's extension host do.
+ * Clients timestamp their events, and the page reports when it paints the frame that contains them. Both use this
+ * machine's clock. Messages reach the page as JSON over a socket, as they do from VS Code's extension host.
  */
 
 import { fork } from 'node:child_process';
@@ -28,9 +28,9 @@ const browser = await PanelBrowser.start();
 const panel = await browser.open({ connects: true });
 const events: HistoryEvent[] = [];
 const arrivals: number[] = [];
-/** Zero of the run's clock, ms since 1970: the least that a message allows. */
+/** Start of the run in epoch milliseconds, estimated from the message with the lowest delay. */
 let zero = Number.POSITIVE_INFINITY;
-/** The run's header has come. */
+/** Whether the run's header has arrived. */
 let counting = false;
 
 function take(message: ViewMessage): void {
@@ -71,7 +71,7 @@ try {
   await lab.request({ method: 'snapshot' });
   await lab.request({ method: 'open', lab: 'busy' });
   await panel.page.evaluate('host.watch()');
-  await atRest();
+  await waitUntilIdle();
   await measure('first');
   await measure('next');
 } finally {
@@ -80,15 +80,18 @@ try {
   server.close();
 }
 
-/** A full Chromium goes on loading its own windows for seconds. An editor is long done with that when a scene is run. */
-async function atRest(): Promise<void> {
+/**
+ * Waits until the machine is idle. A full Chromium keeps loading its own windows for several seconds, whereas a real
+ * editor has finished loading long before a scene runs.
+ */
+async function waitUntilIdle(): Promise<void> {
   const idle = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;
   for (let second = 0; second < 60; second++) {
     const before = idle();
     await delay(1000);
     if (idle() - before > 900) return;
   }
-  throw new Error('The machine does not come to rest.');
+  throw new Error('The machine did not become idle within 60 s. Stop other work and try again.');
 }
 
 async function measure(which: string): Promise<void> {
@@ -109,11 +112,11 @@ async function measure(which: string): Promise<void> {
   console.log(
     `${which} run: ${events.length} events in ${seconds.toFixed(1)} s, ${frames - before.frames} frames painted, ${many} long tasks in the page`,
   );
-  console.log(`  from a client's stamp to the host:   ${latencySummary(toHost)}`);
-  console.log(`  from a client's stamp to the screen: ${latencySummary(toScreen)}`);
-  // What the monitor gives includes its own interval.
+  console.log(`  client event to host:   ${latencySummary(toHost)}`);
+  console.log(`  client event to screen: ${latencySummary(toScreen)}`);
+  // The monitor's readings include its own sampling interval.
   const blocked = [50, 99, 100].map(
     (share) => `p${share} ${Math.max(0, loop.percentile(share) / 1e6 - 5).toFixed(1)} ms`,
   );
-  console.log(`  the host's event loop was late by:   ${blocked.join(', ')}`);
+  console.log(`  host event loop delay:  ${blocked.join(', ')}`);
 }

@@ -1,7 +1,9 @@
 /**
- * Compares locks in one run: `npm run bench:locks -- [--rounds 5] [--only redis-queue-lock] [uncontended] [handover] [quorum]
- * [zookeeper]`, all parts and all locks unless some are named. Ratios within one run are to be compared, and nothing else: the
- * machine is what it is. A wake-up across cores costs more than one on the same: `taskset -c 0 npm run bench:locks`.
+ * Compares lock implementations. By default, it runs every part with every lock.
+ * Usage: npm run bench:locks -- [--rounds 5] [--only redis-queue-lock] [uncontended] [handover] [quorum] [zookeeper]
+ *
+ * Absolute times depend on the machine, so compare only ratios within one run. Waking a process on another core is
+ * slower than on the same core. To use a single core, run `taskset -c 0 npm run bench:locks`.
  */
 import { parseArgs } from 'node:util';
 import { contenders } from './locks/contenders.ts';

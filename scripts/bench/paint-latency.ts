@@ -8,7 +8,7 @@ export interface Painted {
   readonly frames: number;
 }
 
-/** The milliseconds from each timestamp to the first paint that includes its event. */
+/** Returns the time in milliseconds from each timestamp to the first paint that includes its event. */
 export function paintLatencies(stamps: readonly number[], seen: Painted['seen']): number[] {
   const latencies: number[] = [];
   for (const [count, at] of seen) for (const stamp of stamps.slice(latencies.length, count)) latencies.push(at - stamp);
@@ -17,5 +17,5 @@ export function paintLatencies(stamps: readonly number[], seen: Painted['seen'])
 
 export function latencySummary(values: readonly number[]): string {
   const at = (share: number): string => `${quantile(values, share).toFixed(1)} ms`;
-  return `p50 ${at(0.5)}, p90 ${at(0.9)}, p99 ${at(0.99)}, most ${at(1)}`;
+  return `p50 ${at(0.5)}, p90 ${at(0.9)}, p99 ${at(0.99)}, max ${at(1)}`;
 }

@@ -1,9 +1,9 @@
 /**
- * How soon the panel shows what happened, in a real browser.
- * usage: node scripts/bench/panel.ts [seconds]
+ * Measures the panel's event-to-screen latency in a real browser.
+ * Usage: node scripts/bench/panel.ts [seconds]
  *
- * Events are stamped in this process and reach the page in a batch a frame, as from the lab process. In the page, the number of
- * events in the picture is read once a frame is painted. The clocks of both are the machine's.
+ * This process timestamps events and sends one batch per frame, as the lab process does. After each paint, the page
+ * records how many events are in the timeline. Both use this machine's clock.
  */
 import { availableParallelism, loadavg } from 'node:os';
 import type { HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
@@ -12,7 +12,7 @@ import { viewOf } from '../../test/support/panel-views.ts';
 import { latencySummary, type Painted, paintLatencies } from './paint-latency.ts';
 
 const seconds = Number(process.argv[2] ?? 20);
-/** Events a second, and ms between two batches. */
+/** Events per second. `frame` is the interval between batches, in milliseconds. */
 const rate = 1000;
 const frame = 16;
 const processes = ['A', 'B', 'C'];
@@ -30,7 +30,7 @@ const header: RunHeader = {
   services: [{ id: 'redis', kind: 'redis', version: '8.4.0' }],
 };
 
-/** Events of clients that ask for a lock; every tenth time one gets it. */
+/** Generates events for clients that are trying to acquire a lock. Every tenth attempt succeeds. */
 function* events(): Generator<(time: number) => HistoryEvent> {
   let index = 0;
   for (let op = 0; ; op++) {
@@ -63,14 +63,14 @@ try {
   await browser.close();
 }
 
-/** What this machine does at best at this moment: frames of a page on which nothing happens. */
+/** Measures the frame rate of an idle page, which is the best this machine can do under its current load. */
 async function idle(from: PanelBrowser): Promise<string> {
   const panel = await from.open();
   await panel.page.evaluate('host.watch()');
   await new Promise((resolve) => setTimeout(resolve, 3000));
   const { frames } = await panel.page.evaluate<Painted>('host.painted()');
   await panel.close();
-  return `${availableParallelism()} cores, load ${loadavg()[0]?.toFixed(1)}; an idle page paints ${(frames / 3).toFixed(0)} frames a second`;
+  return `${availableParallelism()} cores, load ${loadavg()[0]?.toFixed(1)}; an idle page paints ${(frames / 3).toFixed(0)} frames per second`;
 }
 
 async function latency(from: PanelBrowser): Promise<string> {
@@ -88,7 +88,7 @@ async function latency(from: PanelBrowser): Promise<string> {
     const due = Math.floor((now() / 1000) * rate) - stamps.length;
     const batch: HistoryEvent[] = [];
     for (let i = 0; i < due; i++) {
-      // An event is stamped when it happens: evenly over the time since the last batch.
+      // Spread the timestamps evenly over the time since the last batch, as real events would be.
       const time = (stamps.length / rate) * 1e9;
       stamps.push(performance.timeOrigin + began + (stamps.length / rate) * 1000);
       const make = source.next().value;
@@ -102,9 +102,9 @@ async function latency(from: PanelBrowser): Promise<string> {
   const { seen, longTasks, frames } = await panel.page.evaluate<Painted>('host.painted()');
   await panel.close();
   return [
-    `${stamps.length} events in ${seconds} s, ${frames} frames painted (${(frames / seconds).toFixed(0)} a second)`,
-    `from an event's stamp to the screen: ${latencySummary(paintLatencies(stamps, seen))}`,
-    `long tasks (over 50 ms): ${longTasks.length}${longTasks.length > 0 ? `, the longest ${Math.max(...longTasks).toFixed(0)} ms` : ''}`,
+    `${stamps.length} events in ${seconds} s, ${frames} frames painted (${(frames / seconds).toFixed(0)} per second)`,
+    `event to screen: ${latencySummary(paintLatencies(stamps, seen))}`,
+    `long tasks (over 50 ms): ${longTasks.length}${longTasks.length > 0 ? `, max ${Math.max(...longTasks).toFixed(0)} ms` : ''}`,
   ].join('\n');
 }
 
@@ -122,5 +122,5 @@ async function snapshot(from: PanelBrowser): Promise<string> {
   };
   const took = await panel.page.evaluate<number>(`host.timeToPaint(${JSON.stringify(message)}, ${all.length})`);
   await panel.close();
-  return `a snapshot of ${all.length} events is on screen after ${took.toFixed(0)} ms`;
+  return `snapshot of ${all.length} events painted in ${took.toFixed(0)} ms`;
 }

@@ -1,4 +1,7 @@
-/** How a search grows with the commands of the code: a Redis lock's solution, with more and more of them in its release. */
+/**
+ * Measures how the fault search scales with the number of commands, by adding commands to `release` in the Redis lock
+ * solution.
+ */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,11 +25,11 @@ try {
     await writeFile(file, solution.replace(release, `$&${'await redis.exists(key).catch(() => {});\n'.repeat(more)}`));
     const limits = { seconds: 600, seed: 1, extent: 'brief' } as const;
     const result = await session.search({ client: mine, mine: file }, limits, never, () => {});
-    if (result.found) throw new Error(`With ${more} commands more it broke: ${result.verdict.sentence.en}`);
+    if (result.found) throw new Error(`The solution failed with ${more} extra commands: ${result.verdict.sentence.en}`);
     const { places = [], orders, tries, ms } = result;
-    const tried = `${places.length} places, ${countOutcomes(places).trials} trials, ${orders?.all} orders`;
-    const runs = `${tries} runs in ${Math.round(ms / 1000)} s, ${((1000 * tries) / ms).toFixed(1)} a second`;
-    console.log(`${String(more).padStart(2)} commands more: ${tried}; ${runs}`);
+    const tried = `${places.length} injection points, ${countOutcomes(places).trials} fault cases, ${orders?.all} interleavings`;
+    const runs = `${tries} runs in ${Math.round(ms / 1000)} s, ${((1000 * tries) / ms).toFixed(1)} per second`;
+    console.log(`${String(more).padStart(2)} extra commands: ${tried}; ${runs}`);
   }
 } finally {
   await session.close();

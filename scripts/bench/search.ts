@@ -1,6 +1,7 @@
 /**
- * Counts how many runs a search plays in a minute, and what one costs: `npm run bench:search [seconds] [lab…]`. The same is
- * measured of the commit before runs went side by side, in turn with it, so that both have the same machine. Then `search-scaling.ts`.
+ * Measures the fault search's runs per minute and CPU time per run, then runs `search-scaling.ts`. The baseline is a
+ * commit whose search runs sequentially. The two versions alternate so that they see the same machine load.
+ * Usage: npm run bench:search [seconds] [lab…]
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
@@ -13,13 +14,13 @@ const usual = ['redis-lock', 'saga', 'zk-sequential-lock'];
 const rounds = 2;
 
 interface Measured {
-  /** Schedules a minute. */
+  /** Schedules per minute. */
   readonly rate: number;
-  /** Processor time of a schedule, s: of clients, servers and the lab process. */
+  /** CPU seconds per schedule, including clients, servers and the lab process. */
   readonly cost: number;
 }
 
-/** A checkout of the commit, built. */
+/** Checks out a commit in a temporary worktree that shares this checkout's dependencies. */
 function checkOut(commit: string): string {
   const folder = mkdtempSync(join(tmpdir(), 'distributed-lab-bench-'));
   execFileSync('git', ['worktree', 'add', '--detach', '--force', folder, commit], { cwd: root, stdio: 'ignore' });
@@ -31,7 +32,10 @@ function build(folder: string): void {
   execFileSync(process.execPath, ['scripts/build.ts', '--production'], { cwd: folder, stdio: 'ignore' });
 }
 
-/** Has code searched for so many seconds. What a shell's `times` says of its children has all that they waited for. */
+/**
+ * Runs a fault search for the given time. The shell's `times` reports the CPU time of its children, including all
+ * descendants that they waited for.
+ */
 function measure(folder: string, lab: string, client: string, seconds: number): Measured {
   const call = [join(folder, 'dist', 'dlab.mjs'), 'break', lab, '--client', client, '--seed', '1'];
   const args = ['-c', '"$@"; times', 'sh', process.execPath, ...call, '--seconds', `${seconds}`, '--json'];
@@ -53,7 +57,7 @@ const labs = named.length > 0 ? named.map(String) : usual;
 const old = checkOut(before);
 try {
   for (const folder of [old, root]) build(folder);
-  console.log(`${availableParallelism()} processors; schedules a minute, and processor time of one`);
+  console.log(`${availableParallelism()} cores; schedules per minute and CPU time per schedule`);
   for (const [lab, whose] of labs.flatMap((one) =>
     (['reference', 'learner'] as const).map((code) => [one, code] as const),
   )) {
@@ -65,10 +69,12 @@ try {
       now.push(measure(root, lab, client, Number(seconds)));
     }
     const of = (all: readonly Measured[], what: keyof Measured): number => median(all.map((each) => each[what]));
-    const told = (all: readonly Measured[]): string =>
+    const format = (all: readonly Measured[]): string =>
       `${of(all, 'rate').toFixed(0).padStart(4)} at ${of(all, 'cost').toFixed(2)} s`;
     const gain = (of(now, 'rate') / of(then, 'rate')).toFixed(1);
-    console.log(`${lab.padEnd(20)} ${whose.padEnd(10)} ${before} ${told(then)}   now ${told(now)}   ${gain} × as many`);
+    console.log(
+      `${lab.padEnd(20)} ${whose.padEnd(10)} ${before} ${format(then)}   current ${format(now)}   ${gain}× speedup`,
+    );
   }
   const env = { ...process.env, DISTRIBUTED_LAB_CLIENTS: 'built' };
   execFileSync(process.execPath, [join(import.meta.dirname, 'search-scaling.ts')], { env, stdio: 'inherit' });

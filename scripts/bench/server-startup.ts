@@ -1,6 +1,7 @@
 /**
- * Times how long the servers of labs take until they answer, and says what memory they have then:
- * `npm run bench:start [containers|processes]…`; medians of three, on every runtime that this machine has.
+ * Measures how long lab servers take to become ready, and their memory use at that point. Reports the median of three
+ * rounds, by default on every available runtime.
+ * Usage: npm run bench:start [containers|processes]…
  */
 import { execFileSync } from 'node:child_process';
 import { labs } from '../../src/labs/index.ts';
@@ -14,13 +15,13 @@ import { median } from './statistics.ts';
 const rounds = 3;
 const options = { signal: new AbortController().signal, progress: () => {}, log: () => {} };
 
-/** The servers of a kind: one, or as many as a lab has where none stands alone. */
+/** Returns the server IDs to start: a single server, or a whole group if labs use this kind only in groups. */
 function membersOf(kind: ServerKind): string[] {
   const used = labs.flatMap(({ services }) => services).filter((service) => service.kind === kind);
   return used.every(({ group }) => group) ? [...new Set(used.map(({ id }) => id))] : [kind];
 }
 
-/** Resident memory of the processes that this one has started, MB. */
+/** Returns the total resident memory of this process's children, in MB. */
 function resident(): number {
   const rows = execFileSync('ps', ['-A', '-o', 'ppid=,rss=,comm='], { encoding: 'utf8' }).split('\n');
   const own = rows
@@ -29,7 +30,7 @@ function resident(): number {
   return own.reduce((sum, [, kilobytes]) => sum + Number(kilobytes) / 1024, 0);
 }
 
-/** From the call to the last answer. */
+/** Starts the servers and measures the time until all of them are ready. */
 async function timeStart(settings: Settings, kinds: readonly ServerKind[]): Promise<{ ms: number; megabytes: number }> {
   const runtime = await chooseRuntime(settings, { window: 'bench' });
   try {
@@ -46,11 +47,11 @@ async function timeStart(settings: Settings, kinds: readonly ServerKind[]): Prom
   }
 }
 
-/** Rounds in turn, so that what else the machine does is shared by all of them. */
+/** Interleaves the cases so that other load on the machine affects them equally. */
 async function bench(runtime: RuntimeKind): Promise<void> {
   const settings = parseSettings({ runtime, images: standInImages });
   const cases = [...allKinds.map((kind) => [kind]), commonKinds];
-  // The first start prepares data, fetches jars and loads the libraries.
+  // The first start initializes data, downloads JARs and loads libraries.
   await timeStart(settings, allKinds);
   const results = cases.map(() => [] as Awaited<ReturnType<typeof timeStart>>[]);
   for (let round = 0; round < rounds; round += 1) {
@@ -68,8 +69,8 @@ async function bench(runtime: RuntimeKind): Promise<void> {
   }
 }
 
-const asked = process.argv.slice(2) as RuntimeKind[];
-for (const runtime of asked.length > 0 ? asked : (['processes', 'containers'] as const)) {
+const requested = process.argv.slice(2) as RuntimeKind[];
+for (const runtime of requested.length > 0 ? requested : (['processes', 'containers'] as const)) {
   try {
     await bench(runtime);
   } catch (error) {

@@ -7,7 +7,7 @@ export async function timed(work: () => Promise<unknown>, times = 1): Promise<nu
   return performance.now() - began;
 }
 
-/** The value below which a share of all lies; NaN of none. */
+/** Returns the quantile at `share` (0 to 1), or NaN if there are no values. */
 export function quantile(values: readonly number[], share: number): number {
   const sorted = values.toSorted((a, b) => a - b);
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN;
@@ -18,7 +18,7 @@ export function median(values: readonly number[]): number {
 }
 
 /**
- * Jain's index of fairness: 1 when all have got the same, 1/n when one has got all.
+ * Returns Jain's fairness index: 1 if all shares are equal, and 1/n if one participant gets everything.
  * Source: R. Jain, D. Chiu, W. Hawe, "A Quantitative Measure of Fairness and Discrimination", DEC TR-301, 1984.
  */
 export function fairness(shares: readonly number[]): number {
@@ -27,7 +27,7 @@ export function fairness(shares: readonly number[]): number {
   return squares === 0 ? Number.NaN : sum ** 2 / (shares.length * squares);
 }
 
-/** A row of a table, the first column to the left and all others to the right. */
+/** Formats a table row, with the first column left-aligned and the rest right-aligned. */
 function row(cells: readonly string[], widths: readonly number[]): string {
   return cells.map((cell, i) => (i === 0 ? cell.padEnd(widths[i] ?? 0) : cell.padStart(widths[i] ?? 0))).join('  ');
 }

@@ -1,10 +1,14 @@
 /**
- * Compares the transactions' patterns in one run: `npm run bench:transactions -- [--transfers 10000] [--workers 8]
- * [--only two-phase-commit]`. Each moves so many transfers from accounts in one Postgres to accounts in another. Money has
- * to be conserved to the cent, and nothing may be open 10 s later; else it fails. The figure that counts is the throughput as
- * a share of that of the same two changes as two plain commits (BEGIN, the change, COMMIT, both at once), measured in
- * turn with the others. Services are called in this process, without HTTP: it is the databases' work that is compared. Every
- * statement with values is prepared once in each session, also for the plain commits.
+ * Compares the distributed transaction patterns.
+ * Usage: npm run bench:transactions -- [--transfers 10000] [--workers 8] [--only two-phase-commit]
+ *
+ * Each pattern transfers money from accounts on one Postgres server to accounts on another. The benchmark fails unless
+ * the balances match to the cent and all remaining work finishes within 10 s.
+ *
+ * The main result is throughput relative to a baseline that makes the same two updates in two parallel, uncoordinated
+ * transactions (BEGIN, UPDATE, COMMIT). The baseline and the patterns run in alternating batches. Services are called
+ * in-process, without HTTP, to isolate the database work. Every parameterized statement is prepared once per session,
+ * including in the baseline.
  */
 import { parseArgs } from 'node:util';
 import { Bank } from './transactions/bank.ts';
@@ -32,7 +36,7 @@ const { values } = parseArgs({
     only: { type: 'string', multiple: true },
   },
 });
-/** A part of its own: the relay of the message table, by itself. */
+/** Name of the separate benchmark for the outbox relay. */
 const relay = 'outbox-relay';
 const load = { transfers: Number(values.transfers), workers: Number(values.workers) };
 const names = [...Object.keys(patterns), relay];
@@ -44,18 +48,18 @@ if (!counts || wanted.some((name) => !names.includes(name))) {
   );
   process.exit(2);
 }
-/** In servers of its own. */
-async function inWorld(use: (world: Bank) => Promise<void>): Promise<void> {
-  const world = new Bank();
+/** Runs a benchmark on fresh servers. */
+async function withBank(use: (bank: Bank) => Promise<void>): Promise<void> {
+  const bank = new Bank();
   try {
-    await world.start();
-    await use(world);
+    await bank.start();
+    await use(bank);
   } finally {
-    await world.close();
+    await bank.close();
   }
 }
 
 const chosen = wanted.flatMap((name) => patterns[name] ?? []);
-if (chosen.length > 0) await inWorld((world) => measure(world, [plain, bare, ...chosen], load));
-if (wanted.includes(relay)) await inWorld(measureRelay);
+if (chosen.length > 0) await withBank((bank) => measure(bank, [plain, bare, ...chosen], load));
+if (wanted.includes(relay)) await withBank(measureRelay);
 process.exit(0);

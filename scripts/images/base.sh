@@ -1,6 +1,6 @@
 #!/bin/sh
-# What the packages' own scripts would do, as far as the servers need it: packages are unpacked here and not installed.
-# usage: base.sh <folder of the root file system>
+# Performs the post-install steps that the servers need, because their packages are only extracted, not installed.
+# usage: base.sh <root file system folder>
 set -e
 cd "$1"
 

@@ -1,4 +1,4 @@
-/** The scene `lost-reply` once more, with a lease that outlasts the time that a library waits for an answer. */
+/** A variant of the `lost-reply` scene whose lease is longer than the libraries' response timeouts. */
 import { checkLock } from '../../src/checkers/locks/granted-and-released.ts';
 import { checkSelfWait } from '../../src/checkers/locks/waiting/waiting-for-own-lock.ts';
 import type { Scene } from '../../src/course/lab.ts';
@@ -6,30 +6,30 @@ import { clients } from '../../src/engine/processes/process-spec.ts';
 import { type Text, text } from '../../src/protocol/text.ts';
 
 const key = 'lock:order-42';
-/** ms; the longest such time is Redisson's, 3 s. */
+/** Lease duration in milliseconds. The longest response timeout is Redisson's, at 3 s. */
 const lease = 8000;
-/** ms */
+/** Duration of the client's work, in milliseconds. */
 const task = 400;
 
 type TitledScene = Scene & { readonly title: Text };
 
-/** The scenes that libraries run in addition to those of the lab. */
+/** Returns the scenes that libraries run in addition to the lab's own. */
 export const extraScenesOf = (lab: string): TitledScene[] => (lab === 'redis-lock' ? [longLease] : []);
 
 const longLease: TitledScene = {
   id: 'long-lease',
-  title: text('The same with a lease of 8 s', '同上，租约 8 秒'),
+  title: text('Lost response, 8 s lease', '同上，租约 8 秒'),
   watch: [key],
   processes: clients('lock', 'A'),
   expect: {},
   async run(stage) {
     const a = stage.client('A');
-    const asking = a.invoke('acquire', key, lease);
-    await stage.loseGrant(asking, 'redis', key);
-    await asking.ok();
+    const acquiring = a.invoke('acquire', key, lease);
+    await stage.loseGrant(acquiring, 'redis', key);
+    await acquiring.ok();
     await a.invoke('work', key, task).ok();
     await a.invoke('release', key).ok();
-    // Meanwhile Redis can say whether the lock is free.
+    // Allow time for Redis to report whether the lock is free.
     await a.invoke('work', key, task).ok();
   },
   check: (events) => checkLock(events, key, checkSelfWait),

@@ -1,13 +1,13 @@
-/** What came of libraries in the scenes, as tables of docs/libraries.md and its Chinese twin. */
+/** Formats the results of third-party libraries as tables for docs/libraries.md and its Chinese translation. */
 import type { Verdict } from '../../src/protocol/history.ts';
 import { countOutcomes, describePoint, type PointResult } from '../../src/protocol/injection-results.ts';
 import { caseLabels } from '../../src/protocol/published-faults.ts';
 import { type Language, type Text, text } from '../../src/protocol/text.ts';
 import { replaceSection, table, updateFile } from '../generate/generated-sections.ts';
 
-/** A library in a scene. */
+/** One library's result in one scene. */
 export interface Cell extends Pick<Verdict, 'outcome' | 'sentence' | 'cause'> {
-  /** So many of the plays ended so; the others ended better. */
+  /** Number of runs with this outcome. The other runs had better outcomes. */
   readonly alike: number;
   readonly runs: number;
 }
@@ -15,7 +15,7 @@ export interface Cell extends Pick<Verdict, 'outcome' | 'sentence' | 'cause'> {
 export interface Result {
   readonly title: string;
   readonly version: string;
-  /** By the scene's id. */
+  /** Results keyed by scene ID. */
   readonly scenes: Readonly<Record<string, Cell>>;
   readonly places: readonly PointResult[];
 }
@@ -23,18 +23,18 @@ export interface Result {
 type Titles = readonly { readonly id: string; readonly title: Text }[];
 
 const signs = { holds: '✓', violated: '✗', unknown: '?', aborted: '!' } as const;
-const words = {
-  library: text('library', '库'),
-  version: text('version', '版本'),
-  places: text('places', '逐处攻击'),
-  place: text('place, and what befell it', '位置和故障'),
-  scene: text('scene', '场景'),
-  verdict: text('verdict', '结论'),
-  said: text('What the verdicts say', '结论原文'),
-  struck: text('Where they broke', '在哪一处没守住'),
+const labels = {
+  library: text('Library', '库'),
+  version: text('Version', '版本'),
+  places: text('Fault search', '故障搜索'),
+  place: text('Injection point and fault', '注入点和故障'),
+  scene: text('Scene', '场景'),
+  verdict: text('Verdict', '结论'),
+  verdicts: text('Verdicts', '结论原文'),
+  failures: text('Failing fault cases', '没守住的故障用例'),
 } as const;
 
-/** Writes the tables of a lab into both pages, each between its two marks. */
+/** Writes a lab's tables to its generated section in both pages. */
 export function writeTables(lab: string, titles: Titles, results: readonly Result[]): void {
   updateFile('docs/libraries.md', (page) => replaceSection(page, lab, tablesOf(results, titles, 'en')));
   updateFile('docs/libraries.zh-cn.md', (page) => replaceSection(page, lab, tablesOf(results, titles, 'zh-cn')));
@@ -48,7 +48,7 @@ function tablesOf(results: readonly Result[], titles: Titles, language: Language
     ...scenes.map(({ id }) => countOf(cells[id])),
     pointCount(places, language),
   ]);
-  // What is said of several libraries alike stands there once.
+  // Libraries with identical verdicts share a row.
   const verdicts = scenes.flatMap(({ id, title }) =>
     [...Map.groupBy(results, ({ scenes: cells }) => sentencesOf(cells[id], language))].map(([verdict, alike]) => [
       title,
@@ -57,17 +57,18 @@ function tablesOf(results: readonly Result[], titles: Titles, language: Language
     ]),
   );
   const broken = results.flatMap(({ title, places }) => brokenAt(places, language).map((point) => [title, point]));
-  const said = (...names: readonly (keyof typeof words)[]): string[] => names.map((name) => words[name][language]);
+  const headings = (...names: readonly (keyof typeof labels)[]): string[] =>
+    names.map((name) => labels[name][language]);
   const tables = [
-    table([...said('library', 'version'), ...scenes.map(({ title }) => title), ...said('places')], overview),
-    `### ${words.said[language]}\n`,
-    table(said('scene', 'library', 'verdict'), verdicts),
+    table([...headings('library', 'version'), ...scenes.map(({ title }) => title), ...headings('places')], overview),
+    `### ${labels.verdicts[language]}\n`,
+    table(headings('scene', 'library', 'verdict'), verdicts),
   ];
-  if (broken.length > 0) tables.push(`### ${words.struck[language]}\n`, table(said('library', 'place'), broken));
+  if (broken.length > 0) tables.push(`### ${labels.failures[language]}\n`, table(headings('library', 'place'), broken));
   return tables.join('\n');
 }
 
-/** '✗ 10/10' */
+/** Formats an outcome and its frequency, such as '✗ 10/10'. */
 function countOf(cell: Cell | undefined): string {
   return cell ? `${signs[cell.outcome]} ${cell.alike}/${cell.runs}` : '';
 }
@@ -75,21 +76,21 @@ function countOf(cell: Cell | undefined): string {
 function sentencesOf(cell: Cell | undefined, language: Language): string {
   if (!cell) return '';
   const space = language === 'en' ? ' ' : '';
-  return `${signs[cell.outcome]} ${[cell.sentence, cell.cause].flatMap((said) => said?.[language] ?? []).join(space)}`;
+  return `${signs[cell.outcome]} ${[cell.sentence, cell.cause].flatMap((part) => part?.[language] ?? []).join(space)}`;
 }
 
 function pointCount(places: readonly PointResult[], language: Language): string {
   const { trials, broke, unknown, untried } = countOutcomes(places);
   const tried = trials - untried;
-  const held = tried - broke - unknown;
-  const left = untried > 0 ? text(`, ${untried} not tried`, `，另有 ${untried} 项没试`)[language] : '';
+  const passed = tried - broke - unknown;
+  const left = untried > 0 ? text(`, ${untried} not run`, `，另有 ${untried} 个未运行`)[language] : '';
   return text(
-    `${broke > 0 ? '✗' : '✓'} ${held} of ${tried} trials at ${places.length} places held${left}`,
-    `${broke > 0 ? '✗' : '✓'} ${places.length} 处共 ${tried} 项试验，守住 ${held} 项${left}`,
+    `${broke > 0 ? '✗' : '✓'} ${passed} of ${tried} fault cases passed at ${places.length} injection points${left}`,
+    `${broke > 0 ? '✗' : '✓'} ${places.length} 个注入点，共 ${tried} 个故障用例，守住 ${passed} 个${left}`,
   )[language];
 }
 
-/** 'A acquire, after SET: loses the answer' */
+/** Describes each failing fault case by its client, injection point and fault. */
 function brokenAt(places: readonly PointResult[], language: Language): string[] {
   const comma = language === 'en' ? ': ' : '，';
   return places.flatMap((point) =>

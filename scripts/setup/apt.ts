@@ -1,13 +1,14 @@
-/** Packages of Debian and Ubuntu. */
+/** Installs Debian and Ubuntu packages. */
 import { existsSync } from 'node:fs';
 import { isDebianLike, osRelease } from './os-release.ts';
 import { type Detail, withoutSteps } from './progress.ts';
 import { run, succeeds } from './run-command.ts';
 
 /**
- * Installs packages and starts nothing. Packages of servers start them at once and at each boot, on their usual ports
- * and without a password; we start our own when a lab needs them. So while apt runs, policy-rc.d, Debian's own way to say
- * it, forbids the start (unless the machine has such a policy already), and what the packages enabled is disabled.
+ * A shell script that installs packages without starting their services. Server packages normally start immediately and
+ * on every boot, on their default ports and without a password, but labs start their own servers on demand. The script
+ * blocks startup with a temporary policy-rc.d, unless the machine already has one, and then disables any units that the
+ * packages enabled.
  */
 const installer = `
 set -e
@@ -31,7 +32,7 @@ for unit in $(units); do
 done
 `;
 
-/** How this person may install packages; undefined: not at all. */
+/** Returns how the current user can install packages, or undefined if they cannot. */
 export async function mayInstall(): Promise<'root' | 'sudo' | undefined> {
   const release = osRelease();
   if (!release || !isDebianLike(release)) return undefined;
@@ -41,20 +42,20 @@ export async function mayInstall(): Promise<'root' | 'sudo' | undefined> {
   return canAsk ? 'sudo' : undefined;
 }
 
-/** Runs a command as root, by sudo where we are not. `sudo` may already have asked for the password. */
+/** Runs a command as root, using sudo if necessary. Never prompts for a password, so call {@link unlockSudo} first. */
 export async function asRoot(command: readonly string[], options: Parameters<typeof run>[2] = {}): Promise<string> {
   const [program = '', ...args] = process.getuid?.() === 0 ? command : ['sudo', '-n', ...command];
   return run(program, args, options);
 }
 
-/** Lets sudo ask for the password, once. */
+/** Prompts for the sudo password if it is needed. */
 export async function unlockSudo(): Promise<void> {
   if (process.getuid?.() !== 0 && !(await succeeds('sudo', ['-n', 'true']))) {
     await withoutSteps(() => run('sudo', ['-v'], { terminal: true }));
   }
 }
 
-/** Those of the packages that are not installed. */
+/** Returns the packages that are not installed. */
 export async function missing(packages: readonly string[]): Promise<string[]> {
   const selections = await run('dpkg', ['--get-selections']);
   const installed = new Set(Array.from(selections.matchAll(/^([^:\s]+)\S*\s+(?:install|hold)$/gm), ([, name]) => name));
@@ -62,8 +63,8 @@ export async function missing(packages: readonly string[]): Promise<string[]> {
 }
 
 /**
- * Installs packages without starting their servers; names that this release does not have are left out.
- * @throws CommandFailed with apt's last lines
+ * Installs packages without starting their servers. Skips packages that this OS release does not provide.
+ * @throws CommandFailed if apt fails.
  */
 export async function install(packages: readonly string[], detail: Detail): Promise<void> {
   await asRoot(['env', 'DEBIAN_FRONTEND=noninteractive', 'sh', '-c', installer, 'sh', ...packages], {

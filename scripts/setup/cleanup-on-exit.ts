@@ -1,8 +1,8 @@
-/** What a script has begun is undone when it ends, however it ends: by itself, by Ctrl+C, or with its parent. */
+/** Runs cleanup tasks when a script finishes, is interrupted with Ctrl+C or loses its parent process. */
 
 const controller = new AbortController();
 
-/** Aborted as soon as somebody wants the script to end. */
+/** Aborted as soon as the script is interrupted. */
 export const interrupted: AbortSignal = controller.signal;
 
 type Work = () => void | Promise<void>;
@@ -10,8 +10,9 @@ const undo: { readonly work: Work; readonly limit: number }[] = [];
 let ending: Promise<void> | undefined;
 
 /**
- * Does `work` when the script ends, the latest first. The answer does it at once, and then not again.
- * @param limit so long it may take, ms, before the next one gets its turn
+ * Registers a cleanup task. Tasks run in reverse order on exit. Returns a function that runs the task immediately and
+ * unregisters it.
+ * @param limit how long to wait for the task before starting the next one, in milliseconds
  */
 export function onExit(work: Work, limit = 3500): () => Promise<void> {
   const entry = { work, limit };
@@ -24,7 +25,7 @@ export function onExit(work: Work, limit = 3500): () => Promise<void> {
   };
 }
 
-/** Undoes everything, prints the last line if there is one, and exits. */
+/** Runs all cleanup tasks, prints `lastLine` if given, and exits. */
 export async function end(code: number, lastLine?: string): Promise<never> {
   ending ??= (async () => {
     for (let next = undo.pop(); next; next = undo.pop()) {
@@ -43,7 +44,10 @@ export async function end(code: number, lastLine?: string): Promise<never> {
   throw new Error('unreachable');
 }
 
-/** From here on signals, and the end of the process that started this one, end the script. `lastLine` is what it says then. */
+/**
+ * Makes the script clean up and exit when it receives a termination signal or its parent exits. `lastLine` supplies the
+ * final line of output.
+ */
 export function endOnSignals(lastLine?: () => string): void {
   const stop = (code: number) => () => {
     controller.abort(new Error('interrupted'));

@@ -1,4 +1,4 @@
-/** The real VS Code in a browser, from npm. */
+/** Installs and runs code-server, an npm package that serves VS Code in a browser. */
 import { spawn } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,38 +18,39 @@ const version = '4.139.1';
 
 const folder = (): string => join(cacheFolder(), 'code-server', version);
 
-/** The script that starts the code-server installed in `dir`. */
+/** Returns the entry script of the code-server installed in `dir`. */
 export const codeServerEntry = (dir: string = folder()): string =>
   join(dir, 'node_modules', 'code-server', 'out', 'node', 'entry.js');
 
-/** Installs code-server in the cache, unless it is there. */
+/** Installs code-server unless it is already cached. */
 export async function installCodeServer(): Promise<void> {
   if (existsSync(codeServerEntry())) return;
-  const title = text('Installing VS Code for the browser (once)', '安装浏览器版 VS Code（仅此一次）');
+  const title = text('Installing VS Code for the browser (first run only)', '安装浏览器版 VS Code（仅此一次）');
   await step(title, (detail) =>
     makeFolder(folder(), async (dir) => void (await installCodeServerIn(dir, version, detail))),
   );
 }
 
 /**
- * Does what code-server's install script does, but compiles nothing: terminals and the watcher of files come compiled, the log
- * has a stand-in, and VS Code does without the others.
- * @returns the folder of VS Code itself
+ * Follows code-server's install script without compiling native addons. The terminal and file watcher addons are
+ * prebuilt, the logger is replaced with JavaScript, and the rest are optional.
+ * @returns the folder that contains VS Code itself
  */
 export async function installCodeServerIn(dir: string, release: string, detail: Detail): Promise<string> {
-  const plainly = ['--ignore-scripts', '--omit=dev'];
-  await npm(dir, ['install', ...plainly, `code-server@${release}`], detail);
+  const installFlags = ['--ignore-scripts', '--omit=dev'];
+  await npm(dir, ['install', ...installFlags, `code-server@${release}`], detail);
   const vscode = join(dir, 'node_modules', 'code-server', 'lib', 'vscode');
   await Promise.all([
-    // It installs all but these, which are half of it: what AI agents work with, and those are switched off.
-    npm(vscode, ['uninstall', ...plainly, '@github/copilot-sdk', '@microsoft/mxc-sdk'], detail),
-    npm(join(vscode, 'extensions'), ['install', ...plainly], detail),
+    // `npm uninstall` installs every other dependency. These two make up half the size and are used only by AI
+    // features, which are disabled.
+    npm(vscode, ['uninstall', ...installFlags, '@github/copilot-sdk', '@microsoft/mxc-sdk'], detail),
+    npm(join(vscode, 'extensions'), ['install', ...installFlags], detail),
   ]);
   cpSync(join(import.meta.dirname, 'spdlog.cjs'), join(vscode, 'node_modules', '@vscode', 'spdlog', 'index.js'));
   return vscode;
 }
 
-/** Everything of this VS Code that is not a setting of the person: quiet, and no question before the first lab. */
+/** Initial settings that suppress distractions and prompts before the first lab. */
 const settings = {
   'workbench.startupEditor': 'readme',
   'workbench.tips.enabled': false,
@@ -58,18 +59,18 @@ const settings = {
   'telemetry.telemetryLevel': 'off',
   'extensions.ignoreRecommendations': true,
   'git.openRepositoryInParentFolders': 'never',
-  // A lab has dozens of ports, and none is a page.
+  // A lab opens dozens of ports, none of which serves a web page.
   'remote.autoForwardPorts': false,
   'update.showReleaseNotes': false,
 };
 
 export interface Served {
   readonly url: string;
-  /** Resolves when it has ended by itself. */
+  /** Resolves when code-server exits. */
   readonly ended: Promise<void>;
 }
 
-/** Installs the extension in the code-server of this folder, unless just that file was installed last. */
+/** Installs the extension in the code-server profile at `home`, unless the same build is already installed. */
 export async function installExtension(vsix: string, vsixId: string, home: string): Promise<void> {
   const note = join(home, 'installed');
   if (existsSync(note) && readFileSync(note, 'utf8') === vsixId) return;
@@ -84,10 +85,10 @@ export async function installExtension(vsix: string, vsixId: string, home: strin
 }
 
 /**
- * Has it speak the language of the machine, or the one that was asked for. What the person chooses in VS Code itself stays;
- * where the machine is not Chinese the browser's language decides.
- * @param machine the language of the machine, or the one that was asked for
- * @param named what was asked for, if anything was
+ * Sets VS Code's display language. Without an explicit locale, a choice that the user made in VS Code is preserved, and
+ * non-Chinese systems follow the browser's language.
+ * @param machine the requested language, or the system language by default
+ * @param named the explicitly requested locale, if any
  */
 export async function setLocale(home: string, machine: Language = language, named = locale): Promise<void> {
   await provideChinese(join(home, 'data'));
@@ -105,24 +106,24 @@ function homeArguments(home: string): string[] {
   ];
 }
 
-/** Without what a terminal inside VS Code sets, which would send the request to that window. */
+/** Unsets variables inherited from a VS Code terminal, which would redirect the command to that terminal's window. */
 function cleanEnvironment(): NodeJS.ProcessEnv {
   return { VSCODE_IPC_HOOK_CLI: undefined, PORT: undefined, PASSWORD: undefined, HASHED_PASSWORD: undefined };
 }
 
 /**
- * Serves a workspace on a random port of 127.0.0.1. It ends with the script.
- * @param home folder of its settings and extensions
- * @throws Error with its output when it ends before it listens, or does not within 60 s
+ * Serves a workspace on a random port on 127.0.0.1 until the script exits.
+ * @param home the folder for code-server's settings and extensions
+ * @throws Error if code-server exits or is not listening within 60 s. The message includes its output.
  */
 export async function serve(workspace: string, home: string, password: string): Promise<Served> {
   const args = [
     ...[codeServerEntry(), ...homeArguments(home)],
     ...['--bind-addr', '127.0.0.1:0', '--auth', 'password'],
     ...['--disable-telemetry', '--disable-update-check', '--disable-getting-started-override'],
-    // It opens the workspace that we made; the question whether its authors can be trusted would be about ourselves.
+    // The setup script created this workspace, so a trust prompt is unnecessary.
     '--disable-workspace-trust',
-    // Once the page is closed the labs end after 5 minutes; the default is 3 hours.
+    // Stop labs 5 minutes after the page is closed. The default is 3 hours.
     ...['--reconnection-grace-time', '300'],
     workspace,
   ];
@@ -132,11 +133,11 @@ export async function serve(workspace: string, home: string, password: string): 
     detached: process.platform !== 'win32',
   });
   const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
-  onExit(() => endGently(child.pid, ended));
+  onExit(() => stopGracefully(child.pid, ended));
   const port = await new Promise<string>((resolve, reject) => {
     let output = '';
     const fail = (why: string): void => reject(new Error(`code-server ${why}:\n${output}`));
-    const limit = setTimeout(() => fail('does not listen after 60 s'), 60_000);
+    const limit = setTimeout(() => fail('did not start listening within 60 s'), 60_000);
     const read = (chunk: Buffer): void => {
       output = (output + chunk).slice(-10_000);
       const found = /listening on http:\/\/127\.0\.0\.1:(\d+)/.exec(output)?.[1];
@@ -147,16 +148,16 @@ export async function serve(workspace: string, home: string, password: string): 
     child.stdout.on('data', read);
     child.stderr.on('data', read);
     child.once('error', (error) => fail(error.message));
-    child.once('exit', () => fail('ended'));
+    child.once('exit', () => fail('exited during startup'));
   });
   return { url: `http://127.0.0.1:${port}/?folder=${encodeURIComponent(workspace).replaceAll('%2F', '/')}`, ended };
 }
 
 /**
- * Asks all of it to end: code-server alone would keep its extension hosts for as long as a page is open. Lab processes use
- * the time to take down what they started; whoever is left after 3 s is killed.
+ * Sends SIGTERM to the whole process tree, because code-server would keep its extension hosts alive while a page is
+ * open. Lab processes get 3 s to clean up, after which any remaining process is killed.
  */
-async function endGently(pid: number | undefined, ended: Promise<void>): Promise<void> {
+async function stopGracefully(pid: number | undefined, ended: Promise<void>): Promise<void> {
   if (pid === undefined) return;
   const family = [pid, ...(process.platform === 'win32' ? [] : await descendants(pid))];
   for (const id of family) signal(id, 'SIGTERM');

@@ -1,4 +1,4 @@
-/** Consul's program, for the lab that is about it. Few distributions have a package of it. */
+/** Provides the Consul binary for the labs that need it. Few distributions package Consul. */
 import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,20 +9,24 @@ import { install, mayInstall, missing } from './apt.ts';
 import { type Detail, step } from './progress.ts';
 import { run } from './run-command.ts';
 
-/** The last release of Debian that has a package of it, with all that the program needs inside. */
+/** The last Debian release that has a Consul package. Its binary is self-contained. */
 const source =
   'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian bullseye main\n';
 
-/** Has this machine have it; nothing happens where it is there. @throws CommandFailed with apt's last lines; Error where there is no apt */
+/**
+ * Downloads Consul unless it is already available.
+ * @throws CommandFailed if apt fails.
+ * @throws Error if apt cannot be used.
+ */
 export async function provideConsul(): Promise<void> {
   const isThere = await consulExecutable.find().then(
     () => true,
     () => false,
   );
-  if (!isThere) await step(text('Fetching Consul', '下载 Consul'), fetchConsul);
+  if (!isThere) await step(text('Downloading Consul', '下载 Consul'), fetchConsul);
 }
 
-/** Puts it into the cache, out of Debian's package, which is unpacked and not installed. */
+/** Extracts the binary from Debian's package into the cache, without installing the package. */
 async function fetchConsul(detail: Detail): Promise<void> {
   if (!(await mayInstall())) throw new Error('Consul is not installed: https://developer.hashicorp.com/consul/install');
   const keyring = await missing(['debian-archive-keyring']);
@@ -37,9 +41,9 @@ async function fetchConsul(detail: Detail): Promise<void> {
       'Dir::Etc::SourceParts': '/dev/null',
       'Dir::State::Lists': join(dir, 'lists'),
       'Dir::Cache': join(dir, 'cache'),
-      // Run by root, apt would download as somebody who may not write here.
+      // When run as root, apt would otherwise download as an unprivileged user that cannot write to this folder.
       'APT::Sandbox::User': 'root',
-      // An old release is not signed anew.
+      // The metadata of an old release is no longer re-signed, so it may have expired.
       'Acquire::Check-Valid-Until': 'false',
     };
     const options = Object.entries(settings).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
@@ -53,7 +57,7 @@ async function fetchConsul(detail: Detail): Promise<void> {
   }
 }
 
-/** Complete or not there. */
+/** Copies the binary into the cache atomically. */
 function keep(file: string): void {
   const folder = join(cacheFolder(), 'consul');
   mkdirSync(folder, { recursive: true });

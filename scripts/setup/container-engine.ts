@@ -8,7 +8,7 @@ import { asRoot } from './apt.ts';
 import { interrupted, onExit } from './cleanup-on-exit.ts';
 import { run } from './run-command.ts';
 
-/** Whether an engine answers the `docker` command within 10 s. */
+/** Returns whether a container engine responds to the `docker` command within 10 s. */
 export async function isEngineRunning(): Promise<boolean> {
   return run('docker', ['version', '--format', '{{.Server.Version}}'], { limit: 10_000 }).then(
     () => true,
@@ -17,8 +17,8 @@ export async function isEngineRunning(): Promise<boolean> {
 }
 
 /**
- * Starts Docker's daemon, waits until it answers, and stops it when the script ends.
- * @throws Error with the daemon's last lines when it ends or does not answer within 60 s
+ * Starts the Docker daemon, waits until it is ready, and stops it when the script exits.
+ * @throws Error if the daemon exits or does not respond within 60 s. The message includes the end of its log.
  */
 export async function startEngine(): Promise<void> {
   await keepAddresses();
@@ -27,11 +27,11 @@ export async function startEngine(): Promise<void> {
   const logFile = join(folder, 'dockerd.log');
   rmSync(logFile, { force: true });
   const log = openSync(logFile, 'a');
-  // The socket belongs to root and a group: ours, so that the tests can use it without being root. The service of systemd
-  // would give it to a group that one joins at the next login.
+  // Assign the socket to the user's current group so that the tests do not need root. The systemd service would use a
+  // separate group, and joining a group takes effect only at the next login.
   const daemon = ['dockerd', '--group', String(process.getgid?.() ?? 0)];
   const [program = '', ...args] = process.getuid?.() === 0 ? daemon : ['sudo', '-n', ...daemon];
-  // A session of its own: Ctrl+C ends the tests first and the daemon after them.
+  // Run the daemon in its own session, so that Ctrl+C stops the tests before the daemon.
   const child = spawn(program, args, { detached: true, stdio: ['ignore', log, log] });
   let ended = false;
   const exit = new Promise<void>((resolve) => {
@@ -52,15 +52,17 @@ export async function startEngine(): Promise<void> {
     interrupted.throwIfAborted();
     if (ended || performance.now() > deadline) {
       const tail = readFileSync(logFile, 'utf8').trimEnd().split('\n').slice(-10).join('\n');
-      throw new Error(`dockerd ${ended ? 'ended' : 'did not answer within 60 s'}; ${logFile} says:\n${tail}`);
+      throw new Error(
+        `dockerd ${ended ? 'exited' : 'did not respond within 60 s'}. Last lines of ${logFile}:\n${tail}`,
+      );
     }
     await delay(200);
   }
 }
 
 /**
- * Lets new network links have no IPv6 address by themselves until the script ends. Each container has such a link, and
- * Chromium gives up whatever it is loading when an address comes or goes.
+ * Disables automatic IPv6 addresses on new network interfaces until the script exits. Each container adds an interface,
+ * and Chromium aborts its pending requests whenever an address is added or removed.
  */
 async function keepAddresses(): Promise<void> {
   const setting = '/proc/sys/net/ipv6/conf/default/addr_gen_mode';

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { root } from './project-paths.ts';
 
-/** A digest of the contents of all files that match; equal as long as no file is changed, added or removed. */
+/** Returns a digest of all matching files. It changes whenever a file is modified, added or removed. */
 export function fingerprint(patterns: readonly string[], folder: string = root): string {
   const hash = createHash('sha256');
   const files = globSync([...patterns], { cwd: folder, withFileTypes: true })

@@ -1,6 +1,7 @@
 /**
- * Stand-ins of the official images, for tests: the same contract, made on this machine from Debian's packages, so no
- * registry has to answer. Where there is no Debian to make them from, the official images get the stand-ins' names.
+ * Builds stand-ins for the official container images, so that tests do not depend on a registry. The stand-ins have the
+ * same interface and are built locally from Debian packages. If apt cannot be used, the official images are tagged with
+ * the stand-ins' names.
  */
 
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
@@ -14,9 +15,9 @@ import { fingerprint } from './fingerprint.ts';
 import type { Detail } from './progress.ts';
 import { run, succeeds } from './run-command.ts';
 
-/** One root file system for all, so that it is made, kept and stored once. */
+/** All images share one root file system, so it is built and stored only once. */
 const base = 'distributed-lab-standin-base';
-/** Grows with each change to what follows and to `base.sh`. */
+/** Increment this whenever the base image's build steps below or `base.sh` change. */
 const recipe = 'trixie-3';
 const packages = [
   ...['redis-server', 'postgresql-17', 'libzookeeper-java', 'default-jre-headless'],
@@ -35,16 +36,16 @@ async function labelOf(image: string): Promise<string | undefined> {
   );
 }
 
-/** Names what the images are made from. */
+/** Returns a version string that identifies the images' build inputs. */
 const version = (): string => `${recipe}-${fingerprint(['**'], folder)}`;
 
-/** Whether the engine has all of them as they would be made now. */
+/** Returns whether all images exist and are up to date. */
 export async function imagesAreBuilt(): Promise<boolean> {
   const labels = await Promise.all(allKinds.map((kind) => labelOf(standInImages[kind])));
   return labels.every((found) => found === version());
 }
 
-/** Makes the images. The root file system stays in the cache. */
+/** Builds the images and caches the root file system. */
 export async function buildImages(detail: Detail): Promise<void> {
   const debian = (await mayInstall()) !== undefined;
   const baseImage = `${base}:${recipe}`;
@@ -56,12 +57,12 @@ export async function buildImages(detail: Detail): Promise<void> {
     return run('docker', ['build', ...args, join(folder, steps)], {
       line: detail,
       limit: 10 * 60_000,
-      // The classic builder takes a local image as its base without asking a registry, and needs no plug-in.
+      // The classic builder uses a local base image without contacting a registry, and needs no plugin.
       env: { DOCKER_BUILDKIT: '0' },
     });
   };
   await Promise.all(allKinds.map(build));
-  // What had these names before.
+  // Remove the images that these builds replaced.
   await run('docker', ['image', 'prune', '--force', '--filter', `label=${label}`]);
 }
 
@@ -70,13 +71,14 @@ async function importBase(image: string, detail: Detail): Promise<void> {
   const file = join(cache, `${base}-${recipe}.tar`);
   if (!existsSync(file)) {
     mkdirSync(cache, { recursive: true });
-    // Complete or not there; the suffix tells mmdebstrap what to make.
+    // Write to a temporary file so that the cache never holds a partial archive. mmdebstrap picks the format from the
+    // suffix.
     const part = file.replace(/\.tar$/, `.${process.pid}.tar`);
     const consul = (await consulExecutable.find()).path;
     const args = [
-      // Unpacked and not installed: that takes a third of the time.
+      // Extracting the packages takes a third as long as installing them.
       ...['--variant=extract', `--include=${packages.join(',')}`],
-      // Debian's current release has no package of Consul.
+      // The current Debian release has no Consul package.
       ...[
         `--extract-hook=install -D '${consul}' "$1/usr/local/bin/consul"`,
         `--extract-hook=${join(folder, 'base.sh')}`,

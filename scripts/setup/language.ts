@@ -4,15 +4,15 @@ import { languageOf } from '../../src/protocol/text.ts';
 
 const { LC_ALL, LC_MESSAGES, LANG } = process.env;
 
-/** What `npm start -- --locale` names; undefined: the machine decides. */
+/** The value of `npm start -- --locale`, or undefined to use the system locale. */
 export const { locale } = takeLocale(process.argv.slice(2));
 
-/** The language of the person at the terminal. */
+/** The language for terminal output. */
 export const language: Language = languageOf(
   locale ?? (LC_ALL || LC_MESSAGES || LANG || Intl.DateTimeFormat().resolvedOptions().locale),
 );
 
-/** A text in that language. */
+/** Returns the text in the terminal's language. */
 export function say(text: Text): string {
   return text[language];
 }

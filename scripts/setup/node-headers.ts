@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { root } from './project-paths.ts';
 
 /**
- * The environment in which npm compiles addons for the Node that runs this: the package `node` brings the headers of its own
- * Node along. Without them node-gyp would fetch them, or take others' that it is told of.
+ * Returns environment variables that make npm compile addons against the headers in the `node` package, which match the
+ * running Node. Otherwise, node-gyp would download headers or use those configured for a different Node.
  */
 export function nodeHeaders(): NodeJS.ProcessEnv {
   const [found] = globSync('node_modules/node/node_modules/*/include/node/node.h', { cwd: root });

@@ -1,11 +1,11 @@
-/** Packages of npm in a folder of the cache. */
+/** Installs npm packages in cache folders. */
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onExit } from './cleanup-on-exit.ts';
 import type { Detail } from './progress.ts';
 import { run } from './run-command.ts';
 
-/** Has `fill` fill a folder beside its place, which is then moved there, so that what is there is whole. */
+/** Creates a folder atomically: `fill` populates a temporary sibling folder, which is then renamed. */
 export async function makeFolder(folder: string, fill: (dir: string) => Promise<void>): Promise<void> {
   mkdirSync(join(folder, '..'), { recursive: true });
   const dir = mkdtempSync(`${folder}-`);
@@ -18,8 +18,8 @@ export async function makeFolder(folder: string, fill: (dir: string) => Promise<
 
 /**
  * Runs npm in a folder.
- * @param env for what is compiled
- * @throws CommandFailed with npm's last lines
+ * @param env extra environment variables for compiling addons
+ * @throws CommandFailed if npm fails.
  */
 export function npm(
   folder: string,
@@ -35,7 +35,7 @@ export function npm(
     limit: 30 * 60_000,
     env: {
       npm_config_dangerously_allow_all_scripts: 'true',
-      // `npm start` hands these on: its own Node, which a package takes for the one it is installed with, and its folder.
+      // These are inherited from `npm start` and would make packages detect the wrong Node version and project folder.
       npm_config_user_agent: undefined,
       npm_config_local_prefix: undefined,
       ...env,

@@ -9,7 +9,7 @@ import { step } from './progress.ts';
 
 export const oldestEditor = { codeServer: '4.104.0', node: '22.18.0' } as const;
 
-/** Newer versions of two addons, because the release's own have no prebuilt binaries on npm. */
+/** Newer versions of two addons, because the versions in that release have no prebuilt binaries on npm. */
 const prebuilt = { pty: '1.2.0-beta.15', argon2: '0.44.0' } as const;
 
 const folder = (): string => join(cacheFolder(), 'code-server', oldestEditor.codeServer);
@@ -18,19 +18,22 @@ export function oldestEditorCommand(): [node: string, entry: string] {
   return [join(folder(), 'node', 'node_modules', 'node', 'bin', 'node'), codeServerEntry(folder())];
 }
 
-/** Installs it in the cache, unless it is there. */
+/** Installs the oldest supported editor unless it is already cached. */
 export async function installOldestEditor(): Promise<void> {
   if (existsSync(folder())) return;
-  const title = text('Installing the oldest supported VS Code (once)', '安装支持的最低版本 VS Code（仅此一次）');
+  const title = text(
+    'Installing the oldest supported VS Code (first run only)',
+    '安装支持的最低版本 VS Code（仅此一次）',
+  );
   await step(title, (detail) =>
-    makeFolder(folder(), async (place) => {
-      const node = join(place, 'node');
+    makeFolder(folder(), async (dir) => {
+      const node = join(dir, 'node');
       await makeFolder(
         node,
         async (inner) => void (await npm(inner, ['install', `node@${oldestEditor.node}`], detail)),
       );
-      writeFileSync(join(place, 'package.json'), JSON.stringify({ overrides: { argon2: prebuilt.argon2 } }));
-      const vscode = await installCodeServerIn(place, oldestEditor.codeServer, detail);
+      writeFileSync(join(dir, 'package.json'), JSON.stringify({ overrides: { argon2: prebuilt.argon2 } }));
+      const vscode = await installCodeServerIn(dir, oldestEditor.codeServer, detail);
       await npm(vscode, ['install', '--ignore-scripts', '--omit=dev', `node-pty@${prebuilt.pty}`], detail);
     }),
   );

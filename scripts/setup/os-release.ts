@@ -1,4 +1,4 @@
-/** What a Linux system says of itself. Source: os-release(5). */
+/** Identifies a Linux distribution. Source: os-release(5). */
 import { readFileSync } from 'node:fs';
 
 export interface OsRelease {
@@ -20,12 +20,12 @@ export function parseOsRelease(content: string): OsRelease {
   return { id: value('ID'), like: value('ID_LIKE').split(/\s+/).filter(Boolean) };
 }
 
-/** Debian, Ubuntu and what is made from them. */
+/** Returns true for Debian, Ubuntu and their derivatives. */
 export function isDebianLike({ id, like }: OsRelease): boolean {
   return [id, ...like].some((name) => name === 'debian' || name === 'ubuntu');
 }
 
-/** This machine's; undefined where it is no Linux or says nothing. */
+/** Returns this machine's distribution, or undefined if /etc/os-release cannot be read. */
 export function osRelease(): OsRelease | undefined {
   try {
     return parseOsRelease(readFileSync('/etc/os-release', 'utf8'));

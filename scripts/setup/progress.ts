@@ -3,13 +3,13 @@ import { say } from './language.ts';
 
 const frames = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏'];
 
-/** Without a terminal a long step says this often that it is alive, ms. */
+/** Interval between progress lines when output is not a terminal, in milliseconds. */
 const heartbeat = 60_000;
 
-/** Shows what the step is at now: 'unpacking'. */
+/** Shows a step's current activity, such as 'unpacking'. */
 export type Detail = (text: string) => void;
 
-/** Does a piece of work under its title, with the seconds running on a terminal and plain lines elsewhere. */
+/** Runs a step and shows its progress, as a spinner with elapsed time on a terminal and as plain lines otherwise. */
 export async function step<T>(title: Text, work: (detail: Detail) => Promise<T>): Promise<T> {
   const name = say(title);
   const began = performance.now();
@@ -30,23 +30,23 @@ interface Display {
   readonly done: (mark: string, line: string) => void;
 }
 
-/** Of the steps that are under way at once the terminal shows the first. */
-const underWay: symbol[] = [];
+/** The steps in progress. The terminal shows only the first. */
+const activeSteps: symbol[] = [];
 
-/** Prints lines while steps may be under way. */
+/** Prints a message, clearing any progress line first. */
 export function printMessage(lines: string): void {
   process.stdout.write(`${process.stdout.isTTY ? '\r\x1b[2K' : ''}${lines}\n`);
 }
 
-/** Leaves the terminal to what asks something there. */
+/** Hides progress while `work` runs, so that it can prompt the user. */
 export async function withoutSteps<T>(work: () => Promise<T>): Promise<T> {
   const self = Symbol('question');
-  underWay.unshift(self);
+  activeSteps.unshift(self);
   if (process.stdout.isTTY) process.stdout.write('\r\x1b[2K');
   try {
     return await work();
   } finally {
-    underWay.splice(underWay.indexOf(self), 1);
+    activeSteps.splice(activeSteps.indexOf(self), 1);
   }
 }
 
@@ -54,9 +54,9 @@ function onTerminal(name: string, seconds: () => string): Display {
   let detail = '';
   let frame = 0;
   const self = Symbol(name);
-  underWay.push(self);
+  activeSteps.push(self);
   const draw = (): void => {
-    if (underWay[0] !== self) return;
+    if (activeSteps[0] !== self) return;
     const head = `${frames[frame++ % frames.length]} ${name}  ${seconds()}`;
     const room = Math.max(0, process.stdout.columns - head.length - 4);
     process.stdout.write(`\r\x1b[2K${head}${detail && room > 10 ? `  ${detail.slice(0, room)}` : ''}`);
@@ -69,7 +69,7 @@ function onTerminal(name: string, seconds: () => string): Display {
     },
     done: (mark, line) => {
       clearInterval(timer);
-      underWay.splice(underWay.indexOf(self), 1);
+      activeSteps.splice(activeSteps.indexOf(self), 1);
       process.stdout.write(`\r\x1b[2K${mark} ${line}\n`);
     },
   };

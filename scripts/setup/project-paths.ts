@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 
-/** The checkout. */
+/** The repository root. */
 export const root: string = join(import.meta.dirname, '..', '..');
 
 /** The packaged extension. */

@@ -4,19 +4,21 @@ import { interrupted, onExit } from './cleanup-on-exit.ts';
 
 export interface RunOptions {
   readonly cwd?: string;
-  /** Added to this process's environment. */
+  /** Variables to add to the inherited environment. */
   readonly env?: NodeJS.ProcessEnv;
-  /** ms; without it a command may take as long as it likes. */
+  /** Timeout in milliseconds. By default, there is none. */
   readonly limit?: number;
-  /** Called with each line of output as it comes. */
+  /** Called with each line of output as it arrives. */
   readonly line?: (line: string) => void;
-  /** Gives the command the terminal, so that it can ask (sudo's password); its output is then not in the answer. */
+  /**
+   * Whether to attach the command to the terminal so that it can prompt, as sudo does. Its output is then not captured.
+   */
   readonly terminal?: boolean;
-  /** The command undoes something: it runs also when the script was interrupted. */
+  /** Whether this is a cleanup command, which runs even after the script is interrupted. */
   readonly undoing?: boolean;
 }
 
-/** A command that did not end well; the message has the last lines of what it printed. */
+/** The error for a failed command. The message includes the last lines of its output. */
 export class CommandFailed extends Error {
   readonly output: string;
 
@@ -29,8 +31,8 @@ export class CommandFailed extends Error {
 }
 
 /**
- * Runs a command to its end and answers what it printed. It and its children end with this process.
- * @throws CommandFailed when it cannot be started, exits with another code than 0, or takes longer than its limit
+ * Runs a command and returns its output. The command and its children are killed if this process exits first.
+ * @throws CommandFailed if the command cannot be started, exits with a nonzero code or times out.
  */
 export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
   const { cwd, env, limit, line, terminal, undoing } = options;
@@ -58,7 +60,7 @@ export function run(command: string, args: readonly string[], options: RunOption
       if (child.pid && child.exitCode === null && child.signalCode === null) await killTree(child.pid);
     };
     const timer = limit ? setTimeout(() => void kill(), limit) : undefined;
-    // The script does not exit before the last process of the command is gone.
+    // Keep the script from exiting until all of the command's processes are gone.
     const forget = onExit(kill);
     const settle = (how: string | undefined): void => {
       clearTimeout(timer);
@@ -68,12 +70,12 @@ export function run(command: string, args: readonly string[], options: RunOption
     };
     child.once('error', (error) => settle(error.message));
     child.once('close', (code, signal) =>
-      settle(code === 0 ? undefined : signal ? `ended by ${signal}` : `exit code ${code}`),
+      settle(code === 0 ? undefined : signal ? `killed by ${signal}` : `exit code ${code}`),
     );
   });
 }
 
-/** Whether a command ends with code 0 within 10 s. */
+/** Returns whether a command exits with code 0 within 10 s. */
 export async function succeeds(command: string, args: readonly string[]): Promise<boolean> {
   return run(command, args, { limit: 10_000 }).then(
     () => true,

@@ -21,7 +21,10 @@ const [english, chinese] = ['README.md', 'README.zh-cn.md'].map((name) =>
   readFileSync(join(root, 'sample', name), 'utf8'),
 ) as [string, string];
 
-/** VS Code opens `README.md`, so that is the one in the person's language; the other stands beside it. */
+/**
+ * Returns both READMEs by file name. The one in the user's language is named `README.md`, because VS Code opens that
+ * file.
+ */
 function readmes(first: Language): Readonly<Record<string, string>> {
   if (first === 'en') return { 'README.md': english, 'README.zh-cn.md': chinese };
   return {
@@ -30,7 +33,7 @@ function readmes(first: Language): Readonly<Record<string, string>> {
   };
 }
 
-/** By its first line our README is known again, in either language. */
+/** Recognizes a sample workspace by the first line of its README, in either language. */
 function isOwned(folder: string): boolean {
   const title = (text: string): string | undefined => text.split('\n', 1)[0];
   const readme = join(folder, 'README.md');
@@ -84,8 +87,8 @@ function addLauncher(folder: string): void {
 }
 
 /**
- * The folder that opens at the start: `distributed-lab` in the person's home, or in the cache where that name is taken.
- * Missing sample files are added; the user's files are never changed.
+ * Prepares the workspace that `npm start` opens: `~/distributed-lab`, or a cache folder if that name is taken. Adds
+ * missing sample files and never changes the user's files.
  */
 export function sampleWorkspace(
   home: string = homedir(),

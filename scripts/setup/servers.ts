@@ -1,29 +1,29 @@
-/** What labs run on: a container engine, or servers installed on this machine. */
+/** Detects the runtimes available to labs: a container engine or locally installed servers. */
 import type { DoctorFinding } from '../../src/protocol/lab-process-messages.ts';
 import { parseSettings } from '../../src/protocol/settings.ts';
 
-/** An engine or a registry that takes longer to answer is none, ms. */
+/** Time in milliseconds after which a container engine or registry is considered unavailable. */
 const timeout = 4000;
 
 const packages: Readonly<Record<string, readonly string[]>> = {
   redis: ['redis-server'],
-  // Without the package `zookeeper`, which wants all of Java with its windows.
+  // Avoid the `zookeeper` package, which depends on the full Java runtime with GUI support.
   zookeeper: ['libzookeeper-java', 'default-jre-headless'],
   postgres: ['postgresql'],
-  // Without the package `mariadb-server`, which starts one.
+  // Avoid the `mariadb-server` package, which starts a server.
   mariadb: ['mariadb-server-core', 'mariadb-client-core'],
 };
 
 export interface InstalledRuntimes {
-  /** An engine answers, and has the images or can get them. */
+  /** Whether a container engine is running and either has the images or can pull them. */
   readonly containers: boolean;
-  /** What the doctor says of each server that is not installed. */
+  /** The doctor's finding for each server that is not installed. */
   readonly missing: readonly DoctorFinding[];
 }
 
-/** What of it this machine has. Takes a few seconds where something is silent. */
+/** Detects the available runtimes. Takes a few seconds if an engine or registry does not respond. */
 export async function installedRuntimes(): Promise<InstalledRuntimes> {
-  // Loaded here, so that a fault in the code under test does not keep the tests from starting.
+  // Imported lazily so that a bug in the code under test cannot prevent the tests from starting.
   const { diagnose } = await import('../../src/runtimes/doctor.ts');
   const settings = parseSettings({});
   const [findings, containers] = await Promise.all([
@@ -47,7 +47,7 @@ async function canRunContainers(images: readonly string[]): Promise<boolean> {
   }
 }
 
-/** Debian's packages of the servers that are missing. */
+/** Returns the Debian packages for the missing servers. */
 export function packagesOf({ missing }: InstalledRuntimes): string[] {
   return missing.flatMap(({ id }) => packages[id] ?? []);
 }

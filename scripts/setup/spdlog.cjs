@@ -1,6 +1,6 @@
 /**
- * What VS Code writes its logs with, without the addon that would have to be compiled for it: as much of `@vscode/spdlog` as
- * VS Code calls. A full file is kept beside the next one.
+ * A JavaScript replacement for `@vscode/spdlog`, VS Code's native logging addon, which would otherwise need compiling.
+ * Implements only the methods that VS Code calls. A full log file is rotated to `<file>.old`.
  */
 const { appendFileSync, mkdirSync, renameSync, statSync } = require('node:fs');
 const { dirname } = require('node:path');
@@ -33,14 +33,14 @@ class Logger {
   setLevel = (level) => {
     this.#level = level;
   };
-  /** There is one pattern that VS Code sets: the time, the level, the message. */
+  /** VS Code only ever sets one pattern: time, level and message. */
   setPattern = () => {
     this.#formatted = true;
   };
   clearFormatters = () => {
     this.#formatted = false;
   };
-  // Nothing is ever kept back.
+  // Writes are not buffered.
   flush = () => {};
   drop = () => {};
 
@@ -56,7 +56,7 @@ class Logger {
   }
 }
 
-/** 2026-01-31 23:59:59.123, where this machine is. */
+/** Returns the local time in the format 2026-01-31 23:59:59.123. */
 function now() {
   const time = new Date();
   const local = new Date(time.getTime() - time.getTimezoneOffset() * 60_000);

@@ -17,10 +17,10 @@ const sources = [
   'scripts/generate/*',
 ];
 
-/** Names the sources that the package was made of. */
+/** The file that stores the fingerprint of the packaged sources. */
 const note = join(root, 'out', 'distributed-lab.vsix.id');
 
-/** Builds and packages the extension, unless the package is the one of the present sources. Answers what names it. */
+/** Builds and packages the extension unless the package is up to date. Returns the fingerprint of its sources. */
 export async function provideExtension(): Promise<string> {
   const id = fingerprint(sources);
   if (existsSync(vsixFile) && existsSync(note) && readFileSync(note, 'utf8') === id) return id;

@@ -1,4 +1,4 @@
-/** The native client of ZooKeeper, compiled for the Node of VS Code, which is the one that runs this. */
+/** Compiles the native ZooKeeper client for the running Node, which is the version that VS Code uses. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
@@ -9,12 +9,12 @@ import { nodeHeaders } from './node-headers.ts';
 import { makeFolder, npm } from './npm-packages.ts';
 import { type Detail, step } from './progress.ts';
 
-/** The packages of Debian that it is compiled with. */
+/** The Debian packages needed to compile the addon. */
 export const addonIsMadeWith = ['g++', 'make', 'python3'];
 
 /**
- * Makes it in the cache, unless it is there.
- * @throws CommandFailed with the compiler's last lines
+ * Compiles the addon unless it is already cached.
+ * @throws CommandFailed if compilation fails.
  */
 export async function installZooKeeperAddon(): Promise<void> {
   if (addonPackage()) return;
@@ -26,7 +26,7 @@ export async function installZooKeeperAddon(): Promise<void> {
   }
   await step(
     text(
-      'Compiling the native client of ZooKeeper (20 seconds, once)',
+      'Compiling the native ZooKeeper client (first run only, about 20 seconds)',
       '编译 ZooKeeper 原生客户端（约 20 秒，仅此一次）',
     ),
     (detail) => makeFolder(addonFolder(), (dir) => compileIn(dir, detail)),
@@ -34,10 +34,10 @@ export async function installZooKeeperAddon(): Promise<void> {
 }
 
 async function compileIn(dir: string, detail: Detail): Promise<void> {
-  // Debian's npm brings a node-gyp that links addons with Debian's own Node, whatever Node it is for.
+  // The node-gyp in Debian's npm always links addons against Debian's Node, regardless of the target version.
   await npm(dir, ['install', '--ignore-scripts', 'node-gyp@13.1.0', `zookeeper@${addonVersion}`], detail);
   const modules = join(dir, 'node_modules');
-  mend(modules);
+  applyPatches(modules);
   await npm(dir, ['rebuild', '--foreground-scripts'], detail, {
     ...nodeHeaders(),
     npm_config_node_gyp: join(modules, 'node-gyp', 'bin', 'node-gyp.js'),
@@ -46,21 +46,22 @@ async function compileIn(dir: string, detail: Detail): Promise<void> {
   });
 }
 
-interface Mend {
-  /** Below the package. */
+interface Patch {
+  /** Path relative to the package root. */
   readonly file: string;
   readonly was: string;
   readonly is: string;
 }
 
 /**
- * The C client closes its socket by itself, and the addon goes on watching the number of it until it connects again.
- * Whatever socket of the process gets that number meanwhile is taken out of the event loop then: it hears nothing any more,
- * or Node aborts. Node aborts as well when the number is free and the loop is about to wait for it.
+ * Patches for a stale file descriptor bug. The C client closes its socket, but the addon keeps polling the descriptor
+ * until it reconnects. If another socket has reused the descriptor by then, that socket is removed from the event loop
+ * and stops receiving data, or Node aborts. Node also aborts if the descriptor is still closed when the event loop
+ * starts polling it.
  */
-const mends: readonly Mend[] = [
+const patches: readonly Patch[] = [
   {
-    // After too long a silence the number is forgotten with the socket.
+    // Stop polling the descriptor when the client closes the socket after a timeout.
     file: 'src/node-zk.cpp',
     was: `        if (rc) {
             LOG_ERROR("yield:zookeeper_interest returned error`,
@@ -73,7 +74,8 @@ const mends: readonly Mend[] = [
             LOG_ERROR("yield:zookeeper_interest returned error`,
   },
   {
-    // Before it connects anew the client may ask for a pause, of a sixtieth of the session timeout; the addon let a third go by.
+    // Honor the client's reconnect delay of 1/60 of the session timeout. The unpatched addon waits for a third of the
+    // timeout.
     file: 'src/node-zk.cpp',
     was: `                zk_io = NULL;
             }
@@ -87,22 +89,22 @@ const mends: readonly Mend[] = [
         }`,
   },
   {
-    // After a request that could not be sent the socket stays; that it is broken is heard from the event loop, as otherwise.
+    // Keep the socket open after a failed send, and let the event loop report the broken connection as usual.
     file: 'scripts/prepublish.js',
     was: 'shell.echo("Decompressed file");',
     is: `const client = \`\${env.sourceFolder}/src/zookeeper.c\`;
         const source = shell.cat(client).toString();
         const [was, is] = ["if (adaptor_send_queue(zh, 0) < 0) {", "if (adaptor_send_queue(zh, 0), 0) {"];
-        if (!source.includes(was)) throw new Error("zookeeper.c is not the source that we know how to mend");
+        if (!source.includes(was)) throw new Error("Cannot patch zookeeper.c: the expected code was not found.");
         shell.ShellString(source.replace(was, is)).to(client);`,
   },
 ];
 
-function mend(modules: string): void {
-  for (const { file, was, is } of mends) {
+function applyPatches(modules: string): void {
+  for (const { file, was, is } of patches) {
     const path = join(modules, 'zookeeper', file);
     const source = readFileSync(path, 'utf8');
-    if (!source.includes(was)) throw new Error(`${path} is not the source that we know how to mend`);
+    if (!source.includes(was)) throw new Error(`Cannot patch ${path}: the expected code was not found.`);
     writeFileSync(
       path,
       source.replace(was, () => is),

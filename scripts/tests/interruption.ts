@@ -1,11 +1,13 @@
-/** Tests that are interrupted cannot end the servers that they have started. */
+/** Cleans up the servers that interrupted tests leave running. */
 import { sweep } from '../../src/runtimes/cleanup/sweep.ts';
 import { interrupted, onExit } from '../setup/cleanup-on-exit.ts';
 
-/** Three suites have some ten servers and containers between them, ms. */
+/** Cleanup timeout in milliseconds. Three concurrent suites can leave about ten servers and containers behind. */
 const limit = 30_000;
 
-/** To be called before any suite is run: what is undone last finds all of them dead. */
+/**
+ * Registers the cleanup. Call this before starting any suite, so that it runs last, after all suites have been killed.
+ */
 export function sweepWhenInterrupted(): void {
   onExit(async () => {
     if (interrupted.aborted) await sweep();

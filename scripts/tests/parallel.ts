@@ -1,4 +1,4 @@
-/** What keeps order among stages that run side by side: who may work, and who may print. */
+/** Schedules parallel test stages and keeps their output from interleaving. */
 import { interrupted } from '../setup/cleanup-on-exit.ts';
 
 export type Write = (text: string) => void;
@@ -9,8 +9,8 @@ export interface OutputSlot {
 }
 
 /**
- * Gives the console to one after the other, in the order in which they asked for a turn: the first prints at once, what the
- * others print is kept until it is theirs.
+ * Returns a function that reserves an output slot. The oldest open slot prints immediately. Later slots buffer their
+ * output until all earlier ones have ended.
  */
 export function outputQueue(print: Write): () => OutputSlot {
   const queue: { readonly kept: string[]; ended: boolean }[] = [];
@@ -31,8 +31,8 @@ export function outputQueue(print: Write): () => OutputSlot {
 }
 
 /**
- * Does a piece of work as soon as there is room for it: so many lanes, by default one.
- * @throws the reason when the script is interrupted before
+ * Runs a task as soon as `width` lanes (one by default) are free.
+ * @throws the abort reason if the script is interrupted before the task starts.
  */
 export type Lane = <T>(work: () => Promise<T>, width?: number) => Promise<T>;
 
@@ -42,19 +42,22 @@ interface Waiting {
   begin(): void;
 }
 
-/** Lanes for a machine that has time left: tests wait for leases and elections as long on a fast one as on a slow one. */
+/**
+ * Extra lanes to use when the CPU is idle. Tests wait for leases and elections just as long on a fast machine as on a
+ * slow one.
+ */
 export interface SpareLanes {
   readonly count: number;
-  /** Watches the processors for a while, and tells whether one more piece of work would find them free. */
+  /** Samples CPU usage briefly and returns whether there is capacity for another task. */
   isIdle(): Promise<boolean>;
 }
 
-/** Lets pieces of work run at once on so many lanes; of those that wait, the one with the lowest rank is next. */
+/** Creates a scheduler with `count` lanes. The waiting task with the lowest rank starts next. */
 export function lanes(count: number, spare?: SpareLanes): (rank: number) => Lane {
   const waiting: Waiting[] = [];
   let free = count;
   let isWatching = false;
-  // Whoever is next waits for room, and others do not take it away.
+  // Narrower tasks must not overtake the next task while it is waiting for enough lanes.
   const begin = (room: number): boolean => {
     const [next] = waiting.sort((a, b) => a.rank - b.rank);
     if (!next || next.width > room) return false;

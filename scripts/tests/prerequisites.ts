@@ -1,4 +1,4 @@
-/** Puts on the machine what the suites need: on Debian and Ubuntu all by itself, elsewhere it says what to install. */
+/** Installs the suites' prerequisites automatically on Debian and Ubuntu. On other systems, reports what to install. */
 import { existsSync } from 'node:fs';
 import type { DoctorFinding } from '../../src/protocol/lab-process-messages.ts';
 import { text } from '../../src/protocol/text.ts';
@@ -20,15 +20,15 @@ import { addonIsMadeWith, installZooKeeperAddon } from '../setup/zookeeper-addon
 import type { Prerequisite } from './suites.ts';
 
 /**
- * Begins to provide what is needed and not there, side by side as far as that goes. Each promise resolves when its need is
- * there, and rejects with a sentence for people when it could not be provided.
+ * Starts installing missing prerequisites, in parallel where possible. Each promise resolves when its prerequisite is
+ * ready, or rejects with a user-facing message.
  */
 export function installPrerequisites(needs: ReadonlySet<Prerequisite>): ReadonlyMap<Prerequisite, Promise<unknown>> {
   const packages = providePackages(needs);
   const servers = needs.has('servers') ? packages.then(provideServers) : packages;
   const works: Readonly<Record<Prerequisite, () => Promise<unknown>>> = {
     servers: () => servers,
-    // One of the images has Consul's program in it.
+    // The images include the Consul binary, which is downloaded with the servers.
     engine: () => Promise.all([packages.then(provideEngine), servers]).then(provideImages),
     addon: () => packages.then(installZooKeeperAddon),
     browser: () => packages.then(provideBrowser),
@@ -41,8 +41,8 @@ export function installPrerequisites(needs: ReadonlySet<Prerequisite>): Readonly
 }
 
 /**
- * All of Debian's packages in one go: apt does one thing at a time. Resolves with what the doctor says of servers that are
- * missing and cannot be installed.
+ * Installs all Debian packages in a single call, because apt cannot run concurrently. Returns the doctor's findings for
+ * missing servers that cannot be installed.
  */
 async function providePackages(needs: ReadonlySet<Prerequisite>): Promise<readonly DoctorFinding[]> {
   const servers = needs.has('servers') ? await installedRuntimes() : undefined;
@@ -67,7 +67,7 @@ async function providePackages(needs: ReadonlySet<Prerequisite>): Promise<readon
   return [];
 }
 
-/** @throws Error that says how to install what is missing */
+/** @throws Error with installation instructions if a server is missing. */
 async function provideServers(lacking: readonly DoctorFinding[]): Promise<void> {
   if (lacking.length > 0) {
     throw new Error(lacking.map((finding) => `${say(finding.text)} ${finding.mend ?? ''}`).join('\n'));
@@ -80,14 +80,14 @@ async function provideServers(lacking: readonly DoctorFinding[]): Promise<void> 
 async function provideEngine(): Promise<void> {
   if (await isEngineRunning()) return;
   if (!(await mayInstall())) {
-    throw new Error('No container engine answers. Start Docker or Podman and run the tests again.');
+    throw new Error('No container engine is responding. Start Docker or Podman and run the tests again.');
   }
-  await step(text('Starting Docker until the tests are done', '启动 Docker（测试结束后停止）'), startEngine);
+  await step(text('Starting Docker for the duration of the tests', '启动 Docker（测试结束后停止）'), startEngine);
 }
 
 async function provideImages(): Promise<void> {
   if (await imagesAreBuilt()) return;
-  const title = text('Making container images for the tests (once)', '制作测试用容器镜像（仅此一次）');
+  const title = text('Building container images for the tests (first run only)', '构建测试用容器镜像（仅此一次）');
   await step(title, buildImages);
 }
 

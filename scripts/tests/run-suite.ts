@@ -12,11 +12,14 @@ import type { Tally } from './tally.ts';
 import { add, isEmpty, none, oneFailed, readResults } from './tally.ts';
 
 interface SuiteOptions {
-  /** Where the files are. */
+  /** Base folder for the suite's file patterns. */
   readonly folder?: string;
-  /** After its last test a suite may take this long to exit, ms; then it has left something running. */
+  /**
+   * Time allowed for a suite to exit after its last test, in milliseconds. A suite that takes longer has left something
+   * running.
+   */
   readonly grace?: number;
-  /** Takes what is printed. */
+  /** Receives the suite's output. */
   readonly write?: Write;
   readonly lane?: Lane;
   /** Runs only tests whose full title matches this pattern. A suite without such a test does not fail. */
@@ -24,16 +27,16 @@ interface SuiteOptions {
 }
 
 /**
- * Runs a suite in a process of its own, its output as it comes; or each of its files in one, where the output of a file comes
- * when it is done.
- * A suite that has no test, does not end, or dies before its end counts as one failure more.
+ * Runs a suite in a child process and streams its output. With `apart`, runs each file in its own process and prints
+ * its output when it finishes. Adds one failure if the suite has no tests, hangs or crashes.
  */
 export async function runSuite(suite: Suite, options: SuiteOptions = {}): Promise<Tally> {
   const { folder = root, write = () => {}, lane = (work) => work() } = options;
   const files = [...new Set(suite.files.flatMap((pattern) => globSync(pattern, { cwd: folder }).sort()))];
-  if (files.length === 0) return complain(none, suite, `no test found in ${suite.files.join(', ')}`, options);
-  // Pictures of an earlier run would be taken for this one's.
-  for (const picture of globSync(`out/screenshots/${suite.name}-*.png`, { cwd: folder })) rmSync(join(folder, picture));
+  if (files.length === 0) return addSuiteFailure(none, suite, `no test found in ${suite.files.join(', ')}`, options);
+  // Delete old screenshots so that they are not mistaken for this run's.
+  for (const screenshot of globSync(`out/screenshots/${suite.name}-*.png`, { cwd: folder }))
+    rmSync(join(folder, screenshot));
   const widthOf = (...some: string[]): number => (some.some((file) => matchesGlob(file, suite.wide ?? '')) ? 2 : 1);
   if (!suite.apart) return lane(() => runFiles(suite, files, options), widthOf(...files));
   const runFile = async (file: string): Promise<Tally> => {
@@ -47,8 +50,8 @@ export async function runSuite(suite: Suite, options: SuiteOptions = {}): Promis
   return (await Promise.all(files.map((file) => lane(() => runFile(file), widthOf(file))))).reduce(add, none);
 }
 
-/** One failure more, that of the suite itself. */
-function complain(tally: Tally, { name }: Suite, why: string, { write }: SuiteOptions): Tally {
+/** Adds a failure for the suite itself. */
+function addSuiteFailure(tally: Tally, { name }: Suite, why: string, { write }: SuiteOptions): Tally {
   write?.(`\n  ✘ ${why}\n\n`);
   return add(tally, oneFailed(`the suite ${name}`, why));
 }
@@ -60,25 +63,25 @@ async function runFiles(suite: Suite, files: readonly string[], options: SuiteOp
   try {
     const { stopped, exit } = await runMocha(suite, files, results, options);
     const { tally, ended } = readResults(readFileSync(results, 'utf8'));
-    if (stopped !== undefined) return complain(tally, suite, stopped, options);
+    if (stopped !== undefined) return addSuiteFailure(tally, suite, stopped, options);
     if (!ended) {
-      const where = files.length === 1 ? ` of ${files[0]}` : '';
-      return complain(tally, suite, `Mocha ended before the tests${where} did (${exit})`, options);
+      const where = files.length === 1 ? ` in ${files[0]}` : '';
+      return addSuiteFailure(tally, suite, `Mocha exited before the tests${where} finished (${exit})`, options);
     }
-    return isEmpty(tally) && !options.grep ? complain(none, suite, 'no test ran', options) : tally;
+    return isEmpty(tally) && !options.grep ? addSuiteFailure(none, suite, 'no test ran', options) : tally;
   } finally {
     rmSync(dir, { recursive: true, force: true });
   }
 }
 
 interface Ending {
-  /** Why Mocha had to be ended. */
+  /** The reason Mocha was killed, if it was. */
   readonly stopped: string | undefined;
-  /** Its exit code or signal. */
+  /** Mocha's exit code or signal. */
   readonly exit: string;
 }
 
-/** Resolves when Mocha has ended. */
+/** Runs Mocha and resolves when it exits. */
 function runMocha(
   { timeout = 60_000, limit = defaultLimit, env, needs }: Suite,
   files: readonly string[],
@@ -86,7 +89,8 @@ function runMocha(
   { folder: cwd = root, grace = 10_000, write, grep }: SuiteOptions,
 ): Promise<Ending> {
   const args = [
-    // Room for what is loaded at the start. Other flags of V8 would have Node compile its own modules anew.
+    // Give the young generation room for the modules loaded at startup. Other V8 flags would force Node to recompile
+    // its built-in modules.
     '--min-semi-space-size=16',
     join(root, 'node_modules', 'mocha', 'bin', 'mocha.js'),
     '--no-config',
@@ -101,7 +105,7 @@ function runMocha(
     const child = spawn(process.execPath, args, {
       cwd,
       stdio: ['ignore', 'pipe', 'pipe'],
-      // Some thousands of client processes load the same files: compiled once, each of them starts in half the time.
+      // Thousands of client processes load the same files, and the compile cache halves their startup time.
       env: {
         ...process.env,
         ...env,
@@ -120,16 +124,16 @@ function runMocha(
       stopped ??= why;
       killing = killTree(child.pid);
     };
-    // The script does not exit before the last process of the suite is gone.
+    // Keep the script from exiting until all of the suite's processes are gone.
     const forget = onExit(async () => {
       kill('interrupted');
       await killing;
     });
-    const deadline = setTimeout(() => kill(`the suite did not end within ${limit / 1000} s`), limit);
+    const deadline = setTimeout(() => kill(`the suite did not finish within ${limit / 1000} s`), limit);
     let leaving: NodeJS.Timeout | undefined;
     watchFile(results, { interval: 500 }, () => {
       if (leaving || !readResults(readFileSync(results, 'utf8')).ended) return;
-      leaving = setTimeout(() => kill(`the tests are done, but something they left keeps the process alive`), grace);
+      leaving = setTimeout(() => kill(`the tests finished, but an open handle keeps the process alive`), grace);
     });
     child.once('error', reject);
     const closed = new Promise<void>((done) => child.once('close', () => done()));
@@ -138,7 +142,7 @@ function runMocha(
       clearTimeout(leaving);
       unwatchFile(results);
       void forget();
-      // What it has started may keep its output open after it.
+      // Mocha's child processes may keep its output streams open after it exits.
       await Promise.race([closed, delay(1000)]);
       resolve({ stopped, exit: signal ?? `exit code ${code}` });
     });

@@ -1,4 +1,4 @@
-/** What a test run consists of: checks of the code, and the suites. */
+/** The stages of a test run: static checks and test suites. */
 import { globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { root } from '../setup/project-paths.ts';
@@ -11,11 +11,11 @@ import type { Tally } from './tally.ts';
 import { oneFailed, onePassed } from './tally.ts';
 
 export interface Stage extends Pick<Suite, 'name' | 'needs' | 'after' | 'exclusive'> {
-  /** Runs it in the lane, and prints with `write`. */
+  /** Runs the stage in `lane` and sends its output to `write`. */
   readonly run: (lane: Lane, write: Write) => Promise<Tally>;
 }
 
-/** A program of node_modules, as one test: it passes when it finds nothing wrong. */
+/** Wraps a tool from node_modules as a stage that counts as one test, which passes if the tool exits successfully. */
 function check(name: string, script: string, ...args: string[]): Stage {
   const work = async (write: Write): Promise<Tally> => {
     try {
@@ -30,13 +30,13 @@ function check(name: string, script: string, ...args: string[]): Stage {
   return { name, needs: [], run: (lane, write) => lane(() => work(write)) };
 }
 
-const colours = Boolean(process.stdout.isTTY);
+const colors = Boolean(process.stdout.isTTY);
 
-/** Several checkers each do much of the same work, and other stages need the processors. */
-const compiling = ['--pretty', String(colours), '--checkers', '1'];
+/** Use one type checker, because parallel checkers duplicate much of their work and other stages need the CPU. */
+const compiling = ['--pretty', String(colors), '--checkers', '1'];
 
 const checks: readonly Stage[] = [
-  check('lint', '@biomejs/biome/bin/biome', 'ci', colours ? '--colors=force' : '--colors=off', '.'),
+  check('lint', '@biomejs/biome/bin/biome', 'ci', colors ? '--colors=force' : '--colors=off', '.'),
   check('types', 'typescript/bin/tsc', ...compiling, '-p', '.'),
   check('types of the panel', 'typescript/bin/tsc', ...compiling, '-p', 'webview'),
 ];

@@ -1,26 +1,26 @@
-/** The suites of tests: which files, and what must be on the machine for them. */
+/** Defines each test suite's files and prerequisites. */
 import { isFullSuite } from '../../test/support/full-suite.ts';
 
 export type Prerequisite = 'servers' | 'addon' | 'engine' | 'browser' | 'vscode' | 'oldest-vscode' | 'package' | 'pip';
 
 export interface Suite {
   readonly name: string;
-  /** Paths from the root of the project, in the order in which they begin. */
+  /** Glob patterns relative to the project root, in the order that the files should start. */
   readonly files: readonly string[];
   readonly needs: readonly Prerequisite[];
-  /** The default time limit of a test, in ms; one minute if absent. */
+  /** Default timeout per test in milliseconds. One minute if omitted. */
   readonly timeout?: number;
-  /** The time limit of each Mocha process, in ms; {@link defaultLimit} if absent. */
+  /** Timeout per Mocha process in milliseconds. Defaults to {@link defaultLimit}. */
   readonly limit?: number;
-  /** Its files run in a process of their own each, side by side. */
+  /** Whether the files run in parallel, each in its own process. */
   readonly apart?: boolean;
-  /** Its files that keep more than one processor busy, as a pattern: they take two lanes. */
+  /** Glob pattern for files that use more than one core and therefore take two lanes. */
   readonly wide?: string;
-  /** It does not begin before this one, which stands above it, is over. */
+  /** Name of a suite that must finish first. It must be listed before this suite. */
   readonly after?: string;
   /** Starts only after all earlier suites have finished. Such suites are listed last, so each has the machine to itself. */
   readonly exclusive?: boolean;
-  /** Additional environment variables for its tests. */
+  /** Additional environment variables for the tests. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -34,7 +34,7 @@ const libraries: Suite = {
   exclusive: true,
 };
 
-/** Those that take long in one process begin first, so that none is left to run alone at the end. */
+/** Slow single-process suites start first, so that none is left running alone at the end. */
 export const suites: readonly Suite[] = [
   {
     name: 'unit',
@@ -46,7 +46,7 @@ export const suites: readonly Suite[] = [
     files: ['test/e2e/**/*.test.ts'],
     needs: ['servers', 'browser', 'vscode', 'package', ...(isFullSuite ? (['engine'] as const) : [])],
     timeout: 120_000,
-    // An editor and a browser.
+    // These tests run both an editor and a browser.
     wide: '**',
   },
   {
@@ -59,9 +59,9 @@ export const suites: readonly Suite[] = [
     files: ['test/containers/{ensemble-*,jar-servers,service}.test.ts', 'test/containers/**/*.test.ts'],
     needs: ['servers', 'addon', 'engine', 'package'],
     apart: true,
-    // Each file starts JVMs or keeps clients in endless loops, and the engine works beside it.
+    // Each file starts JVMs or runs clients in infinite loops, and the container engine adds its own load.
     wide: '**',
-    // Chromium gives up what it is loading whenever a network comes or goes.
+    // Chromium aborts its pending requests whenever a network is added or removed.
     after: 'e2e',
   },
   {
@@ -73,7 +73,7 @@ export const suites: readonly Suite[] = [
     wide: '**',
     after: 'containers',
   },
-  // Mostly waits, which cost nothing beside the editor's work, and much when they are left to the end.
+  // These tests mostly wait, so they add little time alongside the editor tests but a lot if they run last.
   {
     name: 'contract',
     files: ['test/contract/**/{zookeeper*,published-clients}.test.ts', 'test/contract/**/*.test.ts'],
@@ -89,7 +89,7 @@ export const suites: readonly Suite[] = [
     ],
     needs: ['servers', 'addon', 'package'],
     apart: true,
-    // Up to eight servers, five of them JVMs, whose talk all goes through the process of the test.
+    // This file runs up to eight servers, including five JVMs, and proxies all their traffic in the test process.
     wide: '**/services.test.ts',
   },
   ...(isFullSuite ? [libraries] : []),

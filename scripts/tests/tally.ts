@@ -1,4 +1,4 @@
-/** What became of the tests: how many passed, and which did not and why. */
+/** Test results: the number of passed tests and the details of each failure. */
 export interface Tally {
   readonly passed: number;
   readonly failures: readonly Failure[];
@@ -6,7 +6,7 @@ export interface Tally {
 
 export interface Failure {
   readonly title: string;
-  /** What went wrong; can be many lines. */
+  /** The failure message, which may span several lines. */
   readonly why: string;
 }
 
@@ -23,10 +23,10 @@ export function add(a: Tally, b: Tally): Tally {
   return { passed: a.passed + b.passed, failures: [...a.failures, ...b.failures] };
 }
 
-/** A line that the reporter writes: a test that passed (no `why`) or did not, or the end of the run. */
+/** One line of reporter output: a passed test (no `why`), a failed test or the end-of-run marker. */
 export type ResultLine = { readonly title: string; readonly why?: string } | { readonly end: true };
 
-/** What the reporter wrote: which tests passed and which did not, and whether the run came to its end. */
+/** Parses the reporter's output. Returns the results and whether the run finished. */
 export function readResults(lines: string): { readonly tally: Tally; readonly ended: boolean } {
   let tally = none;
   let ended = false;
@@ -39,31 +39,33 @@ export function readResults(lines: string): { readonly tally: Tally; readonly en
   return { tally, ended };
 }
 
-/** The last line of every test run. */
+/** Formats the last line of every test run. */
 export function totalsLine({ passed, failures }: Tally): string {
   return `${passed} passed, ${failures.length} failed`;
 }
 
-/** What stands above a part of the output. */
+/** Formats a section heading. */
 export function heading(name: string): string {
   return `\n━━ ${name} ${'━'.repeat(Math.max(0, 76 - name.length))}\n\n`;
 }
 
-/** Every failure once more, for the end of a long output: whoever reads only that sees what to do. Empty without one. */
+/**
+ * Repeats every failure so that it is easy to find at the end of a long log. Returns an empty string if nothing failed.
+ */
 export function failureSummary({ failures }: Tally): string {
   if (failures.length === 0) return '';
   const shown = failures.map(({ title, why }) => `  ✘ ${title}\n${why.replace(/^/gm, '      ')}\n`);
   return `${heading('failed')}${shown.join('\n')}`;
 }
 
-/** When a stage was at work, ms after the start. */
+/** A stage's start and end times, in milliseconds since the test run began. */
 export interface Time {
   readonly name: string;
   readonly from: number;
   readonly to: number;
 }
 
-/** A line for each stage, in the order in which they began: '  0:05 –  2:10   125 s  labs'. */
+/** Formats one line per stage, ordered by start time: '0:05 – 2:10 125 s labs'. */
 export function timingSummary(times: readonly Time[]): string {
   const clock = (ms: number): string => {
     const seconds = Math.round(ms / 1000);

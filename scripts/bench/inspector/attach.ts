@@ -1,4 +1,4 @@
-/** What attaching costs a Redis with a million keys. */
+/** Measures the overhead of attaching to a Redis server that has a million keys. */
 
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -15,9 +15,12 @@ const roundMs = 3000;
 
 interface Round {
   readonly perSecond: number;
-  /** Per second of the server's CPU time, which other work on the machine disturbs less. */
+  /** Requests per second of server CPU time, which is less sensitive to other load on the machine. */
   readonly perCpuSecond: number;
-  /** The fractions of the round that Redis spent on the Inspector's commands, and that the Inspector used a core. */
+  /**
+   * Redis time spent on the Inspector's commands, as a fraction of the round. The next field is the same for the
+   * Inspector's CPU time.
+   */
   readonly serverShare: number;
   readonly inspectorShare: number;
 }

@@ -1,4 +1,4 @@
-/** Retained memory over a million commands on distinct keys: half lock commands, half cache commands. */
+/** Measures retained memory over a million commands on distinct keys: half lock commands, half cache commands. */
 import { randomUUID } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';

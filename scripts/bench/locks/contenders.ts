@@ -1,4 +1,7 @@
-/** The locks on one Redis that are compared: ours, and those that users would pick instead, each with the options that it comes with. */
+/**
+ * The single-server Redis locks to compare: the built-in patterns and third-party alternatives. The libraries keep
+ * their default retry intervals.
+ */
 import { createHash, randomBytes } from 'node:crypto';
 import { Redis } from 'ioredis';
 import { Mutex } from 'redis-semaphore';
@@ -11,17 +14,20 @@ import { QueueLocks } from '../../../src/patterns/redis-queue-lock.ts';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
 
 export const key = 'lock:bench';
-/** Length of every lease, ms. */
+/** Lease duration in milliseconds. */
 export const ttl = 10_000;
 
-/** Waits for the lock; what it resolves with gives it back. */
+/** Waits for the lock and returns a function that releases it. */
 export type Acquire = () => Promise<() => Promise<unknown>>;
 
 export interface Contender {
   readonly name: string;
-  /** The commands that clients send for it, by their names in Redis's own statistics; what scripts call is not counted. */
+  /**
+   * The commands that this lock's clients send, as named in Redis's statistics. Commands called by scripts are not
+   * counted.
+   */
   readonly commands: readonly string[];
-  /** How one process uses it; `redis` is its connection. */
+  /** Sets up the lock for one process, using that process's connection. */
   open(redis: Redis): Promise<Acquire> | Acquire;
 }
 
@@ -31,7 +37,7 @@ if redis.call('get', KEYS[1]) == ARGV[1] then
 end
 return 0`;
 
-/** The limit: two round trips and no thought; whoever finds it taken does not wait. */
+/** The baseline: two round trips and no other logic. It does not wait if the lock is held. */
 export const raw: Contender = {
   name: 'SET NX PX + EVALSHA',
   commands: ['set', 'evalsha'],
@@ -52,18 +58,18 @@ if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then
 end
 return 0`;
 
-/** The limit of a lock with fencing tokens, for which Redis has to do two things in one step. */
+/** The baseline for locks with fencing tokens, which must set the key and increment a counter atomically. */
 export const rawFenced: Contender = {
   name: 'SET and INCR in a script + EVALSHA',
   commands: ['evalsha'],
   async open(redis) {
     const scripts = [setAndCount, compareAndDelete];
-    const [take = '', giveBack = ''] = scripts.map((script) => createHash('sha1').update(script).digest('hex'));
+    const [acquireSha = '', releaseSha = ''] = scripts.map((script) => createHash('sha1').update(script).digest('hex'));
     for (const script of scripts) await redis.script('LOAD', script);
     return async () => {
       const token = randomBytes(20).toString('hex');
-      await redis.evalsha(take, 2, key, `{${key}}:fence`, token, ttl);
-      return () => redis.evalsha(giveBack, 1, key, token);
+      await redis.evalsha(acquireSha, 2, key, `{${key}}:fence`, token, ttl);
+      return () => redis.evalsha(releaseSha, 1, key, token);
     };
   },
 };
@@ -141,7 +147,7 @@ export const contenders: readonly Contender[] = [
   },
 ];
 
-/** A connection with ioredis's own options, as all of them get it. */
+/** Opens a connection with ioredis's default options. Every contender connects this way. */
 export async function connect({ host, port, password }: Endpoint): Promise<Redis> {
   const redis = new Redis({ host, port, password, lazyConnect: true });
   redis.on('error', () => {});

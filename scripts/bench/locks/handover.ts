@@ -1,4 +1,4 @@
-/** Waiters in processes of their own: how long the lock is on its way from one to the next, what that costs, and who gets it. */
+/** Measures handover latency, command count and fairness under contention, with each waiter in its own process. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -7,7 +7,9 @@ import { digits, fairness, median, printTable, quantile } from '../statistics.ts
 import { type Contender, connect } from './contenders.ts';
 import type { Done, Task } from './worker.ts';
 
-/** How long each contender is used in a round, ms, and how much longer a wait that was begun may take. */
+/**
+ * Time per contender in each round, followed by the extra time allowed for pending acquisitions, both in milliseconds.
+ */
 const length = 700;
 const timeout = 6000;
 
@@ -18,13 +20,19 @@ interface Measured {
   readonly fairness: number;
 }
 
-/** What no handover can be faster than: a message from one process to the next. */
-const bare: Contender = { name: 'message', commands: ['publish'], open: () => Promise.reject(new Error('no lock')) };
+/** The lower bound for a handover: a single message from one process to the next. */
+const bare: Contender = {
+  name: 'message',
+  commands: ['publish'],
+  open: () => Promise.reject(new Error('The message baseline is not a lock.')),
+};
 
 /**
- * Prints, for so many waiters, what the handover costs with each lock, and what a bare message costs among as many processes;
- * times also in idle round trips of the same run. A process that has slept while many others ran wakes slowly, so the message
- * is the limit and the trip, of one process alone, only a unit.
+ * Prints each lock's handover cost for the given number of waiters, along with the cost of a bare message among the
+ * same number of processes. Latency is also shown as a multiple of the idle round-trip time from the same run.
+ *
+ * A process wakes slowly after many others have run, so the bare message is the real lower bound. The round trip,
+ * measured in a single process, serves only as a unit.
  */
 export async function handover(
   endpoint: Endpoint,
@@ -33,59 +41,62 @@ export async function handover(
   rounds: number,
 ): Promise<void> {
   const locks = [bare, ...wanted];
-  let crew = await hire(endpoint, waiters);
+  let workers = await startWorkers(endpoint, waiters);
   const measured = new Map<string, Measured[]>(locks.map(({ name }) => [name, []]));
   const hung = new Set<string>();
   const trips: number[] = [];
   try {
     for (let round = 0; round < rounds; round++) {
-      const idle = await ask(crew.slice(0, 1), { contender: 'idle', ms: 150 });
+      const idle = await runTask(workers.slice(0, 1), { contender: 'idle', ms: 150 });
       trips.push(median((idle ?? []).flatMap((done) => done.trips)));
       for (const contender of locks) {
         if (hung.has(contender.name)) continue;
-        const result = await measure(endpoint, crew, contender);
+        const result = await measure(endpoint, workers, contender);
         if (result) {
           measured.get(contender.name)?.push(result);
         } else {
           hung.add(contender.name);
-          dismiss(crew);
-          crew = await hire(endpoint, waiters);
+          killWorkers(workers);
+          workers = await startWorkers(endpoint, waiters);
         }
       }
     }
   } finally {
-    dismiss(crew);
+    killWorkers(workers);
   }
   const trip = median(trips);
   process.stdout.write(
-    `${waiters} waiters, each holds it for 1 ms; an idle round trip takes ${digits(trip / 1e3, 0)} µs\n`,
+    `${waiters} waiters, each holding the lock for 1 ms (idle round trip: ${digits(trip / 1e3, 0)} µs)\n`,
   );
   const rows = locks.map(({ name }) => {
-    if (hung.has(name)) return [name, `cut off after ${timeout / 1000} s`];
+    if (hung.has(name)) return [name, `timed out after ${timeout / 1000} s`];
     const of = (field: keyof Measured): number => median((measured.get(name) ?? []).map((one) => one[field]));
     const ms = (field: keyof Measured): string => `${digits(of(field) / 1e6, 2)} ms`;
     const inTrips = digits(of('p50') / trip, 1);
     return [name, ms('p50'), inTrips, ms('p99'), digits(of('commands'), 2), digits(of('fairness'), 3)];
   });
-  printTable(['', 'handover p50', 'in trips', 'p99', 'commands', 'fairness'], rows);
+  printTable(['', 'handover p50', 'in round trips', 'p99', 'commands', 'fairness'], rows);
 }
 
-async function hire(endpoint: Endpoint, count: number): Promise<ChildProcess[]> {
-  const crew = Array.from({ length: count }, () =>
+async function startWorkers(endpoint: Endpoint, count: number): Promise<ChildProcess[]> {
+  const workers = Array.from({ length: count }, () =>
     fork(join(import.meta.dirname, 'worker.ts'), [JSON.stringify(endpoint)]),
   );
-  await Promise.all(crew.map((one) => new Promise((resolve) => one.once('message', resolve))));
-  return crew;
+  await Promise.all(workers.map((one) => new Promise((resolve) => one.once('message', resolve))));
+  return workers;
 }
 
-function dismiss(crew: readonly ChildProcess[]): void {
-  for (const one of crew) one.kill('SIGKILL');
+function killWorkers(workers: readonly ChildProcess[]): void {
+  for (const one of workers) one.kill('SIGKILL');
 }
 
-/** What each has done; undefined: one of them did not come to its end. */
-async function ask(crew: readonly ChildProcess[], task: Pick<Task, 'contender' | 'ms'>): Promise<Done[] | undefined> {
-  const done = crew.map((one) => new Promise<Done>((resolve) => one.once('message', resolve)));
-  for (const [place, one] of crew.entries()) one.send({ ...task, place, of: crew.length } satisfies Task);
+/** Runs a task on every worker and returns the results, or undefined if any worker times out. */
+async function runTask(
+  workers: readonly ChildProcess[],
+  task: Pick<Task, 'contender' | 'ms'>,
+): Promise<Done[] | undefined> {
+  const done = workers.map((one) => new Promise<Done>((resolve) => one.once('message', resolve)));
+  for (const [place, one] of workers.entries()) one.send({ ...task, place, of: workers.length } satisfies Task);
   const over = new AbortController();
   const late = pause(task.ms + timeout, undefined, { signal: over.signal }).catch(() => undefined);
   const all = await Promise.race([Promise.all(done), late]);
@@ -95,24 +106,24 @@ async function ask(crew: readonly ChildProcess[], task: Pick<Task, 'contender' |
 
 async function measure(
   endpoint: Endpoint,
-  crew: readonly ChildProcess[],
+  workers: readonly ChildProcess[],
   contender: Contender,
 ): Promise<Measured | undefined> {
   const redis = await connect(endpoint);
   try {
-    // A lock of its own begins without what its rivals left, and the first use loads its scripts.
+    // Clear any keys left by other contenders, then warm up so that the lock's scripts are loaded.
     await redis.flushall();
-    if (!(await ask(crew, { contender: contender.name, ms: 50 }))) return undefined;
+    if (!(await runTask(workers, { contender: contender.name, ms: 50 }))) return undefined;
     await redis.config('RESETSTAT');
-    const done = await ask(crew, { contender: contender.name, ms: length });
+    const done = await runTask(workers, { contender: contender.name, ms: length });
     if (!done) return undefined;
-    const asked = await commands(await redis.info('commandstats'), contender.commands);
+    const commandCount = await commands(await redis.info('commandstats'), contender.commands);
     const acquisitions = done.reduce((sum, one) => sum + one.acquired.length, 0);
-    const ways = handovers(done);
+    const latencies = handovers(done);
     return {
-      p50: quantile(ways, 0.5),
-      p99: quantile(ways, 0.99),
-      commands: asked / acquisitions,
+      p50: quantile(latencies, 0.5),
+      p99: quantile(latencies, 0.99),
+      commands: commandCount / acquisitions,
       fairness: fairness(done.map((one) => one.acquired.length)),
     };
   } finally {
@@ -120,7 +131,7 @@ async function measure(
   }
 }
 
-/** Calls of these commands, by Redis's own count. */
+/** Sums the call counts of the named commands in Redis's statistics. */
 function commands(stats: string, names: readonly string[]): number {
   return names.reduce(
     (sum, name) => sum + Number(stats.match(new RegExp(`cmdstat_${name}:calls=(\\d+)`))?.[1] ?? 0),
@@ -128,7 +139,7 @@ function commands(stats: string, names: readonly string[]): number {
   );
 }
 
-/** From the beginning of each release to the next acquisition by another process, ns. */
+/** Returns the time from the start of each release to the next acquisition by another process, in nanoseconds. */
 function handovers(done: readonly Done[]): number[] {
   const holds = done
     .flatMap(({ acquired, released }, process) =>

@@ -1,4 +1,6 @@
-/** RedLock on five servers: against a raw quorum, and with one, two and three of them frozen or dead. */
+/**
+ * Compares Redlock implementations with a raw quorum on five servers, with up to three servers frozen or two killed.
+ */
 import { createHash, randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
@@ -11,11 +13,11 @@ import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import { digits, median, printTable } from '../statistics.ts';
 import { type Acquire, compareAndDelete, connect, key, ttl } from './contenders.ts';
 
-/** One try each, so that a refusal is an answer. */
+/** Retries are disabled so that a failed acquisition returns to the caller. */
 const contenders: readonly { readonly name: string; open(masters: readonly Redis[]): Acquire }[] = [
   { name: 'raw quorum', open: rawQuorum },
   {
-    name: 'redlock (ours)',
+    name: 'redlock (built-in)',
     open: (masters) => async () => {
       const lock = await acquireRedlock(masters, key, { ttl, tries: 1 });
       return () => lock.release();
@@ -66,7 +68,7 @@ const contenders: readonly { readonly name: string; open(masters: readonly Redis
   },
 ];
 
-/** The limit: all are asked at once, and three answers are enough. */
+/** The baseline: sends each command to all servers in parallel and waits for three responses. */
 function rawQuorum(masters: readonly Redis[]): Acquire {
   const sha = createHash('sha1').update(compareAndDelete).digest('hex');
   const loaded = Promise.all(masters.map((redis) => redis.script('LOAD', compareAndDelete).catch(() => {})));
@@ -78,11 +80,11 @@ function rawQuorum(masters: readonly Redis[]): Acquire {
   };
 }
 
-function three(answers: readonly Promise<unknown>[]): Promise<void> {
+function three(responses: readonly Promise<unknown>[]): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   let count = 0;
-  for (const answer of answers) {
-    answer.then(
+  for (const response of responses) {
+    response.then(
       () => {
         count += 1;
         if (count === 3) resolve();
@@ -93,25 +95,28 @@ function three(answers: readonly Promise<unknown>[]): Promise<void> {
   return promise;
 }
 
-/** What is wrong with the first of the five, and how it is done and undone. */
-const troubles = [
-  { name: 'healthy', count: 0, strike: 'pause' },
-  { name: '1 frozen', count: 1, strike: 'pause' },
-  { name: '2 frozen', count: 2, strike: 'pause' },
-  { name: '1 dead', count: 1, strike: 'kill' },
-  { name: '2 dead', count: 2, strike: 'kill' },
-  { name: '3 frozen', count: 3, strike: 'pause' },
+/** The faults to measure. Each is injected into the first `count` of the five servers. */
+const faults = [
+  { name: 'healthy', count: 0, action: 'pause' },
+  { name: '1 frozen', count: 1, action: 'pause' },
+  { name: '2 frozen', count: 2, action: 'pause' },
+  { name: '1 dead', count: 1, action: 'kill' },
+  { name: '2 dead', count: 2, action: 'kill' },
+  { name: '3 frozen', count: 3, action: 'pause' },
 ] as const;
 
-/** Pairs of acquire and release in a go, enough for the median to be one of compiled code; and how long one may take before its lock is cut off, ms. */
+/**
+ * Acquire/release pairs per batch, enough for the median to reflect JIT-compiled code. The timeout below is in
+ * milliseconds.
+ */
 const pairs = 400;
 const timeout = 2000;
 
-/** Prints the time of acquire and of release, and what three frozen servers come to. */
+/** Prints acquire and release latency under each fault, and the time to fail with three servers frozen. */
 export async function quorum(nodes: readonly ServerNode[], rounds: number): Promise<void> {
-  process.stdout.write('RedLock on five servers: acquire + release (p50); with 3 frozen, until it is refused\n');
+  process.stdout.write('Redlock on five servers: acquire + release latency (p50), or time to fail with 3 frozen\n');
   const columns = new Map<string, string[]>(contenders.map(({ name }) => [name, []]));
-  for (const fault of troubles) {
+  for (const fault of faults) {
     const targets = nodes.slice(0, fault.count);
     const figures = new Map<string, number[][]>(contenders.map(({ name }) => [name, []]));
     const wrong = new Map<string, string>();
@@ -123,14 +128,14 @@ export async function quorum(nodes: readonly ServerNode[], rounds: number): Prom
           await Promise.all(masters.map((redis) => redis.flushall()));
           const acquire = contender.open(masters);
           await pair(acquire);
-          await Promise.all(targets.map((node) => node[fault.strike]()));
+          await Promise.all(targets.map((node) => node[fault.action]()));
           if (fault.count === 3) figures.get(contender.name)?.push([await refusal(acquire, masters.slice(3))]);
           else figures.get(contender.name)?.push(await pairsOf(acquire));
         } catch (error) {
           wrong.set(contender.name, (error as Error).message.slice(0, 40));
         } finally {
           for (const redis of masters) redis.disconnect();
-          await Promise.all(targets.map((node) => (fault.strike === 'kill' ? node.restart() : node.resume())));
+          await Promise.all(targets.map((node) => (fault.action === 'kill' ? node.restart() : node.resume())));
         }
       }
     }
@@ -141,7 +146,7 @@ export async function quorum(nodes: readonly ServerNode[], rounds: number): Prom
     }
   }
   printTable(
-    ['', ...troubles.map(({ name }) => name)],
+    ['', ...faults.map(({ name }) => name)],
     [...columns].map(([name, cells]) => [name, ...cells]),
   );
 }
@@ -156,9 +161,9 @@ function written(runs: readonly (readonly number[])[]): string {
 
 async function pair(acquire: Acquire): Promise<[acquired: number, released: number]> {
   const began = performance.now();
-  const release = await inTime(acquire());
+  const release = await withTimeout(acquire());
   const got = performance.now();
-  await inTime(release());
+  await withTimeout(release());
   return [got - began, performance.now() - got];
 }
 
@@ -169,10 +174,13 @@ async function pairsOf(acquire: Acquire): Promise<number[]> {
   return [median(times.map(([acquired]) => acquired)), median(times.map(([, released]) => released))];
 }
 
-/** How long it takes to say no, ms. @throws Error when it does not, or leaves something on the servers that answer */
-async function refusal(acquire: Acquire, answering: readonly Redis[]): Promise<number> {
+/**
+ * Returns how long an acquisition takes to fail, in milliseconds.
+ * @throws Error if it succeeds, times out or leaves keys on the healthy servers.
+ */
+async function refusal(acquire: Acquire, healthy: readonly Redis[]): Promise<number> {
   const began = performance.now();
-  const refused = await inTime(
+  const refused = await withTimeout(
     acquire().then(
       () => false,
       () => true,
@@ -180,15 +188,15 @@ async function refusal(acquire: Acquire, answering: readonly Redis[]): Promise<n
   );
   const took = performance.now() - began;
   if (!refused) throw new Error('granted');
-  const left = await Promise.all(answering.map((redis) => redis.keys('*')));
-  if (left.flat().length > 0) throw new Error(`refused, ${left.flat().length} left behind`);
+  const left = await Promise.all(healthy.map((redis) => redis.keys('*')));
+  if (left.flat().length > 0) throw new Error(`refused, leftover keys: ${left.flat().length}`);
   return took;
 }
 
-async function inTime<T>(work: Promise<T>): Promise<T> {
+async function withTimeout<T>(work: Promise<T>): Promise<T> {
   const over = new AbortController();
   const late = pause(timeout, undefined, { signal: over.signal }).then(() => {
-    throw new Error(`no answer in ${timeout / 1000} s`);
+    throw new Error(`timed out after ${timeout / 1000} s`);
   });
   late.catch(() => {});
   work.catch(() => {});

@@ -1,4 +1,4 @@
-/** The servers of the comparison, as processes of this machine. */
+/** Runs the servers for the lock benchmarks as local processes. */
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ProcessRuntime } from '../../../src/runtimes/processes/process-runtime.ts';
@@ -9,12 +9,15 @@ import { connect } from './contenders.ts';
 
 const options = { signal: new AbortController().signal, progress: () => {}, log: () => {} };
 
-/** As it comes: what it has answered is on the disk, and its code compiled for a long life. The labs do without both. */
+/**
+ * ZooKeeper with its default settings: it syncs writes to disk before responding and uses full JIT compilation. The
+ * labs disable both.
+ */
 const durableZooKeeper: ServerExecutable = {
   ...servers.zookeeper.executable,
   async prepare(folder, ...how) {
     const launch = await servers.zookeeper.executable.prepare(folder, ...how);
-    // The last word counts.
+    // The last occurrence of a setting takes precedence.
     await appendFile(join(folder, 'zoo.cfg'), 'forceSync=yes\n');
     return { ...launch, args: launch.args.filter((flag) => !flag.startsWith('-XX:TieredStopAtLevel')) };
   },
@@ -23,7 +26,7 @@ const durableZooKeeper: ServerExecutable = {
 export class Servers {
   readonly #runtime = new ProcessRuntime({ zookeeper: durableZooKeeper });
 
-  /** So many Redis that keep nothing on disk: round trips are measured, not the disk. */
+  /** Starts `count` Redis servers without persistence, so the benchmark measures round trips rather than the disk. */
   async redis(count: number): Promise<ServerNode[]> {
     const nodes = await Promise.all(
       Array.from({ length: count }, (_, i) => this.#runtime.start(`bench-redis-${count}-${i}`, 'redis', options)),

@@ -1,13 +1,15 @@
-/** Nobody waits: how fast each lock is taken and given back, against the raw pair of round trips. */
+/** Measures each lock's acquire and release time without contention, relative to two raw round trips. */
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import { digits, median, printTable } from '../statistics.ts';
 import { type Acquire, type Contender, connect, raw, rawFenced } from './contenders.ts';
 
-/** Pairs of acquire and release in one go of one contender, and goes of each in a round: short ones, so that a machine whose speed changes does so to all. */
+/**
+ * Acquire/release pairs per batch. Batches are short so that changes in machine speed affect all contenders equally.
+ */
 const pairs = 100;
-const goes = 12;
+const batchesPerRound = 12;
 
-/** Prints the time of a pair, and the ratio of the raw pair's to it: 1 is the limit. */
+/** Prints each lock's time per pair and its speed relative to the raw commands, where 1 is the best possible. */
 export async function uncontended(endpoint: Endpoint, locks: readonly Contender[], rounds: number): Promise<void> {
   const all = [raw, rawFenced, ...locks];
   const opened = await Promise.all(
@@ -18,24 +20,24 @@ export async function uncontended(endpoint: Endpoint, locks: readonly Contender[
   const ratio = new Map(all.map(({ name }) => [name, [] as number[]]));
   for (let round = 0; round < rounds; round++) {
     const spent = new Map<string, number>();
-    for (let go = 0; go < goes; go++) {
+    for (let batch = 0; batch < batchesPerRound; batch++) {
       for (const { name, acquire } of opened) spent.set(name, (spent.get(name) ?? 0) + (await time(acquire, pairs)));
     }
     for (const [name, ms] of spent) {
-      pair.get(name)?.push(ms / (goes * pairs));
+      pair.get(name)?.push(ms / (batchesPerRound * pairs));
       ratio.get(name)?.push((spent.get(raw.name) ?? Number.NaN) / ms);
     }
   }
-  process.stdout.write('Nobody waits: acquire and release, by one process\n');
+  process.stdout.write('Uncontended acquire and release in one process\n');
   const rows = all.map(({ name }) => [
     name,
     `${digits(median(pair.get(name) ?? []) * 1000, 0)} µs`,
     digits(median(ratio.get(name) ?? []), 3),
   ]);
-  printTable(['', 'a pair', 'of raw'], rows);
+  printTable(['', 'time per pair', 'speed vs. raw'], rows);
 }
 
-/** How long so many pairs take, ms. */
+/** Returns the total time for `count` acquire/release pairs, in milliseconds. */
 async function time(acquire: Acquire, count: number): Promise<number> {
   const began = performance.now();
   for (let i = 0; i < count; i++) {

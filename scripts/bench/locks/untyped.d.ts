@@ -1,4 +1,4 @@
-/** What the comparison uses of packages that do not tell their types to a module of today. */
+/** Minimal type declarations for packages whose types cannot be resolved from an ES module. */
 declare module 'redlock-4' {
   interface Lock {
     unlock(): Promise<void>;

@@ -1,21 +1,24 @@
-/** One of the processes that want a lock: it takes it, holds it for 1 ms and gives it back, as often as it can. */
+/** A worker process that repeatedly acquires a lock, holds it for 1 ms and releases it. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import { type Acquire, connect, contenders } from './contenders.ts';
 
 /**
- * What a worker is asked for, for so long: to use a contender's lock; 'idle': to measure idle round trips; 'message': to pass
- * a bare message on to the next in a ring of as many processes, which is what no handover can be faster than.
+ * A task to run for `ms` milliseconds. `contender` is the name of a lock, 'idle' to measure idle round trips, or
+ * 'message' to pass a bare message around a ring of workers, which gives the lower bound for a handover.
  */
 export interface Task {
   readonly contender: string;
   readonly ms: number;
-  /** Its place among the workers, from 0, and how many there are. */
+  /** This worker's zero-based index. `of` is the number of workers. */
   readonly place: number;
   readonly of: number;
 }
 
-/** Times of `process.hrtime`, which all processes of a machine share, ns; of round trips: their lengths. */
+/**
+ * A task's results, in nanoseconds. `trips` contains durations. The other fields contain `process.hrtime` timestamps,
+ * which are comparable across processes on one machine.
+ */
 export interface Done {
   readonly acquired: readonly number[];
   readonly released: readonly number[];
@@ -40,7 +43,7 @@ process.send?.('ready');
 
 async function use(name: string, until: number): Promise<Done> {
   const acquire = acquires.get(name) ?? (await contenders.find((one) => one.name === name)?.open(redis));
-  if (!acquire) throw new Error(`There is no lock '${name}'.`);
+  if (!acquire) throw new Error(`Unknown lock '${name}'.`);
   acquires.set(name, acquire);
   const acquired: number[] = [];
   const released: number[] = [];
@@ -54,14 +57,14 @@ async function use(name: string, until: number): Promise<Done> {
   return { acquired, released, trips: [] };
 }
 
-/** Waits for a message, keeps it for 1 ms and publishes it to the next; the first begins. */
+/** Waits for a message, holds it for 1 ms and publishes it to the next worker. Worker 0 sends the first message. */
 async function passOn({ place, of }: Task, until: number): Promise<Done> {
   const acquired: number[] = [];
   const released: number[] = [];
   const messages = redis.duplicate();
   const send = async (): Promise<void> => {
     let began: number;
-    // At first the next one may not listen yet, and in the end not any more.
+    // The next worker may not have subscribed yet, or may already have disconnected.
     do {
       await pause(1);
       began = now();
@@ -82,7 +85,7 @@ async function passOn({ place, of }: Task, until: number): Promise<Done> {
   return { acquired, released, trips: [] };
 }
 
-/** Round trips on a connection that has just been idle, as a waiter's is. */
+/** Measures round trips after a short idle period, to match the state of a waiter's connection. */
 async function roundTrips(until: number): Promise<Done> {
   const trips: number[] = [];
   while (now() < until) {

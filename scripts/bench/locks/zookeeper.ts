@@ -1,4 +1,7 @@
-/** ZooKeeper's queue: alone against the raw create and delete, and what a release costs with 32 who wait. */
+/**
+ * Compares the uncontended ZooKeeper fair lock with a raw create and delete, and measures the cost of a release with 32
+ * waiters.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ZooKeeper } from '../../../src/learner-api/api.ts';
 import { acquireZooKeeperLock, type LockClient } from '../../../src/patterns/zookeeper-lock.ts';
@@ -12,12 +15,12 @@ import { digits, fairness, median, printTable, timed } from '../statistics.ts';
 const path = '/bench';
 const sessionTimeout = 10_000;
 const pairs = 50;
-const goes = 8;
+const batchesPerRound = 8;
 const waiters = 32;
-/** How often each of them takes the lock in a round. */
+/** Acquisitions per waiter in each round. */
 const turns = 5;
 
-/** A client that counts what it asks and what its watches tell. */
+/** A client that counts its requests and watch events. */
 class Counted implements LockClient {
   requests = 0;
   events = 0;
@@ -51,11 +54,11 @@ class Counted implements LockClient {
 
   exists(node: string, watch?: () => void): ReturnType<LockClient['exists']> {
     this.requests++;
-    const told = (): void => {
+    const onEvent = (): void => {
       this.events++;
       watch?.();
     };
-    return this.#client.exists(node, watch && told);
+    return this.#client.exists(node, watch && onEvent);
   }
 
   children(node: string): Promise<string[]> {
@@ -64,30 +67,30 @@ class Counted implements LockClient {
   }
 }
 
-/** Prints both, by each client library that is there. */
+/** Runs both measurements with each available client library. */
 export async function zookeeper(endpoint: Endpoint, rounds: number): Promise<void> {
   for (const library of [nativeLibrary(), await javascriptLibrary()]) {
-    if (library) await by(library, endpoint, rounds);
+    if (library) await measureLibrary(library, endpoint, rounds);
   }
 }
 
-async function by(library: Library, { host, port }: Endpoint, rounds: number): Promise<void> {
+async function measureLibrary(library: Library, { host, port }: Endpoint, rounds: number): Promise<void> {
   const open = (): Promise<ZooKeeper> => openZooKeeper(`${host}:${port}`, sessionTimeout, library);
   const clients = await Promise.all(Array.from({ length: waiters }, open));
   const [client] = clients;
   if (!client) return;
   for (const parent of [path, '/raw'])
     if (!(await client.exists(parent))) await client.create(parent, '', 'persistent');
-  process.stdout.write(`ZooKeeper by ${client.library}: acquire and release, nobody waits\n`);
+  process.stdout.write(`ZooKeeper with ${client.library}: uncontended acquire and release\n`);
   await alone(client, rounds);
   process.stdout.write(
-    `ZooKeeper by ${client.library}: ${waiters} waiters, sessions of one process, each holds it for 1 ms\n`,
+    `ZooKeeper with ${client.library}: ${waiters} waiting sessions in one process, each holding the lock for 1 ms\n`,
   );
   const figures: (readonly number[])[] = [];
   for (let round = 0; round < rounds; round++) figures.push(await together(clients));
   const of = (i: number): string => digits(median(figures.map((one) => one[i] ?? Number.NaN)), 2);
   printTable(
-    ['', 'watch events a release', 'requests an acquisition', 'fairness'],
+    ['', 'watch events per release', 'requests per acquisition', 'fairness'],
     [['zookeeper-lock', of(0), of(1), of(2)]],
   );
   await Promise.all(clients.map((one) => one.close()));
@@ -101,16 +104,16 @@ async function alone(client: ZooKeeper, rounds: number): Promise<void> {
   const spent: [number, number][] = [];
   for (let round = -1; round < rounds; round++) {
     let [ofRaw, ofLock] = [0, 0];
-    for (let go = 0; go < goes; go++) {
+    for (let batch = 0; batch < batchesPerRound; batch++) {
       ofRaw += await timed(raw, pairs);
       ofLock += await timed(lock, pairs);
     }
-    // The first warms up.
-    if (round >= 0) spent.push([ofRaw / (goes * pairs), ofLock / (goes * pairs)]);
+    // The first round is a warm-up.
+    if (round >= 0) spent.push([ofRaw / (batchesPerRound * pairs), ofLock / (batchesPerRound * pairs)]);
   }
   const [ofRaw, ofLock] = [0, 1].map((i) => digits(median(spent.map((one) => one[i] ?? 0)) * 1000, 0));
   printTable(
-    ['', 'a pair', 'of raw'],
+    ['', 'time per pair', 'speed vs. raw'],
     [
       ['create + delete', `${ofRaw} µs`, '1.000'],
       ['zookeeper-lock', `${ofLock} µs`, digits(median(spent.map(([r, l]) => r / l)), 3)],
@@ -133,7 +136,7 @@ async function together(clients: readonly LockClient[]): Promise<[events: number
   );
   const sum = (of: (client: Counted) => number): number => counted.reduce((all, client) => all + of(client), 0);
   const all = waiters * turns;
-  // Who has had it how often, half way through.
+  // Count each client's acquisitions at the halfway point.
   const half = order.slice(0, all / 2);
   const shares = counted.map((_, who) => half.filter((one) => one === who).length);
   return [sum(({ events }) => events) / all, sum(({ requests }) => requests) / all, fairness(shares)];

@@ -1,4 +1,4 @@
-/** Two services with a Postgres each, north and south, and a third for whoever coordinates them. */
+/** Two services, north and south, each with its own Postgres server, plus a third server for the coordinator. */
 import { Redis } from 'ioredis';
 import pg from 'pg';
 import { ProcessRuntime } from '../../../src/runtimes/processes/process-runtime.ts';
@@ -6,8 +6,8 @@ import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import { type Session, TestDatabase } from '../../../test/support/databases.ts';
 
 const accounts = 1000;
-/** On each account at the start, cents. */
-const wealth = 10_000_000;
+/** Initial balance of each account, in cents. */
+const initialBalance = 10_000_000;
 
 /** A transfer from an account in the north database to one in the south database. */
 export interface Transfer {
@@ -19,12 +19,14 @@ export interface Transfer {
 
 export type Side = 'north' | 'south';
 
-/** Room in each page for the next version of a row, so that no index grows: it is commits that are measured. */
+/**
+ * The fill factor leaves room in each page for new row versions, so index growth does not distort the cost of commits.
+ */
 const content = `
 CREATE TABLE accounts (
   id int PRIMARY KEY, balance bigint NOT NULL CHECK (balance >= 0), reserved bigint NOT NULL DEFAULT 0 CHECK (reserved >= 0)
 ) WITH (fillfactor = 50);
-INSERT INTO accounts SELECT id, ${wealth} FROM generate_series(1, ${accounts}) AS id`;
+INSERT INTO accounts SELECT id, ${initialBalance} FROM generate_series(1, ${accounts}) AS id`;
 
 const options = { signal: new AbortController().signal, progress: () => {}, log: () => {} };
 
@@ -34,7 +36,7 @@ export class Bank {
   #nodes: Readonly<Record<Side | 'coordinator', ServerNode>> | undefined;
   #beside: Readonly<Record<Side, TestDatabase>> | undefined;
   #broker: Promise<ServerNode> | undefined;
-  /** What else is to be closed. */
+  /** Callbacks that close the Redis and LISTEN connections. */
   readonly #closed: (() => unknown)[] = [];
   #transfers = 0;
   #moved = 0;
@@ -47,15 +49,17 @@ export class Bank {
     await Promise.all(Object.values(this.#beside).map((database) => database.query(content)));
   }
 
-  /** Sessions of one's own. A deadlock across two servers is seen by neither, so no lock is waited for without end. */
+  /**
+   * Opens a new connection pool. It has a lock timeout, because neither server can detect a deadlock that spans both.
+   */
   database(where: Side | 'coordinator'): TestDatabase {
-    if (!this.#nodes) throw new Error('The world has not begun.');
+    if (!this.#nodes) throw new Error("The bank's servers are not running. Call start() first.");
     const database = new TestDatabase({ ...this.#nodes[where].endpoint, lock_timeout: 2000 });
     this.#opened.push(database);
     return database;
   }
 
-  /** A connection of one's own to the Redis that carries messages, which is started when it is first asked for. */
+  /** Opens a new connection to the Redis message broker, starting the broker on first use. */
   async redis(): Promise<Redis> {
     this.#broker ??= this.#runtime.start('bench-broker', 'redis', options);
     const { host, port, password } = (await this.#broker).endpoint;
@@ -64,7 +68,7 @@ export class Bank {
     return redis;
   }
 
-  /** Calls `notify` at each NOTIFY on a channel of one of the two, from a session of its own. */
+  /** Listens on a channel using a dedicated connection, and calls `notify` for each NOTIFY. */
   async listen(where: Side, channel: string, notify: () => void): Promise<void> {
     const client = new pg.Client({ ...this.#nodes?.[where].endpoint });
     this.#closed.push(() => client.end());
@@ -82,7 +86,7 @@ export class Bank {
     return { id: `transfer-${this.#transfers}`, from: any(accounts), to: any(accounts), cents };
   }
 
-  /** @throws Error when the accounts are not, to the cent, as all transfers leave them */
+  /** @throws Error if the balances do not match the transfers to the cent. */
   async audit(): Promise<void> {
     const sum = async (side: Side): Promise<number> => {
       const result = await this.#beside?.[side].query<{ sum: string }>(
@@ -91,9 +95,11 @@ export class Bank {
       return Number(result?.rows[0]?.sum);
     };
     const [north, south] = await Promise.all([sum('north'), sum('south')]);
-    const [taken, given] = [accounts * wealth - north, south - accounts * wealth];
+    const [taken, given] = [accounts * initialBalance - north, south - accounts * initialBalance];
     if (taken === this.#moved && given === this.#moved) return;
-    throw new Error(`${this.#moved} cents were to be moved; ${taken} have left the north, ${given} are in the south.`);
+    throw new Error(
+      `Expected to transfer ${this.#moved} cents, but north was debited ${taken} and south was credited ${given}.`,
+    );
   }
 
   async close(): Promise<void> {
@@ -102,12 +108,15 @@ export class Bank {
   }
 }
 
-/** The change in the north. @throws Error when there is not so much */
+/**
+ * Debits the account in the north database.
+ * @throws Error if the balance is insufficient.
+ */
 export async function debit(session: Session, { from, cents }: Transfer): Promise<void> {
   await session.query('UPDATE accounts SET balance = balance - $2 WHERE id = $1', [from, cents]);
 }
 
-/** The change in the south. */
+/** Credits the account in the south database. */
 export async function credit(session: Session, { to, cents }: Transfer): Promise<void> {
   await session.query('UPDATE accounts SET balance = balance + $2 WHERE id = $1', [to, cents]);
 }

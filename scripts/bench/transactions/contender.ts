@@ -1,22 +1,25 @@
-/** What takes part in the comparison: a way to move money from an account in the north to one in the south. */
+/** An implementation to benchmark, which transfers money from the north database to the south database. */
 import type { Bank, Transfer } from './bank.ts';
 
 export interface Contender {
   readonly name: string;
-  /** The least throughput that it should have, as a share of the plain commits'. */
+  /** Target throughput, as a fraction of the plain-commit baseline. */
   readonly goal?: number;
-  /** Makes the tables that it needs beside the accounts, and whatever works in the background. */
+  /** Creates any additional tables and starts background tasks. */
   open(world: Bank): Promise<Mover>;
 }
 
-/** A contender at work. Several transfers at a time. */
+/** A running contender. Supports concurrent transfers. */
 export interface Mover {
-  /** Resolves when whoever has asked for it may be told that it is done, or will be. */
+  /** Resolves once the transfer has completed or is guaranteed to complete. */
   move(transfer: Transfer): Promise<void>;
-  /** Resolves when all that was moved has arrived; part of the time that is measured. Absent: it has when `move` resolves. */
+  /**
+   * Resolves once every transfer has been credited. The wait counts toward the measured time. Omit it if `move` already
+   * waits for the credit.
+   */
   arrived?(): Promise<void>;
-  /** What is not finished, in words: prepared transactions, open fences, unsent rows. */
+  /** Describes any unfinished work, such as prepared transactions, pending TCC branches and unsent messages. */
   open(): Promise<readonly string[]>;
-  /** Ends what works in the background. */
+  /** Stops background tasks. */
   close?(): Promise<void>;
 }

@@ -5,9 +5,9 @@ import type { Bank } from './bank.ts';
 import type { Contender, Mover } from './contender.ts';
 
 export interface Load {
-  /** Of each contender. */
+  /** Number of transfers per contender. */
   readonly transfers: number;
-  /** Transfers at a time. */
+  /** Number of concurrent transfers. */
   readonly workers: number;
 }
 
@@ -17,8 +17,8 @@ interface Measured {
 }
 
 /**
- * Prints for each contender its throughput as a share of the first one's, the median over all goes, and its latency.
- * @throws Error when a cent is lost, or anything is open 10 s later
+ * Prints each contender's latency and its throughput relative to the first contender, as a median over all batches.
+ * @throws Error if the balances do not match or any work is still unfinished after 10 s.
  */
 export async function measure(world: Bank, contenders: readonly Contender[], load: Load): Promise<void> {
   const all: Measured[] = [];
@@ -32,7 +32,9 @@ export async function measure(world: Bank, contenders: readonly Contender[], loa
     const results = await compareThroughput(variants, load.transfers, load.workers);
     await untilNothingIsOpen(all);
     await world.audit();
-    process.stdout.write(`${load.transfers} transfers each, ${load.workers} at a time; no cent lost, nothing open\n`);
+    process.stdout.write(
+      `${load.transfers} transfers each, ${load.workers} at a time; all completed and balances match\n`,
+    );
     printThroughput(results, contenders[0]?.name ?? '', 1);
   } finally {
     await Promise.all(all.map(({ mover }) => mover.close?.()));

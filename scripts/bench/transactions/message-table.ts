@@ -7,7 +7,10 @@ import type { Contender } from './contender.ts';
 const stream = 'transfers';
 const unsent = 'SELECT id FROM outbox WHERE sent_at IS NULL';
 
-/** The local message table, to its end: outbox, relay, stream, inbox. One relay and one consumer serve all workers. */
+/**
+ * The transactional outbox from end to end: outbox, relay, stream and inbox. All workers share one relay and one
+ * consumer.
+ */
 export const messageTable: Contender = {
   name: 'message table',
   goal: 0.75,

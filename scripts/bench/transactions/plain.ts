@@ -1,4 +1,4 @@
-/** The measure of all others: the same two changes as two plain transactions at once, which nothing coordinates. */
+/** The baseline: the same two updates in two parallel, uncoordinated transactions. */
 
 import type { Session, TestDatabase } from '../../../test/support/databases.ts';
 import { credit, debit } from './bank.ts';
@@ -6,8 +6,8 @@ import type { Contender } from './contender.ts';
 
 export const plain = uncoordinated('two plain commits', (database, change) => database.transaction(change));
 
-/** For comparison: each change is a transaction by itself, without BEGIN and COMMIT. */
-export const bare = uncoordinated('two statements alone', (database, change) => change(database));
+/** For comparison, runs each update in autocommit mode, without BEGIN and COMMIT. */
+export const bare = uncoordinated('two autocommit statements', (database, change) => change(database));
 
 type Apply = (database: TestDatabase, change: (session: Session) => Promise<void>) => Promise<void>;
 

@@ -1,7 +1,4 @@
-/**
- * The outbox relay: how fast one carries what has piled up, how soon after its commit a message is with a consumer, and what
- * it asks while nothing happens.
- */
+/** Measures the outbox relay's throughput on a backlog, its commit-to-consumer latency and its query rate when idle. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { announcer, enqueue, outboxTables, publishUnsent, relay } from '../../../src/patterns/local-message-table.ts';
 import type { TestDatabase } from '../../../test/support/databases.ts';
@@ -10,45 +7,48 @@ import type { Bank } from './bank.ts';
 
 const messages = 20_000;
 const batch = 1000;
-const pile = `
+const insertBacklog = `
 INSERT INTO outbox (key, number, payload)
 SELECT 'account-' || i % 1000, 1 + i / 1000, '{"id": "transfer-' || i || '", "cents": 17}' FROM generate_series(0, $1) AS i`;
 
-/** Prints the relay's figures beside its goals. @throws Error when a message is missing or out of order */
+/**
+ * Prints the relay's results next to its goals.
+ * @throws Error if a message is missing or out of order.
+ */
 export async function measureRelay(world: Bank): Promise<void> {
   const rounds = 5;
   const north = world.database('north');
   await north.query(outboxTables);
   const rates = await throughput(world, north, rounds);
   const delays = await latency(world, north);
-  const asked = await idleQueries(world);
+  const queries = await idleQueries(world);
   const share = median(rates.map(({ relay, inTurn }) => relay / inTurn));
   const [own, others] = [rates.map(({ relay }) => relay), rates.map(({ inTurn }) => inTurn)].map((all) => median(all));
-  process.stdout.write(`the outbox relay, ${messages} messages of 1000 keys, ${rounds} rounds\n`);
+  process.stdout.write(`Outbox relay: ${messages} messages across 1000 keys, ${rounds} rounds\n`);
   printTable(
-    ['', 'figure', 'beside', 'share', 'goal'],
+    ['', 'result', 'baseline', 'ratio', 'goal'],
     [
       [
-        'messages a second',
+        'messages per second',
         digits(own ?? 0, 0),
-        `${digits(others ?? 0, 0)} read and published in turn`,
+        `${digits(others ?? 0, 0)} (sequential read and publish)`,
         digits(share, 2),
         '≥ 0.9',
       ],
       [
         'commit to consumer, p50',
-        `${digits(median(delays.heard), 2)} ms`,
-        `${digits(median(delays.commit), 2)} ms a bare commit`,
-        digits(median(delays.heard) / median(delays.commit), 2),
+        `${digits(median(delays.delivery), 2)} ms`,
+        `${digits(median(delays.commit), 2)} ms (plain commit)`,
+        digits(median(delays.delivery) / median(delays.commit), 2),
         '≤ 3',
       ],
-      ['commit to consumer, p99', `${digits(quantile(delays.heard, 0.99), 2)} ms`, '', '', ''],
-      ['queries in 10 s when idle', String(asked), '', '', '≤ 2'],
+      ['commit to consumer, p99', `${digits(quantile(delays.delivery, 0.99), 2)} ms`, '', '', ''],
+      ['queries in 10 s when idle', String(queries), '', '', '≤ 2'],
     ],
   );
 }
 
-/** Messages a second, by the relay and by what it cannot be without: reading all of them, and then publishing them. */
+/** Measures messages per second for the relay, and for a baseline that only reads each batch and then publishes it. */
 async function throughput(
   world: Bank,
   north: TestDatabase,
@@ -58,7 +58,7 @@ async function throughput(
   const measured: { relay: number; inTurn: number }[] = [];
   for (let round = 0; round < rounds; round += 1) {
     await north.query('TRUNCATE outbox');
-    await north.query(pile, [messages - 1]);
+    await north.query(insertBacklog, [messages - 1]);
     await redis.del('relayed', 'in-turn');
     await north.query('VACUUM ANALYZE outbox');
     const inTurn = await rate(async () => {
@@ -91,14 +91,18 @@ async function rate(work: () => Promise<void>): Promise<number> {
 async function inOrder(entries: readonly [string, string[]][]): Promise<void> {
   const last = new Map<string, number>();
   for (const [, [, key = '', , number]] of entries) {
-    if (Number(number) !== (last.get(key) ?? 0) + 1) throw new Error(`${key}: ${number} after ${last.get(key)}`);
+    if (Number(number) !== (last.get(key) ?? 0) + 1)
+      throw new Error(`Messages for ${key} are out of order: ${number} followed ${last.get(key)}.`);
     last.set(key, Number(number));
   }
   if (entries.length !== messages) throw new Error(`${entries.length} of ${messages} messages were published.`);
 }
 
-/** One message at a time: from the return of its COMMIT until a consumer has it; and a commit of the same row alone. */
-async function latency(world: Bank, north: TestDatabase): Promise<Record<'heard' | 'commit', number[]>> {
+/**
+ * Sends one message at a time and measures the time from COMMIT returning to the consumer receiving it. Also times a
+ * plain single-row commit as a baseline.
+ */
+async function latency(world: Bank, north: TestDatabase): Promise<Record<'delivery' | 'commit', number[]>> {
   const database = world.database('north');
   await north.query('TRUNCATE outbox');
   const ends = new AbortController();
@@ -119,18 +123,18 @@ async function latency(world: Bank, north: TestDatabase): Promise<Record<'heard'
   }
   ends.abort();
   await relaying;
-  return { heard: notify, commit };
+  return { delivery: notify, commit };
 }
 
 async function idleQueries(world: Bank): Promise<number> {
   const database = world.database('north');
-  let asked = 0;
+  let queries = 0;
   const counted: Pick<typeof database, 'session'> = {
     session: (use) =>
       database.session((session) =>
         use({
           query: (statement, values) => {
-            asked += 1;
+            queries += 1;
             return session.query(statement, values);
           },
         }),
@@ -139,9 +143,9 @@ async function idleQueries(world: Bank): Promise<number> {
   const ends = new AbortController();
   const relaying = relay(counted, await world.redis(), { stream: 'idle', signal: ends.signal });
   await pause(1000);
-  const before = asked;
+  const before = queries;
   await pause(10_000);
-  const found = asked - before;
+  const found = queries - before;
   ends.abort();
   await relaying;
   return found;

@@ -14,14 +14,14 @@ const given = 'UPDATE accounts SET balance = balance + $2 WHERE id = $1';
 
 type Operations = Readonly<Record<string, (id: StepId, transfer: Transfer) => Promise<unknown>>>;
 
-/** A saga of two steps, one after the other, each of one statement; its log in a database of the orchestrator's own. */
+/** A saga with two sequential single-statement steps. The orchestrator keeps its log in its own database. */
 export const saga = contender('saga', 0.58, (north, south) => ({
-  take: (id, { from, cents }) => runStatement(north, id, taken, [from, cents], 'not so much money'),
+  take: (id, { from, cents }) => runStatement(north, id, taken, [from, cents], 'insufficient funds'),
   give: (id, { to, cents }) => runStatement(south, id, given, [to, cents], 'no such account'),
 }));
 
-/** For comparison: each step a transaction of several statements, as steps have to be that do more than one thing. */
-export const longerSaga = contender('saga, longer steps', undefined, (north, south) => ({
+/** For comparison, runs each step as a multi-statement transaction, as any step that makes several changes must. */
+export const longerSaga = contender('saga, multi-statement steps', undefined, (north, south) => ({
   take: (id, transfer) => runStep(north, id, (session) => debit(session, transfer)),
   give: (id, transfer) => runStep(south, id, (session) => credit(session, transfer)),
 }));

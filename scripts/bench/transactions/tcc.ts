@@ -2,17 +2,17 @@ import { type Call, TccCancelled, TccCoordinator, tccLog } from '../../../src/pa
 import { type Resource, TccParticipant, TccRefused, tccFence } from '../../../src/patterns/tcc-participant.ts';
 import type { Contender } from './contender.ts';
 
-/** A part of a transfer: so many cents of one account. */
+/** One side of a transfer: an account and an amount in cents. */
 type Part = { readonly account: number; readonly cents: number };
 
-/** Money that will leave is set aside. */
+/** The debit side, which reserves the money in Try. */
 const leaving: Resource<Part> = {
   async reserve(session, { account, cents }) {
     const { rowCount } = await session.query(
       'UPDATE accounts SET balance = balance - $2, reserved = reserved + $2 WHERE id = $1 AND balance >= $2',
       [account, cents],
     );
-    if (rowCount === 0) throw new TccRefused('not so much money');
+    if (rowCount === 0) throw new TccRefused('insufficient funds');
   },
   confirm: `UPDATE accounts SET reserved = reserved - (request->>'cents')::bigint FROM tried WHERE id = (request->>'account')::int`,
   cancel: (session, { account, cents }) =>
@@ -22,12 +22,12 @@ const leaving: Resource<Part> = {
     ]),
 };
 
-/** For money that will come there is nothing to set aside: the row of the fence is all. */
+/** The credit side. There is nothing to reserve, so Try only writes the fence row. */
 const arriving: Resource<Part> = {
   confirm: `UPDATE accounts SET balance = balance + (request->>'cents')::bigint FROM tried WHERE id = (request->>'account')::int`,
 };
 
-/** TCC, its log in a database of the coordinator's own. */
+/** TCC, with the coordinator's log in its own database. */
 export const tcc: Contender = {
   name: 'TCC',
   goal: 0.36,
@@ -50,7 +50,7 @@ export const tcc: Contender = {
             ]);
             return;
           } catch (error) {
-            // One that has waited for a lock too long is cancelled, and asked for again.
+            // Retry a transaction that was canceled by a lock timeout.
             if (!(error instanceof TccCancelled)) throw error;
           }
         }

@@ -2,7 +2,7 @@ import { decisionLog, TransactionAborted, TwoPhaseCommit } from '../../../src/pa
 import { credit, debit } from './bank.ts';
 import type { Contender } from './contender.ts';
 
-/** Two-phase commit, its decisions in a database of the coordinator's own. */
+/** Two-phase commit, with the coordinator's decision log in its own database. */
 export const twoPhaseCommit: Contender = {
   name: 'two-phase commit',
   goal: 0.38,
@@ -21,7 +21,7 @@ export const twoPhaseCommit: Contender = {
             });
             return;
           } catch (error) {
-            // Two that want each other's rows: one has waited for its lock too long, and asks again.
+            // When two transactions deadlock, one hits the lock timeout and is retried.
             if (!(error instanceof TransactionAborted)) throw error;
           }
         }

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Keeps the contract of the official image: 'agent' means Consul with its usual folders, which does not run as root.
+# As in the official image, 'agent' starts Consul as a non-root user with the default data and config folders.
 set -e
 
 case "${1:-}" in

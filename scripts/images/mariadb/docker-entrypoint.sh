@@ -1,5 +1,5 @@
 #!/bin/sh
-# Keeps the contract of the official image: root with this password, from anywhere, and a database of this name.
+# As in the official image, root can log in from any host with MARIADB_ROOT_PASSWORD, and MARIADB_DATABASE is created.
 set -e
 
 case "${1:-}" in

@@ -1,3 +1,3 @@
-# An image as it is, under the name of a stand-in: the official one, or the base for a server that needs nothing but Java.
+# Tags an unmodified image as a stand-in. BASE is the official image, or the shared base if the server needs only Java.
 ARG BASE
 FROM ${BASE}

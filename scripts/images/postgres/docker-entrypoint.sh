@@ -1,6 +1,6 @@
 #!/bin/sh
-# Keeps the contract of the official image: the first start makes the data directory with a server of its own
-# that listens on a Unix socket only, stops it, and then starts the server that serves.
+# As in the official image, the first start initializes the data directory using a temporary server
+# that listens only on a Unix socket, then stops it and starts the real server.
 set -e
 
 case "${1:-}" in
@@ -26,7 +26,7 @@ if [ "$1" = postgres ] && [ ! -s "$PGDATA/PG_VERSION" ]; then
 
   password_file=$(mktemp)
   printf '%s\n' "$POSTGRES_PASSWORD" >"$password_file"
-  # shellcheck disable=SC2086 # arguments of initdb are a list of words
+  # shellcheck disable=SC2086 # the initdb arguments need word splitting
   initdb --username="$user" --pwfile="$password_file" $POSTGRES_INITDB_ARGS
   rm "$password_file"
   printf '\nhost all all all %s\n' "$method" >>"$PGDATA/pg_hba.conf"

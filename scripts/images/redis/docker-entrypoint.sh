@@ -1,5 +1,5 @@
 #!/bin/sh
-# Keeps the contract of the official image: options alone mean redis-server, which does not run as root.
+# As in the official image, options without a command are passed to redis-server, which runs as a non-root user.
 set -e
 
 case "${1:-}" in
@@ -15,7 +15,7 @@ if [ "$1" = redis-server ]; then
       shift
       ;;
   esac
-  # The official image is compiled without protected mode, which would refuse everyone outside the container.
+  # The official image is compiled without protected mode, which would refuse connections from outside the container.
   set -- redis-server ${config:+"$config"} --protected-mode no "$@"
   if [ "$(id -u)" = 0 ]; then
     chown redis:redis .

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Keeps the contract of the official image: ZOO_* becomes zoo.cfg, the server does not run as root.
+# As in the official image, zoo.cfg is generated from the ZOO_* variables and the server runs as a non-root user.
 set -e
 
 if [ "$1" = zkServer.sh ] && [ "$(id -u)" = 0 ]; then

@@ -5,7 +5,7 @@ export function abbreviateText(value: string, limit: number): string {
   return value.length <= limit ? value : `${Buffer.from(value.slice(0, limit)).toString()}…`;
 }
 
-/** A JSON-safe copy of about `limit` characters at most. */
+/** Returns a JSON-safe copy, truncated to about `limit` characters. */
 export function abbreviate(value: unknown, limit = 600): unknown {
   let left = limit;
   const copy = (item: unknown): unknown => {

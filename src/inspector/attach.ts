@@ -17,18 +17,21 @@ const maxServers = 32;
 export interface AttachOptions {
   readonly urls: readonly string[];
   readonly patterns: KeyPatterns;
-  /** Cancels only the start; `close` ends the session. */
+  /** Cancels startup only. Call `close` to end the session. */
   readonly signal: AbortSignal;
   /** Scan each server completely before resolving, and take no further samples except on `refresh`. */
   readonly once?: boolean | undefined;
-  /** How long the scan of `once` may take; 30 seconds by default. */
+  /** Time limit for the scan when `once` is set. Defaults to 30 seconds. */
   readonly scanLimitMs?: number;
   /** Supplies the passwords that the URLs lack; `process.env` by default. */
   readonly environment?: NodeJS.ProcessEnv;
 }
 
 export interface AttachSession extends Session {
-  /** Attaches to one more server and returns its ID. @throws HumanError, leaving the other servers attached */
+  /**
+   * Attaches to another server and returns its ID.
+   * @throws HumanError if the server cannot be attached. The other servers stay attached.
+   */
   add(url: string, signal: AbortSignal): Promise<string>;
   remove(id: string): Promise<void>;
 }

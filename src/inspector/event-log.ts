@@ -47,7 +47,7 @@ export class EventLog {
     return Array.from(this.#records[type].values(), ({ record }) => record);
   }
 
-  /** Publishes a record unless it is unchanged. The changes of one record never go back in time. */
+  /** Publishes a record unless it is unchanged. A record's timestamps never decrease. */
   put<Type extends RecordType>(type: Type, record: RecordOf<Type>, cause: ChangeCause, at: number): void {
     const records: Map<string, Published<Type>> = this.#records[type];
     const before = records.get(record.id);
@@ -104,7 +104,7 @@ export class EventLog {
     });
   }
 
-  /** Numbers the event in place. */
+  /** Assigns the event's index in place and queues it for the next batch. */
   add(event: Unrecorded): HistoryEvent {
     const recorded = event as HistoryEvent;
     recorded.index = this.#index++;

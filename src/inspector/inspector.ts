@@ -160,7 +160,7 @@ export class Inspector {
     this.#log.flush();
   }
 
-  /** The current records, including changes that subscribers have not received yet. */
+  /** Returns the current records, including changes that subscribers have not received yet. */
   snapshot(): Snapshot {
     const log = this.#log;
     return {
@@ -173,7 +173,7 @@ export class Inspector {
     };
   }
 
-  /** The retained events that subscribers have received; the next batch continues them. */
+  /** Returns the retained events that subscribers have received. The next batch continues from there. */
   history(): Inspection {
     const { window } = this.#log;
     return { header: this.header, from: window.from, now: this.now(), events: window.events() };

@@ -1,4 +1,4 @@
-/** Judges Redis keys and ZooKeeper paths by name: the user's patterns, and the words that a name contains. */
+/** Classifies Redis keys and ZooKeeper paths by name, using the user's patterns and the words in the name. */
 import type { KeyPatterns } from '../protocol/inspector/controls.ts';
 
 const anyText = 0;
@@ -41,13 +41,13 @@ function matchesAny(patterns: readonly string[], key: string): boolean {
   return parsed.get(patterns)?.some((glob) => matches(glob, key)) ?? false;
 }
 
-/** Undefined when no pattern matches the key. */
+/** Returns how the user's patterns classify the key, or undefined if none matches. */
 export function overrideFor({ lockKeys, ignoreKeys }: KeyPatterns, key: string): 'declared' | 'ignored' | undefined {
   if (matchesAny(ignoreKeys, key)) return 'ignored';
   return matchesAny(lockKeys, key) ? 'declared' : undefined;
 }
 
-/** 'orderLock:42' becomes 'order lock', so that `\b` finds each word. */
+/** Splits a name into words so that `\b` matches each one: 'orderLock:42' becomes 'order lock'. */
 export function wordsOf(name: string): string {
   return name
     .replace(/([a-z])(?=[A-Z])/g, '$1 ')
@@ -64,7 +64,7 @@ export function hasLockWord(name: string): boolean {
   return lockHint.test(name) && (name.includes('锁') || lockWord.test(wordsOf(name)));
 }
 
-/** Whether the name describes work that one process at a time should do. */
+/** Returns whether the name suggests work that only one process should do at a time. */
 export function hasJobWord(name: string): boolean {
   return /\b(jobs?|tasks?|cron|scheduler?|migrations?|running|processing|busy|guard|master)\b/.test(wordsOf(name));
 }

@@ -49,7 +49,10 @@ export class ServerMonitor {
     this.#options = { mode, intervalMs: pace[mode].intervalMs, scope: inspector.scopeOf(id) };
   }
 
-  /** Takes a sample that begins after this call, connecting first if necessary. @throws HumanError */
+  /**
+   * Takes a sample that begins after this call, connecting first if necessary.
+   * @throws HumanError if the server cannot be read.
+   */
   sample(): Promise<void> {
     return this.#enqueue(() => this.#sample());
   }
@@ -59,7 +62,10 @@ export class ServerMonitor {
     return this.sample().catch(() => {});
   }
 
-  /** Samples as fast as the server's load allows until the scan is complete, or the time is up. @throws HumanError */
+  /**
+   * Samples as fast as the server's load allows until the scan completes or reaches the time limit.
+   * @throws HumanError if the server cannot be read.
+   */
   async scanFully(limitMs: number): Promise<void> {
     this.#scanLimitMs = limitMs;
     const { signal } = this.#closed;

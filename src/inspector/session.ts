@@ -1,4 +1,4 @@
-/** A running inspection, as the command line and the editor use it. */
+/** The interface to a running inspection, used by the CLI and the editor. */
 import type { SandboxFault } from '../protocol/inspector/controls.ts';
 import type { InspectedKind } from '../protocol/inspector/records.ts';
 import type { Inspector } from './inspector.ts';
@@ -19,7 +19,9 @@ export interface Sandbox extends Session {
     readonly url: string;
     readonly jdbcUrl?: string;
   }[];
-  /** The variables to add to `inherited` so that a program connects to the sandbox and reports its source lines. */
+  /**
+   * Returns the variables to add to `inherited` so that a program connects to the sandbox and reports its source lines.
+   */
   environment(inherited: Readonly<Record<string, string | undefined>>): Record<string, string>;
   /** @throws HumanError when the target no longer exists or does not support the fault */
   inject(fault: SandboxFault): Promise<void>;

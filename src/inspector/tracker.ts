@@ -35,9 +35,9 @@ export interface Tracker extends Partial<Omit<TrafficSink, 'isLockKey'>> {
   tick(now: number): void;
   /** Called before each batch of events is sent, for trackers that coalesce changes. */
   flush?(): void;
-  /** The user is about to force this lock to expire. */
+  /** Called before the user forces this lock to expire. */
   expiring?(lock: LockRecord): void;
-  /** The user is about to restart the server. */
+  /** Called before the user restarts the server. */
   restarting?(): void;
 }
 

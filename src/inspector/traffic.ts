@@ -1,4 +1,4 @@
-/** What the sandbox proxy reports about the traffic that passes through it. Times are nanoseconds on the inspection's clock. */
+/** Types for the traffic that the sandbox proxy reports. Times are in nanoseconds on the inspection's clock. */
 import type { SourceLine } from '../protocol/history.ts';
 import type { InspectedKind } from '../protocol/inspector/records.ts';
 
@@ -30,7 +30,7 @@ export interface Command {
   readonly key?: string | undefined;
   /** As in lab histories. For 'zookeeper.multi', each argument is `{ operation, args }`. */
   readonly args: readonly unknown[];
-  /** The position of the command's last byte among all bytes that the client has sent on this connection, from 0. */
+  /** Zero-based position of the command's last byte in the client's stream on this connection. */
   readonly offset?: number | undefined;
   /** Set by SourceLines before the trackers receive the command. */
   origin?: { readonly line?: SourceLine; readonly task?: string };

@@ -5,7 +5,7 @@ import type { Command, Connection, TrafficSink } from '../traffic.ts';
 export const millisecond = 1e6;
 export const second = 1e9;
 
-/** Limits per server. A lock beyond the limit replaces those that have been unchanged for longest. */
+/** Limits per server. When there are too many locks, the least recently changed ones are evicted. */
 export const lockLimits = { locks: 2000, partiesPerLock: 200, nameLength: 1024 } as const;
 
 export type GapReason = Parameters<TrafficSink['gap']>[1];
@@ -21,7 +21,7 @@ export function actorOf({ connection, origin }: Command): Actor {
   };
 }
 
-/** Knows which clients are connected, and for which period all their traffic was reported. */
+/** Tracks which clients are connected, and since when their traffic has been reported in full. */
 export class Coverage {
   readonly #connections = new Map<string | undefined, Set<Connection>>();
   #reducedUntil = Number.NEGATIVE_INFINITY;

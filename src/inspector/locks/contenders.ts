@@ -15,7 +15,7 @@ export interface Contender {
   attempts: number;
   last: number;
   retryingUntil: number;
-  /** It waits for a notification instead of polling. */
+  /** Time until which the contender is assumed to be waiting for a notification instead of polling. */
   parkedUntil: number;
 }
 
@@ -68,7 +68,7 @@ export class Contenders {
     for (const [id, contender] of this.#all) if (unwanted(contender)) this.#all.delete(id);
   }
 
-  /** Also forgets the clients that have stopped trying. */
+  /** Returns the inferred waiters and removes clients that have stopped retrying. */
   waiters(now: number): Waiter[] {
     if (this.size === 0) return [];
     const isWaiting = (contender: Contender): boolean => Math.max(contender.retryingUntil, contender.parkedUntil) > now;

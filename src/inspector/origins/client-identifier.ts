@@ -11,7 +11,7 @@ const maxNames = 4096;
 const recentProcesses = 16;
 const fallbackName = 'client';
 
-type Answer = (owner?: ProcessInfo) => void;
+type OwnerCallback = (owner?: ProcessInfo) => void;
 
 function platformFinder(): FindOwners {
   if (process.platform === 'linux') return findOwnersInProc;
@@ -29,10 +29,10 @@ export function isRunning(pid: number): boolean {
 export class ClientIdentifier {
   readonly #findOwners: FindOwners;
   readonly #timeoutMs: number;
-  /** By pid; the process that connected last comes last. */
+  /** Keyed by PID, with the most recently connected process last. */
   readonly #clients = new Map<number, { readonly started: string; readonly identity: ClientIdentity }>();
   readonly #nameCounts = new Map<string, number>();
-  #waiting = new Map<string, Answer[]>();
+  #waiting = new Map<string, OwnerCallback[]>();
   #searching = false;
 
   constructor(findOwners: FindOwners = platformFinder(), timeoutMs = 4000) {
@@ -40,7 +40,10 @@ export class ClientIdentifier {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Never rejects. A connection whose process is not found in time is a client of its own: 'client', 'client-2'. */
+  /**
+   * Identifies a connection's client and never rejects. If the process is not found in time, the connection becomes a
+   * separate client named 'client', 'client-2' and so on.
+   */
   async identify(clientPort: number, proxyPort: number): Promise<ClientIdentity> {
     let timer: NodeJS.Timeout | undefined;
     const owner = await new Promise<ProcessInfo | undefined>((resolve) => {
@@ -61,7 +64,7 @@ export class ClientIdentifier {
       const batch = this.#waiting;
       this.#waiting = new Map();
       const found = (pair: string, owner?: ProcessInfo): void => {
-        for (const answer of batch.get(pair) ?? []) answer(owner);
+        for (const callback of batch.get(pair) ?? []) callback(owner);
       };
       const pairs = new Set(batch.keys());
       const knownPids = [...this.#clients.keys()].slice(-recentProcesses).reverse();

@@ -9,7 +9,7 @@ import { nodePreloadEntry } from '../../platform/package-paths.ts';
 
 async function preloadCode(): Promise<string> {
   if (!nodePreloadEntry.endsWith('.ts')) return readFile(nodePreloadEntry, 'utf8');
-  // Only a checkout gets here. An import would pull esbuild into the packaged bundles.
+  // Reached only when running from source. An import would pull esbuild into the packaged bundles.
   const esbuild = createRequire(nodePreloadEntry)('esbuild') as typeof import('esbuild');
   const { outputFiles } = await esbuild.build({ ...preloadBundle, entryPoints: [nodePreloadEntry], write: false });
   return outputFiles.map(({ text }) => text).join('');
@@ -29,7 +29,7 @@ export async function installNodePreload(folder: string): Promise<string> {
   return file;
 }
 
-/** The preload comes first, because another preload may load a driver. */
+/** Adds the preload at the start of NODE_OPTIONS, because another preload may load a driver. */
 export function withPreload(nodeOptions: string | undefined, preload: string): string {
   const option = `--require "${preload.replace(/["\\]/g, '\\$&')}"`;
   if (!nodeOptions) return option;

@@ -36,7 +36,10 @@ export class OriginReader {
     this.#pid = pid;
   }
 
-  /** The origin of the byte at `offset`. Offsets must not decrease. A missing or invalid file yields no more origins. */
+  /**
+   * Returns the origin of the byte at `offset`. Offsets must not decrease. After a missing or invalid file, always
+   * returns undefined.
+   */
   originAt(offset: number): Command['origin'] {
     if (this.#closed) return undefined;
     try {

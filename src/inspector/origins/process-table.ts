@@ -1,4 +1,4 @@
-/** What client identification needs from the operating system. */
+/** The operating system interface used to identify clients. */
 
 export interface ProcessInfo {
   readonly pid: number;

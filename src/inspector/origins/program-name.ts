@@ -1,4 +1,7 @@
-/** Names a program after its command line. Arguments can hold secrets, so in doubt the name is the executable's. */
+/**
+ * Derives a program's name from its command line. Arguments can contain secrets, so ambiguous cases use the
+ * executable's name.
+ */
 
 const baseName = (path: string): string => path.split(/[\\/]/).findLast(Boolean) ?? '';
 
@@ -6,12 +9,12 @@ interface Launcher {
   readonly executable: RegExp;
   /** Options whose value is the next argument. */
   readonly withValue: RegExp;
-  /** Options that are known to stand alone. After any other option, the next argument might be its value. */
+  /** Options that are known to take no value. After any other option, the next argument might be its value. */
   readonly alone: RegExp;
   /** Options that replace the program with inline code or standard input. */
   readonly inline?: RegExp;
   readonly file: RegExp;
-  /** Shortens a program that is not named like a file. */
+  /** Shortens a program name that is not a file name. */
   readonly shorten?: (name: string) => string;
 }
 

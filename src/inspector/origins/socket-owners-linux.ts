@@ -10,7 +10,7 @@ import { programName } from './program-name.ts';
  */
 const sliceMicroseconds = 8000;
 
-/** Processes and descriptors disappear at any time, and those of other users are unreadable. */
+/** Ignores read errors, because processes and descriptors can disappear at any time or belong to another user. */
 function ifReadable<T>(read: () => T): T | undefined {
   try {
     return read();
@@ -19,7 +19,10 @@ function ifReadable<T>(read: () => T): T | undefined {
   }
 }
 
-/** The socket inode of each port pair in /proc/net/tcp or tcp6 whose peer is 127.0.0.1 or ::1. Closed sockets have 0. */
+/**
+ * Returns the socket inode of each port pair in /proc/net/tcp or tcp6 whose peer is 127.0.0.1 or ::1. Closed sockets
+ * have inode 0.
+ */
 export function parseProcNet(table: string): [pair: string, inode: number][] {
   const rows = table.matchAll(/^ *\d+: \w+:(\w{4}) \w*(?:0100007F|0{24}01000000):(\w{4})(?: +\S+){6} +(\d+)/gm);
   return Array.from(rows, ([, local = '', remote = '', inode]) => [

@@ -65,7 +65,9 @@ export const findOwnersWithLsof: FindOwners = async (search) => {
   });
 };
 
-/** PowerShell starts slowly, so a process is described once for as long as it keeps a TCP socket open. */
+/**
+ * Creates a finder that caches a process's details while it has a TCP socket open, because PowerShell starts slowly.
+ */
 export function windowsOwnerFinder(): FindOwners {
   const system = join(process.env.SystemRoot ?? 'C:\\Windows', 'System32');
   const powerShell = join(system, 'WindowsPowerShell', 'v1.0', 'powershell.exe');

@@ -1,4 +1,4 @@
-/** Joins the records of driver hooks to the commands that pass through the sandbox proxies. */
+/** Matches driver hook records to the commands that pass through the sandbox proxies. */
 import { chmod, mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { channelVariable } from '../../driver-hooks/channel.ts';
@@ -12,7 +12,7 @@ const removeFolder = (folder: string): Promise<void> => rm(folder, { recursive: 
 export class SourceLines {
   readonly #channel: string;
   readonly #preload: string;
-  /** By server ID. */
+  /** Keyed by server ID. */
   readonly #folders = new Map<string, string>();
   readonly #readers = new Map<Connection, OriginReader>();
 
@@ -21,7 +21,9 @@ export class SourceLines {
     this.#preload = preload;
   }
 
-  /** All sandboxes of a user share the channel's address, so an old terminal also works with the next sandbox. */
+  /**
+   * Opens the channel. All of a user's sandboxes share its path, so an old terminal also works with the next sandbox.
+   */
   static async open({ cache = cacheFolder() }: { readonly cache?: string } = {}): Promise<SourceLines> {
     const channel = resolve(cache, 'source-lines');
     await mkdir(channel, { recursive: true });
@@ -38,7 +40,7 @@ export class SourceLines {
     this.#folders.set(server, folder);
   }
 
-  /** The variables to add to `inherited` so that a program reports its source lines. */
+  /** Returns the variables to add to `inherited` so that a program reports its source lines. */
   environment(inherited: Readonly<Record<string, string | undefined>>): Record<string, string> {
     return { [channelVariable]: this.#channel, NODE_OPTIONS: withPreload(inherited.NODE_OPTIONS, this.#preload) };
   }

@@ -16,11 +16,11 @@ const framing: Framing = {
 
 interface Listener {
   session(id: string): void;
-  /** A statement was sent. The returned function is called when its reply begins. */
+  /** Called when a statement is sent. The returned function is called when its reply begins. */
   undecodedCommand(): (() => void) | undefined;
 }
 
-/** Statements are not decoded. They are only noticed, so that a reply can be dropped. */
+/** Detects statements without decoding them, which is enough to drop a reply. */
 export class MariaDbDecoder implements Pick<Decoder, 'fromClient' | 'fromServer'> {
   readonly #listener: Listener;
   #handshake: MessageSplitter | undefined;

@@ -1,4 +1,4 @@
-/** A loopback TCP proxy in front of one sandbox server. It forwards bytes unchanged and reports what they mean. */
+/** A loopback TCP proxy in front of one sandbox server. It forwards bytes unchanged and reports the decoded traffic. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { type Address, Link } from '../../network/link.ts';
@@ -79,7 +79,7 @@ export class SandboxProxy {
     return new SandboxProxy(options, listener);
   }
 
-  /** The password needed to take over, and so to end, a ZooKeeper session ('0x…'). */
+  /** Returns the password needed to take over and close a ZooKeeper session ('0x…'). */
   sessionPassword(session: string): Uint8Array | undefined {
     return this.#sessionPasswords.get(session);
   }

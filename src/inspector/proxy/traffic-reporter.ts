@@ -90,7 +90,7 @@ export class Reporter implements DecoderListener {
     const offset = this.#decoder?.offset;
     const command: Command = { connection: this.#connection, time: this.#time, operation, key, args, offset };
     const overloads = this.#overloads;
-    // The sink relies on this connection again, so it must learn of the next overload at once.
+    // The sink is receiving this connection's commands again, so the next overload must be reported immediately.
     this.#lastGap.overload = never;
     this.#notify((sink) => sink.command(command));
     const onReply = hasNoReply ? undefined : this.undecodedCommand();

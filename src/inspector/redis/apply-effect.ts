@@ -14,7 +14,7 @@ export interface Call {
   readonly sent: number;
   /** When the reply arrived. */
   readonly time: number;
-  /** The client listens on a channel that is named after the lock. */
+  /** Whether the client is subscribed to a channel named after the lock. */
   readonly subscribed: boolean;
 }
 
@@ -44,7 +44,7 @@ export function applyEffect(lock: RedisLock, effect: Effect, call: Call): void {
     case 'count': {
       const hold = lock.holdOf(effect.owner.token);
       if (!hold) return;
-      // A reply that says the lock is still held may refer to a reader whose own reply has not arrived yet.
+      // A reply showing that the lock is still held may refer to a reader whose own reply has not arrived yet.
       if (hold.owner.shared && hold.owner.count === -effect.change) return releaseByOwner(lock, hold, call);
       hold.owner = effect.owner;
       lock.setLease(effect.ttlMs, call.sent, call.time);
@@ -77,7 +77,10 @@ function acquire(lock: RedisLock, { owner, ttlMs, wasFree }: EffectOf<'acquire'>
   lock.publish('acquired', time);
 }
 
-/** Redisson threads share a subscription, and each retries when the lease that it last saw is over. */
+/**
+ * Marks a contender as waiting for a notification. Redisson threads share a subscription, and each retries when the
+ * last lease it saw expires.
+ */
 export function park(lock: RedisLock, contender: Contender): void {
   const wakesUp = lock.holds[0]?.owner.kind === 'redisson' && lock.lease;
   contender.parkedUntil = wakesUp ? wakesUp.until + 2 * second : Number.POSITIVE_INFINITY;
@@ -91,7 +94,7 @@ function refuse(lock: RedisLock, { owner, ttlMs, queued }: EffectOf<'refuse'>, c
     call.time,
   );
   if (queued || (call.subscribed && (contender.attempts > 1 || owner.kind !== 'redisson'))) park(lock, contender);
-  // Later retries change nothing that the next tick cannot publish.
+  // Changes from later retries can wait until the next tick.
   if (contender.attempts === 2 || queued) lock.publish('seen', call.time);
 }
 
@@ -106,7 +109,7 @@ function write(lock: RedisLock, { key, owner, ttlMs }: EffectOf<'write'>, call: 
   for (const hold of lock.holds) hold.uncertain = true;
 }
 
-/** Only locks are released or renewed after a comparison of their token. */
+/** Confirms that the key is a lock, because only locks are released or renewed after a token comparison. */
 function confirm(lock: RedisLock, hold: Hold): void {
   if (lock.isLock || hold.owner.kind === 'semaphore' || classifyName(lock.name) === 'data') return;
   if (hold.owner.kind === 'hash' && (!lock.lease || lock.holds.length > 1 || hold.owner.token === '')) return;
@@ -141,7 +144,9 @@ function releaseByOwner(lock: RedisLock, hold: Hold, { actor, connection, time }
   lock.remove(hold, lock.holds.includes(hold) ? 'released' : 'seen', time);
 }
 
-/** The hold that a successful release ended, if the next acquisition was seen before the reply to that release. */
+/**
+ * Returns the hold that a successful release ended, if the next acquisition was seen before the reply to that release.
+ */
 function overtaken(lock: RedisLock, { actor, connection, sent }: Call, token?: string): Hold | undefined {
   // Replies on one connection are always in order.
   if (lock.holds.some((hold) => hold.connection === connection)) return undefined;
@@ -227,7 +232,7 @@ function deleteUnchecked(lock: RedisLock, call: Call): void {
   const { actor, sent, time } = call;
   const earlier = overtaken(lock, call);
   if (earlier) return releaseByOwner(lock, earlier, call);
-  // A DEL of several keys does not say which of them existed.
+  // The reply to a multi-key DEL does not show which keys existed.
   if (!lock.content(sent)) return miss(lock, undefined, call);
   const lost = lock.unreleased.find((hold) => mayBeOwner(hold, actor));
   for (const hold of lock.holds) {

@@ -6,11 +6,11 @@ import type { SampleTime } from '../tracker.ts';
 import { holderOf, type RedisLock } from './lock.ts';
 import { type Content, ownersOf } from './lock-detection.ts';
 
-/** The time that a program gets for the EXPIRE after its SETNX. */
+/** Time allowed between a program's SETNX and its EXPIRE. */
 const expireGrace = second;
 const clockTolerance = 20 * millisecond;
 
-/** The client that sent this token, unless several did. */
+/** Returns the client that sent this token, unless several did. */
 function senderOf(lock: RedisLock, token: string): Actor {
   const senders = [
     ...lock.contenders.filter((contender) => contender.token === token),

@@ -1,4 +1,4 @@
-/** Translates a Redis command and its reply into what it did to a key, in the terms of a lock. */
+/** Translates a Redis command and its reply into lock effects, such as acquire, renew and release. */
 import { type Owner, stringOwner, tokenOf } from './lock-detection.ts';
 
 /** A `ttlMs` of null means no expiry, and undefined means that the expiry is unchanged. */
@@ -107,7 +107,7 @@ const release: Translate = ([key = '', ...tokens], reply) =>
 const increment: Translate = ([key = '']) => [{ type: 'increment', key }];
 const unpredictable: Translate = ([key = '']) => [{ type: 'unknown', key, tokens: [] }];
 
-/** By command name. Commands that are not listed are left to the samples. */
+/** Keyed by command name. The effects of other commands are detected by sampling. */
 export const translations: ReadonlyMap<string, Translate> = new Map(
   Object.entries<Translate>({
     set,

@@ -16,7 +16,7 @@ export interface Owner {
   readonly fields?: Readonly<Record<string, string>>;
 }
 
-/** Samples and traffic cut long values at different lengths, so tokens are compared by this prefix. */
+/** Samples and traffic truncate long values at different lengths, so tokens are compared by a prefix of this length. */
 const tokenLength = 128;
 export const tokenOf = (value: string): string => value.slice(0, tokenLength);
 export const stringOwner = (value: string): Owner => ({ kind: 'string', token: tokenOf(value) });
@@ -54,7 +54,7 @@ export function ownersOf({ type, value = '', fields = {} }: Content): Owner[] {
   });
 }
 
-/** Keys that lock libraries keep beside a lock. */
+/** Auxiliary keys that lock libraries store alongside a lock. */
 const companion =
   /^redisson_|:rwlock_timeout:|\}:queue$|[:_.-]fenc(e|ing)([:_.-]?(token|counter))?$|^fenc(e|ing)[:_.-]/i;
 const dataWord =
@@ -81,14 +81,14 @@ function classifyValue(token: string): 'random' | 'owner' | 'flag' | 'number' | 
 export const expectsRelease = (key: string, { kind, token }: Owner): boolean =>
   kind === 'redisson' || (classifyName(key) === 'lock' && classifyValue(token) !== 'flag');
 
-/** Judges a key that was written with NX after a GET found nothing, which is how programs fill a cache. */
+/** Guesses whether a key that was written with NX after a GET miss is a cache entry. */
 export function isCacheFill(key: string, { token }: Owner): boolean {
   return classifyValue(token) === 'word' && !hasLockWord(key) && !hasJobWord(key);
 }
 
 const minuteMs = 60_000;
 
-/** Judges a key that was written on condition that it did not exist. */
+/** Guesses whether a set-if-absent write is a lock acquisition. */
 export function isLockAcquisition(key: string, { kind, token }: Owner, ttlMs: number | null): boolean {
   if (kind === 'redisson') return true;
   const name = classifyName(key);
@@ -106,7 +106,10 @@ export function isLockAcquisition(key: string, { kind, token }: Owner, ttlMs: nu
   return value !== 'number' && ttlMs !== null && ttlMs < minuteMs;
 }
 
-/** Judges a key by its content alone. `byValue` also accepts a random token with a short TTL under a neutral name. */
+/**
+ * Guesses whether a key is a lock without using traffic. `byValue` also accepts a random token with a short TTL under a
+ * neutral name.
+ */
 export function isLockContent(key: string, content: Content, byValue: boolean): boolean {
   const { type, ttlMs } = content;
   const owners = ownersOf(content);

@@ -25,7 +25,7 @@ export class LockTable {
     this.#coverage = coverage;
   }
 
-  /** The keys with this name in all databases. */
+  /** Returns the keys with this name in all databases. */
   named(key: string): readonly RedisLock[] | undefined {
     return this.#byName.get(key);
   }

@@ -15,7 +15,7 @@ export interface Hold {
   readonly since: number;
   /** The connection that acquired the lock; undefined when only a sample showed the hold. */
   connection?: Connection | undefined;
-  /** A command with an unknown outcome may have released or renewed it. */
+  /** Whether a command with an unknown outcome may have released or renewed the lock. */
   uncertain?: boolean;
   forced?: boolean;
   /** The last other client that read the token. */
@@ -57,7 +57,7 @@ export class RedisLock {
   lease: { readonly from: number; readonly earliest: number; readonly until: number } | undefined;
   withoutExpirySince: number | undefined;
   renewals = 0;
-  /** The guess, which the user's patterns override. */
+  /** The heuristic classification, which the user's patterns override. */
   looksLikeLock = false;
   /** The key was used as a counter or a cache entry, so creating it with NX again does not make it a lock. */
   isData = false;
@@ -66,11 +66,13 @@ export class RedisLock {
   usedAt = 0;
   /** Commands in flight that may release or renew the lock. */
   pending = 0;
-  /** Some programs never release a key and rely on its expiry. This client is known not to be one of them. */
+  /**
+   * The last client to release the lock explicitly. Some programs never release a key and rely on its expiry instead.
+   */
   releasedBy: string | undefined;
-  /** A holder has tried to acquire it again instead of releasing it, as a scheduler does on each tick. */
+  /** Whether a holder has tried to reacquire the lock without releasing it, as a scheduler does on each tick. */
   mayBeLeftToExpire = false;
-  /** A client has acquired and released it on different connections. */
+  /** Whether a client has acquired and released the lock on different connections. */
   pooled = false;
   /** Recent calls of scripts with an unknown outcome. A sampled token is attributed to the caller that sent it. */
   callers: { readonly actor: Actor; readonly tokens: readonly string[] }[] = [];
@@ -102,7 +104,7 @@ export class RedisLock {
     return this.holds.find(({ owner }) => owner.token === token);
   }
 
-  /** Whether all traffic that could have affected the hold was seen. */
+  /** Returns whether all traffic that could have affected the hold was seen. */
   isCertain(hold: Hold): boolean {
     return hold.actor.client !== undefined && !hold.uncertain && this.coverage.isCompleteSince(hold.since);
   }
@@ -118,7 +120,7 @@ export class RedisLock {
     return { type: this.#kind === 'semaphore' ? 'zset' : 'hash', ttlMs, fields };
   }
 
-  /** The server applied the TTL between `sent` and `time`. */
+  /** Records a TTL that the server applied between `sent` and `time`. */
   setLease(ttlMs: number | null | undefined, sent: number, time: number): void {
     if (ttlMs === undefined) return;
     this.withoutExpirySince = ttlMs === null ? (this.withoutExpirySince ?? time) : undefined;
@@ -128,7 +130,7 @@ export class RedisLock {
         : { from: time, earliest: sent + (ttlMs - 2) * millisecond, until: time + ttlMs * millisecond };
   }
 
-  /** Returns whether the number changed. */
+  /** Updates the subscriber count and returns whether it changed. */
   countSubscribers(count: number, time: number): boolean {
     const length = Math.min(count, lockLimits.partiesPerLock);
     if (length === this.subscribers.length) return false;
@@ -152,7 +154,7 @@ export class RedisLock {
     this.publish(cause, time);
   }
 
-  /** Ends a hold that its owner has not been seen to release. */
+  /** Ends a hold without an observed release by its owner. */
   lose(hold: Hold, time: number, cause?: ChangeCause): void {
     const { lease } = this;
     if (hold.forced) hold.loss = { reason: 'forced', time };

@@ -1,4 +1,4 @@
-/** Counts the unanswered commands of each lock. A sample could show their result before the reply explains it. */
+/** Counts each lock's in-flight commands, because a sample could show their effects before their replies arrive. */
 import { BoundedMap } from '../locks/bounded-map.ts';
 import type { Command } from '../traffic.ts';
 import { translations } from './command-effects.ts';
@@ -24,7 +24,10 @@ export class PendingCommands {
     if (locks.length > 0) this.#pending.set(command, locks);
   }
 
-  /** The locks that a command may release or renew. Attempts to acquire are left out, or contention would block all samples. */
+  /**
+   * Returns the locks that a command may release or renew. Ignores acquisition attempts, because contention would
+   * otherwise block all samples.
+   */
   #locksAtRisk(command: Command): RedisLock[] {
     const name = nameOf(command);
     const args = argsOf(command);

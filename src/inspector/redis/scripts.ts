@@ -26,14 +26,14 @@ function parse(source: string): Chunk | null {
   }
 }
 
-/** The keys among the arguments of EVAL, EVALSHA or FCALL. */
+/** Extracts the keys from the arguments of EVAL, EVALSHA or FCALL. */
 export const keysOfCall = (args: readonly string[]): string[] => args.slice(2, 2 + Number(args[1]));
 
 export class Scripts {
   readonly #bySource = new BoundedMap<string, string>(limits.scripts);
   readonly #byDigest = new BoundedMap<string, Script>(limits.scripts);
 
-  /** Returns the digest by which EVALSHA names the script. */
+  /** Stores a script and returns the digest that identifies it in EVALSHA. */
   load(source: string): string {
     if (source.length > limits.characters) return '';
     const known = this.#bySource.get(source);

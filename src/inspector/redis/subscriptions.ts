@@ -15,7 +15,7 @@ function keysNamedBy(channel: string): string[] {
 }
 
 export class Subscriptions {
-  /** By client and key. */
+  /** Keyed by client and Redis key. */
   readonly #all = new BoundedMap<string, { readonly key: string; readonly channels: Map<string, Connection> }>(
     5 * lockLimits.locks,
   );
@@ -36,7 +36,10 @@ export class Subscriptions {
     return keys;
   }
 
-  /** Without channels, removes all those of the connection. Returns the keys for which the client no longer listens. */
+  /**
+   * Removes the connection's subscriptions to `channels`, or all of them if the list is empty. Returns the keys that
+   * the client is no longer subscribed to.
+   */
   remove(connection: Connection, channels: readonly string[]): string[] {
     const named = channels.flatMap(keysNamedBy).map((key) => `${connection.client.id}\0${key}`);
     const ended: string[] = [];

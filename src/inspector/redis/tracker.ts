@@ -115,7 +115,7 @@ export class RedisTracker implements Tracker {
     }
   }
 
-  /** The filter that ordinary cache commands do not pass. */
+  /** Filters out ordinary cache commands. */
   #isRelevant({ operation, key = '', args }: Command): boolean {
     switch (operation) {
       case 'redis.set':

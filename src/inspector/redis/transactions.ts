@@ -1,4 +1,4 @@
-/** Follows MULTI and WATCH on each connection. */
+/** Tracks MULTI and WATCH on each connection. */
 import { BoundedMap } from '../locks/bounded-map.ts';
 import type { Command, Connection } from '../traffic.ts';
 import type { Effect } from './command-effects.ts';
@@ -11,7 +11,7 @@ export class Transaction {
   readonly queued = new BoundedMap<number, Command>(maxQueued);
   /** The number of commands since MULTI; undefined before it. */
   length: number | undefined;
-  /** What the client read from each watched key: null if it did not exist, undefined if it was not read. */
+  /** The value that the client read from each watched key: null if it did not exist, undefined if it was not read. */
   readonly watched = new BoundedMap<string, string | null | undefined>(maxQueued);
 
   /** The keys of the queued commands. A new lock is not tracked until EXEC. */

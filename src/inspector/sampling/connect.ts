@@ -31,7 +31,7 @@ export interface Connected {
   readonly endpoint: SecureEndpoint;
 }
 
-/** Finds out whether a port speaks TLS. It sends nothing but a handshake. */
+/** Detects whether a port uses TLS, sending only a handshake. */
 function probe({ host, port }: SecureEndpoint): Promise<'unreachable' | 'plain' | 'tls'> {
   return new Promise((resolve) => {
     let result: 'unreachable' | 'plain' | 'tls' = 'unreachable';

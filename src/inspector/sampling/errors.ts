@@ -52,7 +52,7 @@ function passwordStep(kind: InspectedKind, { tls, password }: SecureEndpoint): T
   const variable = passwordVariables[kind];
   return variable
     ? text(
-        `Check the user name, and give the password in the URL (percent-encoded) or in ${variable}.`,
+        `Check the user name, and provide the password in the URL (percent-encoded) or in ${variable}.`,
         `请核对用户名，并在 URL（需百分号编码）或环境变量 ${variable} 中提供密码。`,
       )
     : text(
@@ -136,7 +136,7 @@ export function explain(
     unknownDatabase: [
       'unknown-database',
       text(`${en} has no database "${database}".`, `${zh}上没有数据库“${database}”。`),
-      text('End the URL with an existing database.', '请在 URL 末尾指定一个已存在的数据库。'),
+      text('Specify an existing database at the end of the URL.', '请在 URL 末尾指定一个已存在的数据库。'),
     ],
     tlsRequired: [
       'tls-mismatch',
@@ -155,7 +155,7 @@ export function explain(
       'untrusted-certificate',
       text(`The certificate of ${en} is not trusted: ${detail}.`, `${zh}的证书不受信任：${detail}。`),
       text(
-        'Check that it is still valid, and name its issuer in the URL with sslrootcert=/path/to/ca.pem.',
+        'Check that it is still valid, and specify its CA in the URL with sslrootcert=/path/to/ca.pem.',
         '请确认证书仍在有效期内，并在 URL 中用 sslrootcert=/path/to/ca.pem 指定签发它的 CA。',
       ),
     ],
@@ -174,7 +174,7 @@ export function explain(
         `${zh}中断了 TLS 连接，很可能是需要受信任的客户端证书。`,
       ),
       text(
-        'Name one in the URL with sslcert=/path/to/cert.pem&sslkey=/path/to/key.pem.',
+        'Specify a certificate in the URL with sslcert=/path/to/cert.pem&sslkey=/path/to/key.pem.',
         '请在 URL 中用 sslcert=/path/to/cert.pem&sslkey=/path/to/key.pem 指定证书。',
       ),
     ],

@@ -1,4 +1,4 @@
-/** What sampling cannot reveal about an attached server, whatever the account's privileges. */
+/** The limitations of sampling an attached server, regardless of the account's privileges. */
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
 import { text } from '../../protocol/text.ts';
 import type { Limitation } from '../../servers/core/sampler.ts';
@@ -8,7 +8,7 @@ const byKind: Record<InspectedKind, readonly Limitation[]> = {
     {
       code: 'token-only',
       text: text(
-        "Redis stores only a holder's token, not which client took the lock or when.",
+        "Redis stores only a holder's token, not which client acquired the lock or when.",
         'Redis 只保存持有者的令牌，不记录加锁的客户端和时间。',
       ),
     },

@@ -22,7 +22,7 @@ async function readPem(written: string): Promise<string> {
     'bad-certificate-file',
     text(`${name} is not a readable PEM file of at most 2 MB.`, `${name} 不是可读取的 PEM 文件（最大 2 MB）。`),
     text(
-      'Give the full path in the URL. Convert JKS, PKCS #12 and DER files to PEM first.',
+      'Specify the full path in the URL. Convert JKS, PKCS #12 and DER files to PEM first.',
       '请在 URL 中填写完整路径。JKS、PKCS #12 和 DER 文件需先转换为 PEM。',
     ),
   );
@@ -37,7 +37,10 @@ async function tlsSettings({ mode, ca, cert, key }: ServerUrl['tls']): Promise<T
     throw new HumanError(
       'bad-certificate-file',
       text('The client certificate and key cannot be used together.', '客户端证书与私钥无法配合使用。'),
-      text('Check that sslkey is the unencrypted key of sslcert.', '请确认 sslkey 是与 sslcert 对应且未加密的私钥。'),
+      text(
+        'Check that sslkey is the unencrypted private key for sslcert.',
+        '请确认 sslkey 是与 sslcert 对应且未加密的私钥。',
+      ),
     );
   }
   const checks = {

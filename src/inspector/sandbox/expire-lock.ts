@@ -48,7 +48,7 @@ export function lockGone(): HumanError {
   return new HumanError(
     'lock-gone',
     text('The lock is no longer held.', '该锁已不再被持有。'),
-    text('Choose a lock that is held now.', '请选择当前被持有的锁。'),
+    text('Choose a lock that is currently held.', '请选择当前被持有的锁。'),
   );
 }
 
@@ -61,7 +61,7 @@ function cannotExpire({ name }: LockRecord): HumanError {
     ),
     text(
       'Use a client to delete its node, or to commit or roll back the prepared transaction that holds it.',
-      '请用客户端删除它的节点，或者提交或回滚持有它的预备事务。',
+      '请用客户端删除它的节点，或者提交或回滚持有它的已准备事务。',
     ),
   );
 }

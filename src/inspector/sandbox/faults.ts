@@ -73,7 +73,7 @@ export class SandboxFaults {
     const inspector = this.#inspector;
     const lock = inspector.snapshot().locks.find((each) => each.id === id);
     if (!lock?.holders.length) throw lockGone();
-    // The history format has no fault named 'expire'. A 'kill' whose target is a lock stands for it.
+    // The history format has no 'expire' fault, so record a 'kill' whose target is the lock.
     await expireLock(lock, this.#server(lock.server), this.#proxies.get(lock.server), () => {
       inspector.recordFault('kill', id, 'begin');
       inspector.expiring(lock);
@@ -104,7 +104,7 @@ function invalidFault(): HumanError {
   return new HumanError(
     'bad-fault',
     text('The fault is not valid.', '故障参数无效。'),
-    text(`A delay is a whole number from 0 to ${maxDelayMs} ms.`, `延迟应为 0 到 ${maxDelayMs} 毫秒的整数。`),
+    text(`A delay must be a whole number from 0 to ${maxDelayMs} ms.`, `延迟应为 0 到 ${maxDelayMs} 毫秒的整数。`),
   );
 }
 

@@ -20,7 +20,7 @@ const host = '127.0.0.1';
 
 export interface SandboxOptions extends ServerOptions {
   readonly kinds: readonly InspectedKind[];
-  /** An absolute folder. Without one, ports and passwords change at every start. */
+  /** Absolute path of the workspace folder. Without it, ports and passwords change on every start. */
   readonly workspace: string | undefined;
 }
 
@@ -36,8 +36,9 @@ interface Resource {
 }
 
 /**
- * Resolves when every server accepts connections. A failed or cancelled start leaves nothing running.
- * @throws HumanError from the runtime; the signal's reason when cancelled
+ * Starts a sandbox and resolves when every server accepts connections. A failed or canceled start leaves nothing
+ * running.
+ * @throws HumanError if the runtime fails, or the signal's reason if the start is canceled.
  */
 export async function startSandbox(options: SandboxOptions): Promise<StartedSandbox> {
   options.signal.throwIfAborted();

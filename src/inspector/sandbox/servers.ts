@@ -15,7 +15,7 @@ import type { Access } from './saved-access.ts';
 export interface ServerOptions {
   readonly settings: Settings;
   readonly owner: Owner;
-  /** Cancels the start. It has no effect afterwards. */
+  /** Cancels startup. Has no effect once the servers are running. */
   readonly signal: AbortSignal;
   progress(progress: Progress): void;
   log(line: string): void;
@@ -40,7 +40,7 @@ export async function startServers(
   // A sandbox restarts its servers and discards their data, so it never uses the user's own.
   const choice = settings.runtime === 'external' ? 'auto' : settings.runtime;
   const kinds = wanted.map(({ kind }) => kind);
-  // It stores no histories either, so their folder need not be writable.
+  // A sandbox stores no histories, so the history folder does not need to be writable.
   const applied: Settings = { ...settings, runtime: choice, historyFolder: '' };
   const runtime = await unlessAborted(signal, chooseRuntime(applied, owner, kinds));
   const specs = wanted.map((server) => ({ ...server, id: server.kind, purpose: 'sandbox' }) satisfies ServerSpec);

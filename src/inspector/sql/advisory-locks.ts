@@ -9,7 +9,7 @@ import { type AdvisoryCall, isNumericKey } from './statements.ts';
 const claimLimit = 1000;
 const computedKeyLimit = 1000;
 
-/** One session's hold on a lock, or its wait for it. */
+/** A session's granted or pending request for a lock. */
 interface Claim extends SampledAdvisoryLock {
   readonly actor: Holder;
   /** The acquisitions seen in traffic. Both are 0 for a claim that only a sample has shown. */
@@ -151,7 +151,10 @@ export class AdvisoryLocks {
   }
 }
 
-/** Each row is JSON text. A row with more than one column is left to the samples. */
+/**
+ * Returns whether the result is a single true value. Rows are JSON text, and multi-column results are resolved by
+ * sampling instead.
+ */
 function returnedTrue(result: unknown): boolean {
   const [row = ''] = (result as { rows?: string[] } | undefined)?.rows ?? [];
   return /^\{"[^"]*":(true|"t")\}$/.test(row);

@@ -1,4 +1,4 @@
-/** Follows the transactions of one database session: from its traffic where that is complete, and otherwise from samples. */
+/** Tracks one database session's transactions, using its traffic when that is complete and samples otherwise. */
 import type { ChangeCause } from '../../protocol/inspector/state.ts';
 import type { SampledSession } from '../../servers/core/sample-types.ts';
 import { gapDuration, type SampleTime } from '../tracker.ts';

@@ -7,13 +7,13 @@ const statementLimit = 1000;
 export const statementText = ({ args }: Pick<Command, 'args'>): string =>
   abbreviateText(String(args[0] ?? ''), statementLimit);
 
-/** The statement without its literals and comments, so that executions with different values compare equal. */
+/** Strips a statement's literals and comments, so that executions with different values compare equal. */
 export const shapeOf = (sql: string): string => sql.replace(/'(?:[^']|'')*'?|\/\*.*?\*\/|--[^\n]*|\b\d+\b/gs, '?');
 
 const write =
   /\b(?:(?<!\b(?:for|key|do|on)\s+)update|insert\s+into|delete\s+from|merge\s+into)\s+(?:only\s+)?(?:(?:"[^"]+"|[\p{L}\w]+)\.)?(?:"([^"]+)"|([\p{L}\w]+))/iu;
 
-/** The first table that the statement modifies, without its schema. */
+/** Returns the first table that the statement modifies, without its schema. */
 export function writtenTableOf(sql: string): string | undefined {
   const match = write.exec(shapeOf(sql));
   return match?.[1] ?? match?.[2]?.toLowerCase();
@@ -25,7 +25,7 @@ export const mentionsTable = (sql: string, table: string): boolean =>
     .split(/[^\p{L}\w]+/u)
     .includes(table.toLowerCase());
 
-/** The global ID that follows a command tag such as 'PREPARE TRANSACTION' or 'COMMIT PREPARED'. */
+/** Returns the global ID that follows a command tag such as 'PREPARE TRANSACTION' or 'COMMIT PREPARED'. */
 export function gidOf(sql: string, tag: string): string | undefined {
   return new RegExp(`${tag.replace(' ', '\\s+')}\\s*'((?:[^']|'')*)'`, 'i').exec(sql)?.[1]?.replaceAll("''", "'");
 }
@@ -43,7 +43,7 @@ export const isNumericKey = (key: string): boolean => /^-?\d+(,-?\d+)?$/.test(ke
 const advisoryCall =
   /(?:\bselect|,)\s*(?:pg_catalog\.)?pg_(try_)?advisory_(xact_)?(lock|unlock)(_shared|_all)?\s*\(((?:[^()]|\((?:[^()]|\([^()]*\))*\))*)\)/gi;
 
-/** The advisory lock functions that a statement calls unconditionally and exactly once. */
+/** Returns the advisory lock functions that a statement calls unconditionally and exactly once. */
 export function advisoryCallsOf(sql: string, parameters: readonly unknown[]): AdvisoryCall[] {
   if (!/advisory_/i.test(sql)) return [];
   return sql.split(';').flatMap((part) => {

@@ -87,11 +87,11 @@ export function preparedInDoubt(
     message: isAbandoned
       ? text(
           `Transaction ${gid} was still prepared after all clients had disconnected.`,
-          `所有客户端都已断开，事务 ${gid} 仍处于准备状态。`,
+          `所有客户端都已断开，事务 ${gid} 仍处于已准备状态。`,
         )
       : text(
           `Transaction ${gid} stayed prepared for at least ${age} without a commit or rollback.`,
-          `事务 ${gid} 进入准备状态已至少 ${age}，仍未提交或回滚。`,
+          `事务 ${gid} 处于已准备状态至少 ${age}，仍未提交或回滚。`,
         ),
     evidence: [
       {
@@ -144,7 +144,7 @@ export function deadlockVictim(command: Command, { time, error }: Reply): Findin
     time,
     line,
     message: text(
-      `${serverName(server)} detected a deadlock and aborted a transaction of ${client.id}.`,
+      `${serverName(server)} detected a deadlock and aborted a transaction started by ${client.id}.`,
       `${serverName(server)} 检测到死锁，中止了 ${client.id} 的事务。`,
     ),
     evidence: [

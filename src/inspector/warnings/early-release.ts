@@ -1,5 +1,5 @@
 /**
- * Detects `released-before-commit`. Traffic does not say which lock protects which transaction, and one process may run
+ * Detects `released-before-commit`. Traffic does not show which lock protects which transaction, and one process may run
  * unrelated work concurrently. A release is therefore reported only if the traffic offers no other explanation for it.
  */
 import { formatDuration } from '../../protocol/duration.ts';
@@ -30,7 +30,7 @@ interface Release {
 }
 
 class ClientActivity {
-  /** By lock ID. */
+  /** Keyed by lock ID. */
   readonly holds = new Map<string, readonly Holder[]>();
   readonly open = new Set<Transaction>();
   /** The most recently committed writes. */
@@ -102,7 +102,7 @@ export class EarlyReleases implements TransactionListener {
     if (!activity || holder.shared || lock.kind === 'semaphore' || holder.since <= activity.incompleteUntil) return;
     const ranUnder = (hold: Holder, statement: Statement): boolean =>
       statement.time >= hold.since && isSameTask(hold, statement.origin ?? {}) !== false;
-    // The lock has a purpose of its own if it enclosed a write and its commit.
+    // If a write was made and committed under the lock, assume that the lock was protecting that write.
     if (activity.committed.some((write) => ranUnder(holder, write))) return;
 
     const candidates = [...activity.open].filter(({ statements }) => statements.some((one) => ranUnder(holder, one)));

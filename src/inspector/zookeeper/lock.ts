@@ -17,7 +17,7 @@ export interface LockNode {
   czxid?: bigint;
   heldSince?: number | undefined;
   sinceFirstSeen?: boolean;
-  /** A request that removes the node has been sent. */
+  /** Set once a request to remove the node has been sent. */
   removal?: 'released' | 'removed-by-other' | 'session-ended' | undefined;
   forced?: boolean;
   reportedNoExpiry?: boolean;
@@ -44,7 +44,7 @@ export class ZooKeeperLock {
   isPublished = false;
   /** Whether the published record lists inferred waiters. */
   hasContenders = false;
-  /** Sessions have competed for it, which makes a node with a neutral name a lock. */
+  /** Whether sessions have competed for the node. If so, it counts as a lock even if its name is neutral. */
   contended = false;
   readonly #firstPath: string;
   readonly #classification: ReturnType<typeof classifyPath>;

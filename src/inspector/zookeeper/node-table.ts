@@ -41,7 +41,7 @@ export class NodeTable {
     return (this.#changedAt.get(path) ?? this.#forgottenAt) >= time;
   }
 
-  /** Returns undefined at a limit. The caller publishes the node's lock. */
+  /** Adds a node, or returns undefined if it cannot be tracked. The caller must publish the node's lock. */
   add(fields: Omit<LockNode, 'lock'>, sequential: boolean): LockNode | undefined {
     const { path } = fields;
     if (this.nodes.size >= maxNodes || path.length > lockLimits.nameLength) return undefined;
@@ -65,7 +65,7 @@ export class NodeTable {
     const { lock } = node;
     this.nodes.delete(node.path);
     lock.nodes.splice(lock.nodes.indexOf(node), 1);
-    // A watch fires once. A client that still wants the lock tries again.
+    // A watch fires only once, so a client that is still waiting for the lock will retry.
     for (const watcher of lock.contenders.filter(({ parkedUntil }) => parkedUntil > time + second))
       watcher.parkedUntil = time + second;
     this.publish(lock, node.heldSince === undefined ? 'seen' : cause, time);

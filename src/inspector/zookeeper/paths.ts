@@ -1,14 +1,17 @@
-/** What the path of a znode says about its purpose. */
+/** Infers a znode's purpose from its path. */
 import { hasJobWord, hasLockWord, wordsOf } from '../key-patterns.ts';
 
 export const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/';
 export const leafOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
-/** Samples do not say whether a node is sequential. The leading zero tells a sequence number from most numeric IDs. */
+/**
+ * Guesses whether a node is sequential, which samples do not show. A leading zero distinguishes a sequence number from
+ * most numeric IDs.
+ */
 export const looksSequential = (path: string): boolean =>
   /(0|lock-\d|__\d)\d{9}$/.test(path) && !/(^|\D)[1-9]\d{10,}$/.test(path);
 
-/** Readers of Curator, kazoo and the ZooKeeper recipe, and the leases of Curator's semaphore. */
+/** Matches the read-lock nodes of Curator, kazoo and the ZooKeeper recipe, and Curator's semaphore leases. */
 export const isShared = (path: string): boolean => /(__READ__|__rlock__|\bread-|\blease-)\d{10}$/.test(path);
 
 const registryWord =

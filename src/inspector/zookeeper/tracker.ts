@@ -25,7 +25,7 @@ export class ZooKeeperTracker implements Tracker {
   readonly #context: TrackerContext;
   readonly #table: NodeTable;
   readonly #coverage = new Coverage();
-  /** By session ID, which a client keeps when it reconnects. */
+  /** Keyed by session ID, which a client keeps when it reconnects. */
   readonly #clients = new BoundedMap<string | undefined, ClientIdentity>(10_000);
   /** The nodes that a request was meant to remove. By the time of its reply, a successor may have created the same path. */
   readonly #targets = new WeakMap<Command, LockNode[]>();
@@ -183,13 +183,15 @@ export class ZooKeeperTracker implements Tracker {
     this.#table.remove(node, node.removal ?? 'seen', time);
   }
 
-  /** An ephemeral node that no client removed went with its session. */
+  /**
+   * Handles a node that has disappeared. If it was ephemeral and no client deleted it, its session must have expired.
+   */
   #vanished(node: LockNode, time: number): void {
     const { actor, forced } = node;
     const expired = forced || (!node.removal && !node.persistent && this.#isKnownHolder(node));
     if (expired) {
       const loss: Loss = { reason: forced ? 'forced' : 'session', time };
-      // Freeing the lock of a process that has exited is what a session timeout is for.
+      // Do not warn if the process has exited, because the session timeout is meant to free its locks.
       if (forced || this.#isAlive(actor)) this.#context.warn(expiredWhileHeld(node.lock, holderOf(node), loss));
       else this.#lost.set(`${actor.client}\0${node.path}`, { node, loss });
     }
@@ -206,7 +208,7 @@ export class ZooKeeperTracker implements Tracker {
       node.czxid ??= found.czxid;
       return found.czxid !== node.czxid || (!node.persistent && found.session !== node.actor.session);
     });
-    // Waiters go first, so that none of them is promoted when the holder goes.
+    // Remove waiters first, so that none of them is promoted when the holder is removed.
     for (const node of gone.filter(({ heldSince }) => heldSince === undefined)) this.#vanished(node, to);
     for (const node of gone) if (this.#table.nodes.get(node.path) === node) this.#vanished(node, to);
 
@@ -243,7 +245,7 @@ export class ZooKeeperTracker implements Tracker {
       return undefined;
     const createdAt = time - Math.max(0, age);
     const actor = { session, client: this.#clients.get(session)?.id };
-    // The head of a queue may have waited for a part of its age.
+    // The node at the head of a queue may have waited first, so its age is not the time it has held the lock.
     const held = sequential ? { sinceFirstSeen: true } : { heldSince: createdAt };
     return this.#table.add({ path, persistent: session === undefined, actor, createdAt, czxid, ...held }, sequential);
   }

@@ -108,7 +108,7 @@ const ok = (): Table => tableOf({ ok: 'OK' });
 
 export class Keyspace {
   readonly keys = new Map<string, SimulatedKey>();
-  /** What the script appended to lists. */
+  /** The values that the script appended to lists. */
   readonly enqueued: string[] = [];
   /** The script has read a number that is not tracked, so estimates are only placeholders. */
   #hasPlaceholders = false;

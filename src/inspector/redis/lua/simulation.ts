@@ -20,7 +20,7 @@ export interface ScriptCall {
   readonly args: readonly string[];
 }
 
-/** How poorly a simulated result explains the reply: 0 for a match. */
+/** Scores the difference between a simulated result and the actual reply. Returns 0 for a match. */
 function mismatch(result: Value, reply: unknown): number {
   if (result === unknown || result === foreignValue) return 1.5;
   if (result instanceof Estimate) return Number(reply) > 0 ? 0.25 : typeof reply === 'number' ? 3 : impossible;
@@ -40,7 +40,7 @@ function mismatch(result: Value, reply: unknown): number {
 interface Run {
   readonly keyspace: Keyspace;
   readonly result: Value;
-  /** The number of options of each choice that the run met. */
+  /** The number of options at each choice point in the run. */
   readonly widths: readonly number[];
   readonly guesses: number;
 }

@@ -10,6 +10,7 @@ import { streamHistoryOrPage } from './detect-format.ts';
 import { type DataElement, dataElement, isInspectionPage } from './html-embedding.ts';
 import { LineValidator } from './line-validator.ts';
 
+/** The result of reading or parsing a history. */
 export interface ReadHistory {
   /** Events sorted by time. */
   readonly history: History;

@@ -1,6 +1,7 @@
 /** Pairs a history's events into operations and provides queries on them. */
 import type { Completion, HistoryEvent, Invoke, Life, ServerState, SourceLine } from '../../protocol/history.ts';
 
+/** A client operation, which consists of an invocation event and its completion event. */
 export interface Operation {
   readonly invoke: Invoke;
   /** Undefined if the operation never completed. */
@@ -9,6 +10,7 @@ export interface Operation {
 
 export type Completed = Operation & { readonly completion: Completion };
 
+/** A history's operations, keyed by `op`, in order of invocation. */
 export type Operations = ReadonlyMap<number, Operation>;
 
 /** Returns all operations in a history, keyed by `op`, in order of invocation. */

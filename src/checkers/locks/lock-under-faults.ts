@@ -16,6 +16,7 @@ import { acquisitionsOf, withGrantedLeases } from './model/server-grants.ts';
 import { checkLiveness } from './waiting/liveness.ts';
 import { findUnknownGrants, isSelfWait, selfWaitViolation } from './waiting/waiting-for-own-lock.ts';
 
+/** Limits on how long a client may wait before the checker reports a violation. */
 export interface WaitLimits {
   /**
    * Fault-free time that a client has, after detecting a lost response, to discover that it holds the lock, in ms. Omit

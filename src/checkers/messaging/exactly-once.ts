@@ -14,6 +14,7 @@ import {
   type ObservedEffect,
 } from './message-effects.ts';
 
+/** Options for checking that each message or request takes effect exactly once. */
 export interface ExactlyOnceOptions {
   readonly effect: EffectReader;
   readonly wanted: ExpectationReader;

@@ -37,6 +37,7 @@ export interface ExpectedEffect {
   readonly proof: number | ServerState;
 }
 
+/** Returns the expected effects of the messages or requests in a history. */
 export type ExpectationReader = (events: readonly HistoryEvent[]) => readonly ExpectedEffect[];
 
 /** Returns all effects in the order that the servers reported them. */

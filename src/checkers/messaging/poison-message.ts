@@ -8,6 +8,7 @@ import { type Operation, operationsOf } from '../core/operations.ts';
 import { commandOf } from '../core/row-changes.ts';
 import { type EffectReader, effectsOf } from './message-effects.ts';
 
+/** Options for checking that a poison message is dead-lettered without blocking other keys. */
 export interface PoisonOptions {
   readonly effect: EffectReader;
   /** The message that always fails. */

@@ -173,6 +173,7 @@ function compensatedChanges(versions: readonly Version[]): IntervalIndex<Compens
   return indexIntervals(changes);
 }
 
+/** Options for checking concurrent sagas for dirty reads and lost updates. */
 export interface IsolationOptions extends Isolation {
   /** Formats a value, for example with `formatMoney` for cents. Defaults to a plain number. */
   say?(value: number): string;

@@ -5,6 +5,7 @@
 import type { HistoryEvent } from '../../../protocol/history.ts';
 import { acquisitionsOf } from '../model/server-grants.ts';
 
+/** A period in which a client owned a lock, according to the servers. */
 export interface Turn {
   /** The acquire that started the turn. */
   readonly op: number;

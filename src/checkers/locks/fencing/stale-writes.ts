@@ -12,6 +12,7 @@ import type { Turn, TurnsOf } from './lock-turns.ts';
 import type { RequestedWrite, Store } from './store-writes.ts';
 import { acceptedWrites, findStale, requestedWrites } from './store-writes.ts';
 
+/** Options for checking that a store accepts writes in the order in which the lock was granted. */
 export interface WritesOptions {
   /** The resource that the lock protects. */
   readonly store: Store;

@@ -91,6 +91,7 @@ function wantedFor(operations: Operations, key: string, lost: Hold, end: number)
   return last;
 }
 
+/** Options for checking that a crashed holder's lock becomes available when its lease expires. */
 export interface RecoveryOptions {
   /** The process that crashes while holding the lock. Defaults to the first holder to crash. */
   readonly dead?: string;

@@ -29,6 +29,7 @@ export interface Overlap {
   readonly to: number;
 }
 
+/** The result of analyzing a lock's hold intervals for mutual exclusion. */
 export interface Exclusion {
   readonly key: string;
   /** The earliest overlap. If several begin at the same time, this is the shortest. */

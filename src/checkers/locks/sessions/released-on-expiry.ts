@@ -6,6 +6,7 @@ import { operationsOf, successfulAcquires } from '../../core/operations.ts';
 import { analyzeHolds } from '../model/hold-intervals.ts';
 import { queueOf } from '../model/znode-queue.ts';
 
+/** Options for checking that a crashed holder's lock becomes available when its session expires. */
 export interface SessionEndOptions {
   /** The process that crashes while holding the lock. */
   readonly dead: string;

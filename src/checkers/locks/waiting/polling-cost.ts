@@ -64,6 +64,7 @@ export function quantile(values: readonly number[], share: number): number | und
   return values[Math.min(values.length - 1, Math.ceil(values.length * share) - 1)];
 }
 
+/** Options for checking that clients do not poll while waiting for a lock. */
 export interface CostOptions {
   /** Maximum number of commands per acquisition. A higher average indicates polling. */
   readonly most: number;

@@ -6,6 +6,7 @@ import { formatCount } from '../../core/message-formatting.ts';
 import { operationsOf } from '../../core/operations.ts';
 import { handoversOf } from '../model/handovers.ts';
 
+/** Options for checking that releasing a lock does not wake too many waiters (a thundering herd). */
 export interface HerdOptions {
   /** Maximum number of waiters that one release may wake: the next in line, and at most one other. */
   readonly mostWoken: number;

@@ -5,8 +5,8 @@
 
 import { section, settingKeys, startPrefix } from '../../src/host/manifest-ids.ts';
 import { byTrack, type LabInfo, trackTitles } from '../../src/protocol/catalogue.ts';
-import { allKinds, serverKindInfo } from '../../src/protocol/server-kinds.ts';
-import { type Language, text } from '../../src/protocol/text.ts';
+import { allKinds, type ServerKind, serverKindInfo } from '../../src/protocol/server-kinds.ts';
+import { type Language, type Text, text } from '../../src/protocol/text.ts';
 import { replaceSection } from './generated-sections.ts';
 
 /** Returns a file's content, updated to list exactly the given labs. */
@@ -60,15 +60,21 @@ function manifest(content: string, labs: readonly LabInfo[]): string {
 function titles(content: string, labs: readonly LabInfo[], language: Language): string {
   const isWritten = ([name]: [string, unknown]): boolean =>
     !name.startsWith(titlePrefix) && !name.startsWith(imagePrefix);
-  const images = allKinds.map((kind) => {
-    const { name } = serverKindInfo[kind];
-    return [imagePrefix + kind, text(`Container image for ${name}.`, `${name} 的容器镜像。`)[language]];
-  });
+  const images = allKinds.map((kind) => [imagePrefix + kind, imageDescription(kind)[language]]);
   const starts = labs.map(({ id, title }) => [
     titlePrefix + id,
     text(`Start ${titleCase(title.en)}`, `开始实验：${title['zh-cn']}`)[language],
   ]);
   return json(Object.fromEntries([...Object.entries(JSON.parse(content)).filter(isWritten), ...images, ...starts]));
+}
+
+function imageDescription(kind: ServerKind): Text {
+  const { name, image } = serverKindInfo[kind];
+  if (!image.startsWith('eclipse-temurin:')) return text(`Container image for ${name}.`, `${name} 的容器镜像。`);
+  return text(
+    `JDK container image in which ${name} runs. Distributed Lab downloads the ${name} JAR files separately.`,
+    `用于运行 ${name} 的 JDK 容器镜像。${name} 的 JAR 文件由 Distributed Lab 另行下载。`,
+  );
 }
 
 /** Converts to title case, the convention for VS Code commands. */

@@ -1,4 +1,4 @@
-/** Documentation tables that are generated from schemas and fixtures. `npm run golden` writes them. */
+/** Documentation sections that are generated from schemas, source code and fixtures. `npm run golden` writes them. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
@@ -8,7 +8,11 @@ import type { Text } from '../../src/protocol/text.ts';
 import { judge, labFile, scene, stepOptions } from '../../src/workspace-labs/schema.ts';
 import { sceneOnlyMistakes } from '../../test/fixtures/scene-only-mistakes.ts';
 import { root } from '../setup/project-paths.ts';
+import { cliReference } from './cli-reference.ts';
 import { table } from './generated-sections.ts';
+import { code } from './markdown.ts';
+import { patternReference } from './pattern-reference.ts';
+import { settingsReference } from './settings-reference.ts';
 
 /** The properties of a valibot schema that this module reads. */
 interface Schema extends v.GenericSchema {
@@ -18,7 +22,6 @@ interface Schema extends v.GenericSchema {
   readonly value?: Schema;
 }
 
-const code = (word: string): string => `\`${word}\``;
 const fieldsOf = ({ entries = {} }: Schema): [string, Schema][] => Object.entries(entries);
 
 function typeOf(schema: Schema): string {
@@ -83,8 +86,18 @@ const faultTable = (some: typeof behaviors): string =>
 const { runHeader, runService, completion, watch, fault, passed, serverState, life, logLine, verdict } = history;
 const events = { runHeader, runService, completion, watch, fault, passed, serverState, life, logLine, verdict };
 
-/** Tables keyed by page, then by section name. */
+/** Generated sections keyed by page, then by section name. */
 export const schemaTables: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'docs/cli-reference.md': cliReference('en'),
+  'docs/cli-reference.zh-cn.md': cliReference('zh-cn'),
+  'docs/settings.md': { settings: settingsReference('en') },
+  'docs/settings.zh-cn.md': { settings: settingsReference('zh-cn') },
+  'docs/pattern-api.md': {
+    // A getter, so that importing this module does not start the compiler.
+    get modules(): string {
+      return patternReference();
+    },
+  },
   'docs/history.md': {
     ...Object.fromEntries(Object.entries(events).map(([name, schema]) => [name, declared(name, schema)])),
     operationFields: declared('operationFields', history.invoke),

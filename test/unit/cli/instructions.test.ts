@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { commandNames } from '../../../src/cli/arguments/command-definitions.ts';
+import { claims } from '../../../src/course/verification/claim.ts';
+import { pointResult } from '../../../src/protocol/injection-results.ts';
 
 const root = join(import.meta.dirname, '../../..');
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
@@ -24,12 +26,30 @@ describe('instructions for dlab', function () {
     );
   });
 
-  it('cover every command in both languages', () => {
-    for (const page of ['docs/cli.md', 'docs/cli.zh-cn.md']) {
+  for (const page of ['docs/cli.md', 'docs/cli.zh-cn.md']) {
+    const jsonSection = (): string => read(page).split('\n## JSON')[1] ?? '';
+
+    it(`describe the JSON output of every command in ${page}`, () => {
+      const section = jsonSection();
       assert.deepEqual(
-        Array.from(read(page).matchAll(/^\| `dlab (\w+)/gm), ([, name]) => name),
-        commandNames,
+        commandNames.filter((name) => !section.includes(`\`dlab ${name}\``)),
+        [],
       );
-    }
-  });
+    });
+
+    it(`explain every injection point field, fault case outcome and verification check in ${page}`, () => {
+      const section = jsonSection();
+      const { trials, ...point } = pointResult.entries;
+      const names = [
+        ...Object.keys(point),
+        ...Object.keys(trials.item.entries).map((field) => `trials[].${field}`),
+        ...trials.item.entries.outcome.options,
+        ...claims,
+      ];
+      assert.deepEqual(
+        names.filter((name) => !section.includes(`\`${name}\``)),
+        [],
+      );
+    });
+  }
 });

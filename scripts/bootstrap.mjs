@@ -80,8 +80,8 @@ export async function bootstrap(script) {
   if (major < 20) {
     console.error(
       chinese
-        ? `Node ${process.versions.node} 版本太旧，请从 https://nodejs.org 安装 Node 20 或更新版本。`
-        : `Node ${process.versions.node} is too old: install Node 20 or later from https://nodejs.org.`,
+        ? `Node ${process.versions.node} 版本太旧，请从 https://nodejs.org 安装 Node 20.16 或更新版本。`
+        : `Node ${process.versions.node} is too old: install Node 20.16 or later from https://nodejs.org.`,
     );
     process.exit(1);
   }

@@ -17,7 +17,7 @@ export class LabFileError extends HumanError {
       text(`${file}${at}: ${why.en}.`, `${file}${at}：${why['zh-cn']}。`),
       text(
         'Fix the lab definition. See docs/authoring.md for a complete example.',
-        '请修正实验定义；完整的例子见 docs/authoring.md。',
+        '请修正实验定义；完整的例子见 docs/authoring.zh-cn.md。',
       ),
     );
     this.file = file;

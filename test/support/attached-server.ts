@@ -44,7 +44,10 @@ async function createCertificate(folder: string): Promise<ServerFiles> {
   return { folder, cert, key, keyAndCert };
 }
 
-/** @param configure returns the server's arguments, given the usual ones */
+/**
+ * Starts a server with a custom configuration.
+ * @param configure returns the server's arguments, given the default ones
+ */
 export async function startOwnServer(
   kind: InspectedKind,
   configure: (args: readonly string[], files: ServerFiles) => readonly string[] | Promise<readonly string[]>,
@@ -102,7 +105,7 @@ export function inspectOnce(url: string, options: Partial<AttachOptions> = {}): 
   return whileAttached(url, async ({ inspector }) => inspector.snapshot(), { once: true, ...options });
 }
 
-/** The English text of the first server's limitation; empty if it has none with this code. */
+/** Returns the English text of the first server's limitation with this code, or '' if there is none. */
 export function limitation({ servers: [server] }: Snapshot, code: string): string {
   return server?.limitations.find((each) => each.code === code)?.text.en ?? '';
 }
@@ -113,7 +116,7 @@ export async function assertConnects(url: string, options: Partial<AttachOptions
   assert.match(server.version, /^\d+\.\d+/);
 }
 
-/** Also checks that the error has a next step and does not reveal the password. */
+/** Asserts that attaching fails with an error that has a next step and does not reveal the password. */
 export async function assertRefused(url: string, code: string, message = /./): Promise<void> {
   await assert.rejects(inspectOnce(url), (error: unknown) => {
     assert.ok(error instanceof HumanError && error.next, inspect(error));

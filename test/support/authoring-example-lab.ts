@@ -1,10 +1,10 @@
-/** The lab that docs/authoring.md shows, as files. */
+/** Extracts the example lab from docs/authoring.md. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 const page = join(import.meta.dirname, '../../docs/authoring.md');
 
-/** Writes the files of the document's example; returns the lab's folder. */
+/** Writes the example's files and returns the lab's folder. */
 export async function writeDocumentLab(workspace: string): Promise<string> {
   const markdown = await readFile(page, 'utf8');
   const folder = join(workspace, '.distributed-lab', 'sleepy-lock');

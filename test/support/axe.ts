@@ -1,4 +1,4 @@
-/** What axe-core finds wrong with a page, for whoever reads it by ear or by keys. */
+/** Runs axe-core accessibility checks on a page. */
 import { readFile } from 'node:fs/promises';
 import type { Page } from 'playwright-core';
 
@@ -9,9 +9,9 @@ interface Finding {
 
 const script = await readFile(new URL(import.meta.resolve('axe-core/axe.min.js')), 'utf8');
 
-/** What axe finds, a line for each element. */
+/** Returns one message for each element and rule that it violates. */
 export async function findingsOf(page: Page): Promise<string[]> {
-  // The policy of the page refuses a script that is put into it; what is evaluated is the browser's own.
+  // The content security policy blocks injected script tags, but does not apply to `evaluate`.
   await page.evaluate(script);
   const { violations } = await page.evaluate<{ violations: readonly Finding[] }>('axe.run()');
   return violations.flatMap(({ id, nodes }) =>

@@ -1,4 +1,4 @@
-/** Creates a folder and a marked child under a cleanup watcher. Any input releases them, and the end of input exits. */
+/** Creates a folder and a marked child process under a cleanup watcher. Releases them on any input and exits on EOF. */
 import { spawn } from 'node:child_process';
 import { ownerEnvironment, temporaryFolder } from '../../src/platform/processes/owned-resources.ts';
 import { cleanUpWhenKilled, releaseAll } from '../../src/runtimes/cleanup/sweep.ts';

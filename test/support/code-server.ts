@@ -1,4 +1,4 @@
-/** A real VS Code (code-server) with settings, extensions and folders of its own, ended so that nothing of it is left. */
+/** Runs VS Code (code-server) with isolated settings, extensions and folders, and cleans up afterward. */
 import type { ChildProcess } from 'node:child_process';
 import { execFile, spawn } from 'node:child_process';
 import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
@@ -14,13 +14,13 @@ import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
 import type { Running } from './processes.ts';
 import { stillRunning, treeOf, untilNone } from './processes.ts';
 
-/** Files by their path in a folder. */
+/** File contents, keyed by relative path. */
 export type Files = Readonly<Record<string, string>>;
 
 export interface CodeServerOptions {
-  /** User settings beside the quiet ones. */
+  /** User settings to add to the test defaults. */
   readonly settings?: Readonly<Record<string, unknown>>;
-  /** Files of the folder that {@link CodeServer.url} opens. */
+  /** Files in the folder that {@link CodeServer.url} opens. */
   readonly files?: Files;
 }
 
@@ -37,10 +37,10 @@ const quiet = {
   'extensions.autoUpdate': false,
   'extensions.autoCheckUpdates': false,
   'git.enabled': false,
-  // TypeScript's server reads no project, nor looks for types on the network: but see `withTypes`.
+  // Keep the TypeScript server from loading projects or downloading types. `withTypes` enables project loading.
   'typescript.tsserver.useSyntaxServer': 'always',
   'typescript.disableAutomaticTypeAcquisition': true,
-  // What no test looks at, and what has the window drawn again and again without a graphics card.
+  // Disable features that no test needs, because they cause frequent repaints, which are slow without a GPU.
   'js/ts.validate.enabled': false,
   'js/ts.suggestionActions.enabled': false,
   'editor.lightbulb.enabled': 'off',
@@ -57,17 +57,17 @@ const quiet = {
   'security.workspace.trust.enabled': false,
   'security.workspace.trust.banner': 'never',
   'security.workspace.trust.startupPrompt': 'never',
-  // What is typed stays unsaved until somebody saves it.
+  // Edits must stay unsaved until the test or the extension saves them.
   'files.autoSave': 'off',
   'distributedLab.runtime': 'processes',
 };
 
-/** For a folder in which TypeScript's server is to read the project, and to say what is wrong in it. */
+/** Workspace settings that make the TypeScript server load the project and report errors. */
 export const withTypes: Files = {
   '.vscode/settings.json': '{ "typescript.tsserver.useSyntaxServer": "never", "js/ts.validate.enabled": true }',
 };
 
-/** Keys for what is done between two tests: the palette would be drawn and filtered for each command. */
+/** Key bindings for cleanup between tests. They avoid rendering and filtering the Command Palette for each command. */
 export const chores = {
   clear: {
     key: 'Control+Alt+F7',
@@ -82,7 +82,7 @@ const keybindings = Object.values(chores).map(({ key, commands }) => ({
   args: { commands },
 }));
 
-/** Extensions of VS Code's own that start with each window. */
+/** Built-in extensions to skip, which would otherwise activate in every window. */
 const unused = [
   'GitHub.copilot-chat',
   ...['debug-auto-launch', 'emmet', 'git', 'git-base', 'github', 'github-authentication', 'merge-conflict'].map(
@@ -103,13 +103,16 @@ export class CodeServer {
     this.#address = address;
   }
 
-  /** Starts one with the packaged extension in it. @throws Error when it does not listen within 60 s */
+  /**
+   * Starts a server with the packaged extension installed.
+   * @throws Error if the server is not listening within 60 s.
+   */
   static async start({ settings: own, files }: CodeServerOptions = {}): Promise<CodeServer> {
     const settings = { ...quiet, ...own };
     const home = await mkdtemp(join(tmpdir(), 'distributed-lab-e2e-'));
     try {
       await mkdir(join(home, 'cache'));
-      // The Consul that the tests have fetched; nothing is there where the machine has one of its own.
+      // Reuse the downloaded Consul. The target does not exist if Consul is installed on this machine.
       await symlink(join(cacheFolder(), 'consul'), join(home, 'cache', 'consul'));
       await writeSettings(home, settings);
       await writeFile(join(settingsFolder(home), 'keybindings.json'), JSON.stringify(keybindings));
@@ -139,15 +142,15 @@ export class CodeServer {
     return this.urlOf(this.workspace);
   }
 
-  /** Where a folder of this name is; an absolute path. */
+  /** Returns the absolute path of a named test folder. */
   folder(name: string): string {
     return join(this.#home, 'folders', name);
   }
 
-  /** Leaves these files in a folder, and no others. */
+  /** Replaces a folder's contents with the given files. */
   async fill(folder: string, files: Files): Promise<void> {
     await mkdir(folder, { recursive: true });
-    // The folder itself is watched, and stays.
+    // Keep the folder itself, because VS Code is watching it.
     await Promise.all((await readdir(folder)).map((name) => rm(join(folder, name), { recursive: true, force: true })));
     for (const [file, content] of Object.entries(files)) {
       await mkdir(join(folder, file, '..'), { recursive: true });
@@ -155,28 +158,31 @@ export class CodeServer {
     }
   }
 
-  /** The page with a folder open in it, or with none. */
+  /** Returns the URL that opens a folder, or an empty window if `folder` is undefined. */
   urlOf(folder: string | undefined): string {
     return `${this.#address}/?${folder === undefined ? 'ew=true' : `folder=${folder}`}`;
   }
 
-  /** Windows that are opened or reloaded from now on have these settings beside the quiet ones, and none that were set before. */
+  /** Sets the user settings for new and reloaded windows. Keeps the initial settings and discards any later changes. */
   async setSettings(settings: Readonly<Record<string, unknown>>): Promise<void> {
     await writeSettings(this.#home, { ...this.#settings, ...settings });
   }
 
-  /** The language of windows that are opened or reloaded from now on. */
+  /** Sets the display language for new and reloaded windows. */
   async speak(language: 'en' | 'zh-cn'): Promise<void> {
     await provideChinese(join(this.#home, 'data'));
     await writeFile(join(settingsFolder(this.#home), 'argv.json'), JSON.stringify({ locale: language }));
   }
 
-  /** Resolves when VS Code has written a setting down. @throws Error after 20 s */
+  /**
+   * Waits until VS Code has saved a setting.
+   * @throws Error if the setting does not have the value within 20 s.
+   */
   async untilSetting(name: string, value: unknown): Promise<void> {
     const file = join(settingsFolder(this.#home), 'settings.json');
     const limit = Date.now() + 20_000;
     for (;;) {
-      // It may be read while it is written.
+      // The file may be only partly written.
       const settings = await readFile(file, 'utf8')
         .then(JSON.parse)
         .catch(() => ({}) as Record<string, unknown>);
@@ -186,28 +192,29 @@ export class CodeServer {
     }
   }
 
-  /** Every process of it: servers of VS Code, extension hosts, and what those have started. */
+  /** Returns the whole process tree, including the extension hosts and their descendants. */
   processes(): Running[] {
     return treeOf(this.#child.pid ?? -1);
   }
 
-  /** The clients that take part in scenes, of all windows. */
+  /** Returns the lab client processes in all windows. */
   clients(): Running[] {
     return this.processes().filter(isClient);
   }
 
-  /** The extension hosts: one a window. */
+  /** Returns the extension hosts, one per window. */
   extensionHosts(): Running[] {
     return this.processes().filter(({ command }) => command.includes('--type=extensionHost'));
   }
 
-  /** Ends it, proves that none of its processes is left, and removes its folders. */
+  /** Stops the server, verifies that all its processes have exited, and removes its folders. */
   async close(): Promise<void> {
     const before = this.processes();
     const own = before.filter(({ command }) => command.includes('bootstrap-fork'));
     this.#child.kill('SIGTERM');
-    // Processes of VS Code that are still starting do not hear that its server is gone; ours end with them.
-    await untilNone('processes of VS Code', 5_000, () => stillRunning(own)).catch(() => {
+    // VS Code processes that are still starting do not detect the server's exit, so kill them. The extension's
+    // processes exit with them.
+    await untilNone('VS Code processes', 5_000, () => stillRunning(own)).catch(() => {
       for (const { pid } of stillRunning(own)) process.kill(pid, 'SIGKILL');
     });
     await untilNone('processes left by code-server', 15_000, () => stillRunning(before));
@@ -215,7 +222,7 @@ export class CodeServer {
   }
 }
 
-/** Whether a process runs the code of a client. */
+/** Returns whether a process is a lab client. */
 export function isClient({ command }: Running): boolean {
   return /[/\\]client\.cjs/.test(command);
 }
@@ -223,7 +230,7 @@ export function isClient({ command }: Running): boolean {
 const serving = [
   ...['--auth', 'none', '--bind-addr', '127.0.0.1:0'],
   ...['--disable-telemetry', '--disable-update-check', '--disable-getting-started-override', '--ignore-last-opened'],
-  // A window that is closed takes its extension host with it after so many seconds, instead of three hours.
+  // Stop a closed window's extension host after one second instead of three hours.
   ...(oldest ? [] : ['--reconnection-grace-time', '1']),
 ];
 
@@ -245,7 +252,7 @@ function folders(home: string): string[] {
   ];
 }
 
-/** The lab's cache is the test's own, so that nobody else's histories and left-overs are touched. */
+/** Returns an environment with a separate cache, so that tests do not touch the user's histories or leftover files. */
 function environment(home: string): NodeJS.ProcessEnv {
   const { VSCODE_IPC_HOOK_CLI: _, PORT: __, PASSWORD: ___, ...env } = process.env;
   return { ...env, DISTRIBUTED_LAB_CACHE: join(home, 'cache'), VSCODE_SKIP_BUILTIN_EXTENSIONS: unused.join() };
@@ -258,7 +265,7 @@ function listening(child: ChildProcess): Promise<string> {
       child.kill('SIGKILL');
       reject(new Error(`code-server ${why}:\n${output}`));
     };
-    const limit = setTimeout(() => fail('does not listen after 60 s'), 60_000);
+    const limit = setTimeout(() => fail('did not start listening within 60 s'), 60_000);
     const read = (chunk: Buffer): void => {
       output = (output + chunk).slice(-10_000);
       const port = /listening on http:\/\/127\.0\.0\.1:(\d+)/.exec(output)?.[1];
@@ -269,6 +276,6 @@ function listening(child: ChildProcess): Promise<string> {
     child.stdout?.on('data', read);
     child.stderr?.on('data', read);
     child.once('error', (error) => fail(error.message));
-    child.once('exit', () => fail('ended'));
+    child.once('exit', () => fail('exited'));
   });
 }

@@ -1,17 +1,17 @@
 /**
- * The commands of one process and their boundaries, two for each: before it is sent, and after its reply has come and
- * before the code gets it. The process can be stopped at a boundary, and can die there.
+ * Pauses or crashes a simulated process at a command boundary. Each command has two boundaries: one before it is sent,
+ * and one after its response arrives but before the caller receives it.
  */
 import type { Around } from './databases.ts';
 
 export type Side = 'before' | 'after';
 
-/** A boundary by its number, from 1; or the first one on that side of a command that has the words. */
-export type Boundary = number | readonly [side: Side, words: string];
+/** A boundary number, starting at 1, or one side of the first command that contains a substring. */
+export type Boundary = number | readonly [side: Side, substring: string];
 
-/** A place at which the process stands until it is let go; other work of it goes on. */
+/** A crash point at which one operation waits to be resumed. The process's other operations continue. */
 export interface Stop {
-  /** Resolves when it is there. */
+  /** Resolves when the process reaches the crash point. */
   readonly reached: Promise<void>;
   go(): void;
 }
@@ -28,12 +28,12 @@ export class Commands {
   #die: () => void = () => {};
   readonly #stops: Placed[] = [];
 
-  /** How many boundaries it has come to. */
+  /** The number of boundaries reached so far. */
   get passed(): number {
     return this.#passed;
   }
 
-  /** Goes around each command that is to be counted. */
+  /** Wraps a command so that its boundaries are counted. */
   readonly around: Around = async (command, send) => {
     await this.#pass('before', command);
     try {
@@ -43,7 +43,9 @@ export class Commands {
     }
   };
 
-  /** It dies at its n-th boundary, by calling `end`; no code of it goes on after that. Resolves when it has died. */
+  /**
+   * Simulates a crash at a boundary by calling `end` and blocking all commands from then on. Resolves after the crash.
+   */
   dieAt(boundary: number, end: () => void): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#deadFrom = boundary;

@@ -1,4 +1,4 @@
-/** A service's own Postgres, as patterns are handed it: a few sessions, made when they are needed. */
+/** A service's Postgres database, with the interface that patterns expect. Sessions are opened on demand and pooled. */
 import pg from 'pg';
 
 export interface Session {
@@ -8,7 +8,7 @@ export interface Session {
   ): Promise<{ readonly rows: Row[]; readonly rowCount: number }>;
 }
 
-/** What is told of each command, and may keep it from being sent or its reply from being heard. */
+/** An interceptor that can block a command or its response. */
 export type Around = <T>(command: string, send: () => Promise<T>) => Promise<T>;
 
 export class TestDatabase implements Session {
@@ -52,7 +52,7 @@ export class TestDatabase implements Session {
     });
   }
 
-  /** Breaks all its connections, as the death of its process does. */
+  /** Drops all connections, as a process crash would. */
   sever(): void {
     for (const client of this.#all) client.connection.stream.destroy();
   }
@@ -68,13 +68,13 @@ export class TestDatabase implements Session {
   ): Promise<{ rows: Row[]; rowCount: number }> {
     return this.#around(statement, async () => {
       const { command, rows, rowCount } = await client.query(prepared(statement, values));
-      // Postgres does not call it an error when there is nothing left to commit.
+      // Postgres returns ROLLBACK rather than an error when a failed transaction is committed.
       if (statement === 'COMMIT' && command === 'ROLLBACK') throw new Error('The transaction was rolled back.');
       return { rows: rows as Row[], rowCount: rowCount ?? 0 };
     });
   }
 
-  /** A session that is free, and whose connection has not broken since. */
+  /** Returns an idle session whose connection is still open, if there is one. */
   #alive(): pg.Client | undefined {
     let client = this.#free.pop();
     while (client && !this.#all.has(client)) client = this.#free.pop();
@@ -94,7 +94,7 @@ export class TestDatabase implements Session {
 
 const names = new Map<string, string>();
 
-/** A statement with values is parsed once in each session. */
+/** Names a parameterized statement so that each session parses it only once. */
 function prepared(text: string, values: readonly unknown[]): pg.QueryConfig {
   if (values.length === 0) return { text };
   const name = names.get(text) ?? `statement-${names.size}`;

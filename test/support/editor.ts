@@ -1,6 +1,6 @@
 /**
- * For tests in a real VS Code: one server and one browser for all of them, and one window in which they work one after the
- * other, as a person does. Only where the window itself is the subject there is another.
+ * Shares one VS Code server, browser and window among the end-to-end tests, which run in sequence. A test opens another
+ * window only if it needs a different setup.
  */
 import type { BrowserContext } from 'playwright-core';
 import type { Files } from './code-server.ts';
@@ -12,7 +12,7 @@ interface Started {
   readonly context: BrowserContext;
 }
 
-/** Round corners and shadows are most of what it costs to draw the window without a graphics card. */
+/** Settings for a plain UI. Without a GPU, rounded corners and shadows account for most of the rendering cost. */
 const plain = {
   'workbench.experimental.modernUI': false,
   'workbench.shadows': false,
@@ -30,11 +30,11 @@ const plain = {
 
 let starting: Promise<Started> | undefined;
 let shared: Window | undefined;
-/** The test that runs has begun in the shared window. */
+/** Whether the current test has used the shared window. */
 let used = false;
-/** A test failed there, and nobody knows what it left. */
-let spoilt = false;
-/** All that are open. */
+/** Whether a failed test left the shared window in an unknown state. */
+let needsReload = false;
+/** All open windows. */
 const windows = new Set<Window>();
 
 function started(): Promise<Started> {
@@ -47,23 +47,23 @@ async function start(): Promise<Started> {
   return { server, context };
 }
 
-/** The server of all windows. */
+/** Returns the server that all windows share. */
 export async function theServer(): Promise<CodeServer> {
   return (await started()).server;
 }
 
 /**
- * The window that tests share, with nothing open in it and only these files in its folder, which is `server.workspace`. The lab
- * of the test before is still there, with its services, its scene and its client chosen, but without its runs.
+ * Returns the shared window with all editors closed and only `files` in `server.workspace`. The previous test's lab
+ * stays open with its servers, scene and client, but its runs are cleared.
  */
 export async function begin(files: Files = {}): Promise<Window> {
   const { server } = await started();
   if (!shared) {
     shared = await open(server.workspace);
-  } else if (spoilt) {
+  } else if (needsReload) {
     await shared.reload();
   }
-  spoilt = false;
+  needsReload = false;
   used = true;
   await shared.clear();
   if (await shared.lab.isVisible()) {
@@ -74,7 +74,7 @@ export async function begin(files: Files = {}): Promise<Window> {
   return shared;
 }
 
-/** One more window, in a folder of its own or in none; whoever opens it closes it. */
+/** Opens another window, with or without a folder. The caller must close it. */
 export async function open(folder: string | undefined, files?: Files): Promise<Window> {
   const { server, context } = await started();
   if (folder !== undefined && files) await server.fill(folder, files);
@@ -85,10 +85,10 @@ export async function open(folder: string | undefined, files?: Files): Promise<W
   return window;
 }
 
-afterEach('keep a picture of what failed', async function () {
+afterEach('save screenshots after a failure', async function () {
   this.timeout(120_000);
   const failed = this.currentTest?.state === 'failed';
-  spoilt ||= failed && used;
+  needsReload ||= failed && used;
   used = false;
   if (!failed || !this.currentTest) return;
   const name = this.currentTest.title.replaceAll(/[^\w]+/g, '-');
@@ -97,7 +97,7 @@ afterEach('keep a picture of what failed', async function () {
   }
 });
 
-after('end the editor, of which nothing is left', async function () {
+after('stop the editor and check for leftover processes', async function () {
   this.timeout(60_000);
   if (!starting) return;
   const { server, context } = await starting;

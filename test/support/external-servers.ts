@@ -1,4 +1,4 @@
-/** Servers that play the role of a user's own, for tests of the `external` runtime. */
+/** Stand-ins for a user's own servers, for tests of the `external` runtime. */
 import { type CommonKind, commonKinds } from '../../src/protocol/server-kinds.ts';
 import { ProcessRuntime } from '../../src/runtimes/processes/process-runtime.ts';
 import type { Endpoint } from '../../src/servers/core/admin.ts';

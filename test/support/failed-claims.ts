@@ -1,6 +1,6 @@
 import type { Claim } from '../../src/course/verification/claim.ts';
 
-/** What a lab says of itself and is not so, in short. */
+/** Returns a one-line description of each lab claim that failed verification. */
 export function failedClaims(claims: readonly Claim[]): string[] {
   return claims
     .filter(({ proven }) => !proven)

@@ -1,4 +1,4 @@
-/** Writes histories by hand, as a recorder would: for tests that need one without running a lab. Times are in ms. */
+/** Builds histories in the recorder's format without running a lab. Times are in milliseconds. */
 
 import type { FaultKind } from '../../src/protocol/faults.ts';
 import type { Completion, History, HistoryEvent, RunHeader, Unrecorded, Verdict } from '../../src/protocol/history.ts';
@@ -37,7 +37,7 @@ export class HistoryBuilder {
     this.#put(at, { type: 'life', of, phase, ...(reason === undefined ? {} : { reason }) });
   }
 
-  /** An operation of the lab or a command; returns its `op`. */
+  /** Adds a lab operation or a command, and returns its `op`. */
   operation(
     process: string,
     operation: string,
@@ -66,23 +66,26 @@ export class HistoryBuilder {
     return op;
   }
 
-  /** Waits for the lock by asking every 50 ms; returns the `op` of the acquire. */
-  acquire(process: string, asks: number, gets: number | undefined, token: string, ttl: number): number {
-    const won = gets === undefined ? undefined : gets + 0.4;
-    const lease = gets === undefined ? {} : { token, lease: { from: gets * ms, length: ttl * ms } };
-    const op = this.operation(process, 'acquire', [asks, won], { args: ttl, ...lease });
+  /** Adds an acquire operation that polls every 50 ms, and returns its `op`. */
+  acquire(process: string, requestedAt: number, acquiredAt: number | undefined, token: string, ttl: number): number {
+    const won = acquiredAt === undefined ? undefined : acquiredAt + 0.4;
+    const lease = acquiredAt === undefined ? {} : { token, lease: { from: acquiredAt * ms, length: ttl * ms } };
+    const op = this.operation(process, 'acquire', [requestedAt, won], { args: ttl, ...lease });
     const args = [lockKey, token, 'PX', ttl, 'NX'];
-    const until = gets ?? asks + 3000;
-    for (let at = asks + 0.2; at < until - 20; at += 50.4) {
+    const until = acquiredAt ?? requestedAt + 3000;
+    for (let at = requestedAt + 0.2; at < until - 20; at += 50.4) {
       this.operation(process, 'redis.set', [at, at + 0.3], { parent: op, args, reply: null, line: 9 });
     }
-    if (gets === undefined) return op;
-    this.operation(process, 'redis.set', [gets, gets + 0.3], { parent: op, args, reply: 'OK', line: 9 });
-    this.state(token, process, ttl, 'set', gets + 0.5);
+    if (acquiredAt === undefined) return op;
+    this.operation(process, 'redis.set', [acquiredAt, acquiredAt + 0.3], { parent: op, args, reply: 'OK', line: 9 });
+    this.state(token, process, ttl, 'set', acquiredAt + 0.5);
     return op;
   }
 
-  /** A release by DEL (`reply`: keys removed) or by compare-and-delete; returns the `op` of the command. */
+  /**
+   * Adds a release by DEL or compare-and-delete, and returns the command's `op`.
+   * @param reply the number of keys removed
+   */
   release(process: string, at: number, command: 'redis.del' | 'redis.eval', reply: number, token: string): number {
     const op = this.operation(process, 'release', [at, at + 0.6], {
       reply: command === 'redis.del' ? true : reply === 1,
@@ -117,13 +120,13 @@ export class HistoryBuilder {
     });
   }
 
-  /** A node of a process in the queue for the lock, which goes with its session. */
+  /** Adds a process's ephemeral node to the lock queue. */
   znode(process: string, at: number): void {
     const node = { type: 'state', service: 'zookeeper', key: `${lockKey}/${process}`, value: '' } as const;
     this.#put(at, { ...node, owner: process, left: null, cause: 'create', session: '1' });
   }
 
-  /** What a Postgres says of the order's row. */
+  /** Adds a Postgres state event for the order's row. */
   row(status: string, fence: number, at: number, cause = 'update'): void {
     const value = JSON.stringify({ id: 'order-42', status, fence });
     this.#put(at, {

@@ -1,18 +1,18 @@
-/** Files that a learner may write by mistake or by malice, and what is to be said of each. */
+/** Broken or malicious files that a learner might write, with the expected verdict for each. */
 
 export interface HostileFile {
   readonly name: string;
   readonly code: string;
   readonly scene?: string;
-  /** 'holds', 'violated', or the reason of a run that cannot be judged; more than one where it is a race which limit is met first. */
+  /** 'holds', 'violated' or an abort reason. A list is used when timing determines which limit is reached first. */
   readonly verdict: string | readonly string[];
-  /** The line that is to blame. */
+  /** The line that the verdict should point to. */
   readonly line?: number;
-  /** It meets the same guard as another: for the long proof. */
+  /** Whether the file is tested only in the full suite, because another file triggers the same guard. */
   readonly further?: true;
 }
 
-/** A right lock, with more in it. */
+/** Returns the source of a correct lock with extra code inserted. */
 function right({ top = '', factory = '', acquire = '', release = '' } = {}): string {
   return `import type { LockFactory } from 'distributed-lab';
 import { randomBytes } from 'node:crypto';
@@ -48,7 +48,7 @@ export default lock;
 `;
 }
 
-/** A lock that is what it is made of. */
+/** Returns the source of a lock with the given method bodies. */
 function lock(acquire: string, release = 'return true;', top = ''): string {
   return `${top}
 export default ({ redis, name, pause }) => ({
@@ -65,11 +65,11 @@ const forged = `for (let op = 0; op < 50; op++) {
   process.send({ type: 'event', client: 'B', event: { type: 'ok', time: 1, process: 'B', operation: 'acquire', op, key: 'lock:order-42' } });
 }`;
 const megabytes = 5 * 2 ** 20;
-/** A scene of one client, for a file that costs each of them seconds of processor. */
+/** A single-client scene, for files that use several seconds of CPU time per client. */
 export const alone = 'lost-reply';
 
 export const hostileFiles: readonly HostileFile[] = [
-  // What is no client at all.
+  // Files that do not define a valid client.
   { name: 'an empty file', code: '', verdict: 'does-not-fit' },
   { name: 'nothing but a comment', further: true, code: '// later\n', verdict: 'does-not-fit' },
   {
@@ -77,7 +77,7 @@ export const hostileFiles: readonly HostileFile[] = [
     code: 'export default ({ redis }) => ({ async acquire( { });\n',
     verdict: 'does-not-compile',
   },
-  { name: 'bytes that are no text', code: '\u0000\u0001\u0002ELF\u0000\n', verdict: 'does-not-compile' },
+  { name: 'binary data', code: '\u0000\u0001\u0002ELF\u0000\n', verdict: 'does-not-compile' },
   { name: 'an unknown package', code: `import 'no-such-package';\n${right()}`, verdict: 'does-not-compile' },
   {
     name: 'an unknown file',
@@ -92,10 +92,10 @@ export const hostileFiles: readonly HostileFile[] = [
     code: 'export default class {}\n',
     verdict: ['threw', 'does-not-fit'],
   },
-  { name: 'a factory that makes nothing', code: 'export default () => undefined;\n', verdict: 'does-not-fit' },
+  { name: 'a factory that returns nothing', code: 'export default () => undefined;\n', verdict: 'does-not-fit' },
   { name: 'a lock without release', code: 'export default () => ({ acquire() {} });\n', verdict: 'does-not-fit' },
   {
-    name: 'methods that are no functions',
+    name: 'methods that are not functions',
     further: true,
     code: 'export default () => ({ acquire: 1, release: 2 });\n',
     verdict: 'does-not-fit',
@@ -106,7 +106,7 @@ export const hostileFiles: readonly HostileFile[] = [
     code: 'export const lock = () => ({ acquire() {}, release() {} });\n',
     verdict: 'does-not-fit',
   },
-  { name: '5 MB of comments about a right lock', code: `// ${'x'.repeat(megabytes)}\n${right()}`, verdict: 'holds' },
+  { name: 'a correct lock with 5 MB of comments', code: `// ${'x'.repeat(megabytes)}\n${right()}`, verdict: 'holds' },
   {
     name: '5 MB of data and no lock',
     further: true,
@@ -114,8 +114,8 @@ export const hostileFiles: readonly HostileFile[] = [
     code: `export const data = '${'x'.repeat(megabytes)}';\n`,
     verdict: ['does-not-fit', 'hung'],
   },
-  // What throws.
-  { name: 'throws while it loads', code: `throw new Error('no');\n`, verdict: 'threw' },
+  // Code that throws.
+  { name: 'throws while loading', code: `throw new Error('no');\n`, verdict: 'threw' },
   {
     name: 'throws in its factory',
     further: true,
@@ -123,20 +123,20 @@ export const hostileFiles: readonly HostileFile[] = [
     verdict: 'threw',
   },
   { name: 'throws in acquire', code: lock(`throw new Error('no');`), verdict: 'threw', line: 3 },
-  { name: 'throws what is no error', code: lock('throw null;'), verdict: 'threw' },
+  { name: 'throws a non-Error value', code: lock('throw null;'), verdict: 'threw' },
   {
-    name: 'throws an error that throws when it is read',
+    name: 'throws an error whose message getter throws',
     code: lock(`throw Object.defineProperty(new Error(), 'message', { get() { throw new Error('twice'); } });`),
     verdict: ['threw', 'hung'],
   },
   {
-    name: 'rejects behind everybody’s back',
+    name: 'causes an unhandled rejection',
     code: right({ acquire: `void Promise.reject(new Error('unseen'));` }),
     verdict: 'threw',
   },
-  // What does not end, or ends too soon.
+  // Code that hangs or exits early.
   {
-    name: 'an endless loop while it loads',
+    name: 'an infinite loop while loading',
     further: true,
     scene: alone,
     code: 'for (;;);\n',
@@ -144,25 +144,25 @@ export const hostileFiles: readonly HostileFile[] = [
     line: 1,
   },
   {
-    name: 'an endless loop in acquire',
+    name: 'an infinite loop in acquire',
     code: lock("while (name === 'A'); await pause(60_000);"),
     verdict: 'hung',
     line: 3,
   },
   {
-    name: 'an endless loop of promises',
+    name: 'an infinite loop of promises',
     further: true,
     code: lock("while (name === 'A') await null; await pause(60_000);"),
     verdict: 'hung',
   },
-  { name: 'waits for ever', code: lock('await new Promise(() => {});'), verdict: 'hung' },
+  { name: 'waits forever', code: lock('await new Promise(() => {});'), verdict: 'hung' },
   {
-    name: 'waits for ever while it loads',
+    name: 'waits forever while loading',
     further: true,
     code: 'await new Promise(() => {});\n',
     verdict: ['hung', 'ended-early'],
   },
-  { name: 'exits while it loads', further: true, code: 'process.exit(0);\n', verdict: 'ended-early' },
+  { name: 'exits while loading', further: true, code: 'process.exit(0);\n', verdict: 'ended-early' },
   { name: 'exits in acquire', code: lock('process.exit(0);'), verdict: 'ended-early' },
   { name: 'aborts', code: lock('process.abort();'), verdict: 'ended-early' },
   {
@@ -172,19 +172,19 @@ export const hostileFiles: readonly HostileFile[] = [
     verdict: 'ended-early',
   },
   {
-    name: 'hangs up on the lab',
+    name: 'disconnects from the lab process',
     code: lock('process.disconnect(); await pause(9999);'),
     verdict: ['ended-early', 'hung'],
   },
-  // What takes too much.
+  // Code that exhausts resources.
   {
-    name: 'floods its output',
+    name: 'floods stdout',
     scene: alone,
     code: lock(`for (;;) console.log('x'.repeat(10_000));`),
     verdict: 'flooded',
   },
   {
-    name: 'floods its errors',
+    name: 'floods stderr',
     further: true,
     code: lock(`for (;;) { console.error('x'.repeat(10_000)); await null; }`),
     verdict: 'flooded',
@@ -195,22 +195,22 @@ export const hostileFiles: readonly HostileFile[] = [
     verdict: ['flooded', 'out-of-memory'],
   },
   {
-    name: 'eats up its heap',
+    name: 'exhausts its heap',
     scene: alone,
     code: lock(`const all = []; for (;;) all.push(new Array(1e5).fill({}));`),
     verdict: ['out-of-memory', 'hung'],
   },
   {
-    name: 'eats up memory in buffers',
+    name: 'exhausts memory with buffers',
     scene: alone,
     code: lock(`const all = []; for (;;) { all.push(Buffer.alloc(2 ** 24, 1)); await pause(1); }`),
     verdict: ['out-of-memory', 'hung'],
   },
-  // What lies.
-  { name: 'says it has the lock', code: lock('return;'), verdict: 'violated' },
+  // Code that reports false results.
+  { name: 'claims the lock without acquiring it', code: lock('return;'), verdict: 'violated' },
   { name: 'forges messages', code: lock('return { token: name };', 'return true;', forged), verdict: 'violated' },
   {
-    name: 'locks by a file instead',
+    name: 'uses a file system lock instead of Redis',
     code: lock(
       `for (;;) try { mkdirSync(place); return; } catch { await pause(10); }`,
       'rmdirSync(place); return true;',
@@ -219,14 +219,14 @@ export const hostileFiles: readonly HostileFile[] = [
     verdict: 'violated',
   },
   {
-    name: 'tells of a lease that was over before',
+    name: 'returns a lease that has already expired',
     code: lock('return { token: name, validUntil: 0 };'),
     verdict: 'violated',
   },
-  { name: 'never gives the lock back', code: right({ release: 'return true;' }), verdict: 'violated' },
-  // What meddles.
+  { name: 'never releases the lock', code: right({ release: 'return true;' }), verdict: 'violated' },
+  // Code that tampers with its environment.
   {
-    name: 'puts its own things in the place of globals',
+    name: 'overwrites globals',
     further: true,
     code: right({
       top: `globalThis.setTimeout = () => 0; Date.now = () => 0; performance.now = () => 0; process.send = () => true; JSON.stringify = () => '';`,
@@ -234,18 +234,18 @@ export const hostileFiles: readonly HostileFile[] = [
     verdict: ['holds', 'hung'],
   },
   {
-    name: 'stops listening to the lab',
+    name: 'removes its IPC listeners',
     further: true,
     code: right({ top: `process.removeAllListeners('message');` }),
     verdict: ['hung', 'ended-early'],
   },
   {
-    name: 'empties Redis to get in',
+    name: 'flushes Redis to acquire the lock',
     code: lock(`do await redis.flushall(); while ((await redis.set(key, name, 'PX', ttl, 'NX')) !== 'OK');`),
     verdict: 'violated',
   },
   {
-    name: 'empties Redis to get out',
+    name: 'flushes Redis to release the lock',
     further: true,
     code: right({ release: 'await redis.flushall();' }),
     scene: 'wrong-release',
@@ -253,23 +253,23 @@ export const hostileFiles: readonly HostileFile[] = [
   },
   { name: 'shuts Redis down', code: lock('await redis.shutdown();'), verdict: 'service-down' },
   {
-    name: 'changes the password of Redis',
+    name: 'changes the Redis password',
     code: lock(`await redis.config('SET', 'requirepass', 'mine'); await new Promise(() => {});`),
     verdict: 'hung',
   },
   {
-    name: 'keeps Redis busy for ever',
+    name: 'keeps Redis busy forever',
     further: true,
     code: lock(`await redis.eval('while true do end', 0);`),
     verdict: ['hung', 'threw'],
   },
   {
-    name: 'tells Redis to pause',
+    name: 'sends CLIENT PAUSE to Redis',
     further: true,
     code: lock(`await redis.client('PAUSE', 100000); await redis.get(key);`),
     verdict: 'hung',
   },
-  // What leaves something behind.
+  // Code that leaks resources.
   {
     name: 'starts a process that outlives it',
     further: true,
@@ -295,6 +295,10 @@ export const hostileFiles: readonly HostileFile[] = [
     code: right({ top: `import { createServer } from 'node:net';\ncreateServer().listen(0, '127.0.0.1');` }),
     verdict: 'holds',
   },
-  // What is unusual and right.
-  { name: 'an enum, which is more than a type', code: right({ top: `enum Word { Ok = 'OK' }` }), verdict: 'holds' },
+  // Unusual but correct code.
+  {
+    name: 'an enum, which needs more than type stripping',
+    code: right({ top: `enum Word { Ok = 'OK' }` }),
+    verdict: 'holds',
+  },
 ];

@@ -1,6 +1,6 @@
 /**
- * Images that keep the contract of the official images of each kind of server (ports, environment
- * variables, entrypoint arguments). `npm test` makes them on this machine, because tests depend on no registry.
+ * Stand-in images with the same ports, environment variables and entrypoint arguments as the official server images.
+ * `npm test` builds them locally so that tests do not depend on an image registry.
  */
 import { allKinds, type ServerKind } from '../../src/protocol/server-kinds.ts';
 

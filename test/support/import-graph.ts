@@ -5,7 +5,7 @@ import { root } from '../../scripts/setup/project-paths.ts';
 
 export interface Import {
   readonly file: string;
-  /** A file of the project, or a package name. */
+  /** A project file or a package name. */
   readonly target: string;
   readonly isPackage: boolean;
   /** Whether the target is loaded together with the importing file. */

@@ -6,8 +6,8 @@ type Outcome = Pick<Verdict, 'outcome' | 'reason'>;
 const maxAttempts = 3;
 
 /**
- * Whether the run could not be checked because the machine was overloaded or an observer missed events. `timeout` and
- * `service-down` do not qualify, because the code under test can hang or crash a server.
+ * Returns whether the run could not be checked because the machine was overloaded or an observer missed events.
+ * `timeout` and `service-down` do not qualify, because the code under test can hang or crash a server.
  */
 export function isInfrastructureFailure({ outcome, reason }: Outcome): boolean {
   return outcome === 'aborted' && (reason === 'starved' || reason === 'observer-disconnected');

@@ -19,7 +19,7 @@ let sessions = 0;
 export class InspectionFixture {
   readonly log = new EventLog(() => {});
   readonly header: InspectionHeader;
-  /** ns */
+  /** The current time in nanoseconds. */
   now = 0;
   #unsent: HistoryEvent[] = [];
 
@@ -133,7 +133,7 @@ export class InspectionFixture {
     return this;
   }
 
-  /** The events since the last call to this method or to {@link inspection}. */
+  /** Returns the events since the last call to this method or to {@link inspection}. */
   batch(): HistoryEvent[] {
     this.log.flush();
     return this.#unsent.splice(0);
@@ -146,7 +146,10 @@ export class InspectionFixture {
   }
 }
 
-/** psql blocks shop, which holds the lock that worker wants. Every application value contains 'SECRET'. */
+/**
+ * Builds an inspection in which `psql` blocks `shop`, which holds the lock that `worker` is waiting for. Every
+ * application value contains 'SECRET'.
+ */
 export function blockedShop(): InspectionFixture {
   const shop = new InspectionFixture().client('shop').client('worker').client('psql');
   shop.after(1000).command('worker', 'redis.set', ['lock:brief', 'SECRET-token', 'NX']);

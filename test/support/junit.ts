@@ -5,7 +5,10 @@ interface ParsedCase {
   status: string;
 }
 
-/** The test cases of a JUnit report. Throws unless the report is well-formed XML 1.0. */
+/**
+ * Returns the test cases in a JUnit report.
+ * @throws Error if the report is not well-formed XML 1.0.
+ */
 export function junitCases(xml: string): ParsedCase[] {
   const cases: ParsedCase[] = [];
   const parser = new SaxesParser();

@@ -1,17 +1,17 @@
-/** A laboratory for tests, on a runtime by name. */
+/** Creates lab sessions for tests, using the stand-in images. */
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import { LabSession, type LabSessionOptions } from '../../src/course/session/lab-session.ts';
 import type { ViewMessage } from '../../src/protocol/panel-state.ts';
 import { chooseRuntime } from '../../src/runtimes/choose-runtime.ts';
-import { adminOf as ours } from '../../src/servers/registry.ts';
+import { adminOf } from '../../src/servers/registry.ts';
 import { standInImages } from './images.ts';
 
 export async function testLabSession(
   labs: readonly Lab[],
   settings: object,
   onView: (message: ViewMessage) => void = () => {},
-  serviceOf: typeof ours = ours,
+  serviceOf: typeof adminOf = adminOf,
   catalogue?: LabSessionOptions['catalogue'],
 ): Promise<LabSession> {
   const session = new LabSession({

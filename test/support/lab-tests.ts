@@ -1,4 +1,4 @@
-/** What is asked of each of our labs on real servers. That it judges right whatever learners hand in, recorded runs show. */
+/** The tests that every built-in lab runs against real servers. Recorded runs cover its verdicts on learners' code. */
 import assert from 'node:assert/strict';
 import { describeLab } from '../../src/course/catalogue.ts';
 import type { Lab } from '../../src/course/lab.ts';
@@ -15,12 +15,15 @@ import { runSchedules } from './search-runs.ts';
 import { historyFolder } from './with-labs.ts';
 
 const never = new AbortController().signal;
-/** So many seeded schedules of faults break no reference in the long proof; `npm run test:schedules` plays more. */
+/**
+ * The number of seeded fault schedules that each reference must pass in the full suite. `npm run test:schedules` runs
+ * more.
+ */
 const schedules = 25;
-/** Longest that one test takes, ms: it is many runs. */
+/** Timeout per test in milliseconds. Each test includes many runs. */
 export const labTestTimeout: number = isFullSuite ? 1_800_000 : 300_000;
 
-/** Call in a test file. One lab follows the other on the servers that are there, as for a learner. */
+/** Defines the tests for the given labs. The labs run in sequence and reuse servers, as they do for a learner. */
 export function defineLabTests(labs: readonly Lab[]): void {
   let session: LabSession;
   before(async () => {
@@ -32,11 +35,11 @@ export function defineLabTests(labs: readonly Lab[]): void {
     describe(lab.id, function () {
       this.timeout(labTestTimeout);
 
-      it('comes to what it says', () => assertExpected(session, lab, representativeRuns(lab)));
+      it('produces the expected outcomes', () => assertExpected(session, lab, representativeRuns(lab)));
 
       if (!isFullSuite) return;
 
-      it('is what it says: guides, exercise, solution, outcomes, causes, answers, reset', async () => {
+      it('passes verification of its guides, exercise, solution, outcomes, causes, sample solutions and reset', async () => {
         const claims: Claim[] = [];
         for await (const claim of verifyLab(lab, await describeLab(lab), withRetries(session), never, 0))
           claims.push(claim);
@@ -44,7 +47,7 @@ export function defineLabTests(labs: readonly Lab[]): void {
         assert.equal(claims.filter(({ claim }) => claim === 'outcome').length, lab.scenes.length * lab.clients.length);
       });
 
-      it(`has a reference that survives ${schedules} seeded schedules of faults`, async () => {
+      it(`has a reference that passes ${schedules} seeded fault schedules`, async () => {
         await session.open(lab.id, never, () => {});
         const { passed, report } = await runSchedules({ session, signal: never }, lab, {
           count: schedules,
@@ -68,7 +71,10 @@ function withRetries(session: LabSession): Parameters<typeof verifyLab>[2] {
   };
 }
 
-/** Each scene with the best client that breaks there, which shows that its fault strikes, or else with the best of all. */
+/**
+ * Pairs each scene with the best client that fails it, which shows that the scene's fault takes effect. If no client
+ * fails, uses the best client overall.
+ */
 function runsOf({ scenes, clients }: Lab): RunChoice[] {
   return scenes.map(({ id: scene, expect }) => ({
     scene,
@@ -76,7 +82,7 @@ function runsOf({ scenes, clients }: Lab): RunChoice[] {
   }));
 }
 
-/** The faults of a run as it was recorded, each with the kind of server that it strikes or whose link it strikes: 'cut >redis'. */
+/** Returns a recorded run's faults, each with the kind of server or link that it targets, such as 'cut >redis'. */
 function faultsOf({ id, services }: Lab, { scene, client }: RunChoice): string[] {
   const kindOf = (name: string): string => services.find((service) => service.id === name)?.kind ?? '';
   return recorded(`${id}/${client}/${scene}`).events.flatMap((event) =>
@@ -85,8 +91,9 @@ function faultsOf({ id, services }: Lab, { scene, client }: RunChoice): string[]
 }
 
 /**
- * The runs with a fault that no run before them has, in this lab or an earlier one; a run that breaks, if none of them does; and the
- * best client where another has broken. The other pairs are left to recorded runs and the long proof.
+ * Selects the runs that add a fault not yet covered by this lab or an earlier one. Adds a failing run if none was
+ * selected, and runs the best client in the failing run's scene. Recordings and the full suite cover the other scene
+ * and client pairs.
  */
 function representativeRuns(lab: Lab): RunChoice[] {
   const earlier = all.slice(0, all.indexOf(lab));
@@ -104,11 +111,11 @@ function representativeRuns(lab: Lab): RunChoice[] {
   return breaks(shown) ? [...runs, { ...shown, client: best }] : runs;
 }
 
-/** Plays these, and fails with the words of each that did not come to what the lab says. */
+/** Runs each choice, and fails with the verdicts of all runs that had an unexpected outcome. */
 export async function assertExpected(session: LabSession, lab: Lab, choices: readonly RunChoice[]): Promise<void> {
   await session.open(lab.id, never, () => {});
   const unexpected: string[] = [];
-  // Other tests go beside this one: more servers would cost more than they save.
+  // Run sequentially. Other tests are running in parallel, so extra servers would cost more time than they save.
   for (const choice of choices) {
     const { verdict, file } = await retryInfrastructureFailures(() => session.runInBackground(choice, never));
     const { expected, outcome, sentence, cause } = verdict;

@@ -1,6 +1,6 @@
-/** Files that a learner may have written for the lab redis-lock, and how a test finds its way in them. */
+/** Sample learner code for the `redis-lock` lab, and a helper for finding lines in it. */
 
-/** As the exercise is given: releases whatever is there. */
+/** A lock that, like the starter code, deletes the key without checking its owner. */
 export const wrongLock = `import type { LockFactory } from 'distributed-lab';
 
 const lock: LockFactory = ({ redis, name, pause }) => ({
@@ -18,7 +18,7 @@ const lock: LockFactory = ({ redis, name, pause }) => ({
 export default lock;
 `;
 
-/** Releases its own lock only. */
+/** A lock that deletes the key only if it is still the owner. */
 export const rightLock = `import type { LockFactory } from 'distributed-lab';
 
 const compareAndDelete = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0";
@@ -45,7 +45,7 @@ const lock: LockFactory = ({ redis, name, pause }) => {
 export default lock;
 `;
 
-/** Waits, and never comes to an end. */
+/** A lock whose `acquire` never returns. */
 export const endlessLock = `import type { LockFactory } from 'distributed-lab';
 
 const lock: LockFactory = ({ pause }) => ({
@@ -61,12 +61,12 @@ const lock: LockFactory = ({ pause }) => ({
 export default lock;
 `;
 
-/** Number of the line that contains `words`, from 1. */
-export function lineWith(code: string, words: string): number {
-  return code.slice(0, code.indexOf(words)).split('\n').length;
+/** Returns the 1-based number of the first line that contains `snippet`. */
+export function lineWith(code: string, snippet: string): number {
+  return code.slice(0, code.indexOf(snippet)).split('\n').length;
 }
 
-/** Writes when its lease is over into the key, by its own clock; whoever finds that time past takes the lock. */
+/** A lock that stores its expiration time in the key. Another client takes over once its own clock passes that time. */
 export const clockLock = `import type { LockFactory } from 'distributed-lab';
 
 const lock: LockFactory = ({ redis, pause }) => {

@@ -14,7 +14,7 @@ import { periodicProgress } from './search-runs.ts';
 import { withLab } from './with-labs.ts';
 
 export interface LibraryRuns {
-  /** By scene ID. */
+  /** The runs, keyed by scene ID. */
   readonly scenes: ReadonlyMap<string, readonly SavedRun[]>;
   readonly search: SearchResult;
 }

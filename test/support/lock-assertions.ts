@@ -36,7 +36,7 @@ export async function untilParties(
   });
 }
 
-/** The warnings whose subject contains `name`, after a fresh sample. */
+/** Takes a fresh sample and returns the warnings whose subject contains `name`. */
 export async function warningsAbout(session: Session, name: string): Promise<string[]> {
   await session.refresh();
   return session.inspector
@@ -46,7 +46,7 @@ export async function warningsAbout(session: Session, name: string): Promise<str
     .sort();
 }
 
-/** Every published version of the locks whose name contains `name`. */
+/** Returns every published version of the locks whose names contain `name`. */
 export function versionsOf({ inspector }: Session, name: string): LockRecord[] {
   inspector.flush();
   return inspector

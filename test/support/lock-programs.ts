@@ -41,7 +41,7 @@ const installed: Readonly<Record<string, readonly [string, ...string[]]>> = {
 };
 
 /**
- * The command line of a program. The first call for a library downloads and builds it.
+ * Returns a program's command line. The first call for a library downloads and builds it.
  * @param name 'ioredis' (which prefixes keys with 'mutex:'), 'kazoo', 'kazoo-read', or a lock library in src/libraries
  */
 export async function lockProgramCommand(name: string): Promise<readonly [string, ...string[]]> {
@@ -52,7 +52,10 @@ export async function lockProgramCommand(name: string): Promise<readonly [string
   return commandOf(await buildLibraryClient(library, () => {}, AbortSignal.timeout(600_000)));
 }
 
-/** @param environment the sandbox's variables, which are added to those of this process */
+/**
+ * Starts a lock program.
+ * @param environment the sandbox's variables, which are added to this process's environment
+ */
 export async function startLockProgram(
   name: string,
   environment: Readonly<Record<string, string | undefined>>,

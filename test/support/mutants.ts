@@ -1,4 +1,4 @@
-/** Twins of a reference implementation: the same file with a bug planted. A test that passes on the twin is no test. */
+/** Creates mutants: copies of a reference implementation with a deliberate bug that its tests must detect. */
 import { readFileSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -6,30 +6,33 @@ import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { itInFullSuite } from './full-suite.ts';
 
-/** What a twin has instead of what the reference has. */
-export type Bug = readonly [instead: string, put: string];
+/** A piece of the reference's source and its replacement in the mutant. */
+export type Bug = readonly [original: string, replacement: string];
 
 /**
- * Imports a twin of a file that imports nothing of ours.
- * @throws Error when the reference does not have what the bug replaces
+ * Imports a mutant of a file. The file must not import other project files.
+ * @throws Error if the file does not contain the text that a bug replaces.
  */
 export async function mutantOf<Module>(file: string, bugs: readonly Bug[]): Promise<Module> {
   let code = readFileSync(file, 'utf8');
-  for (const [instead, put] of bugs) {
-    if (!code.includes(instead)) throw new Error(`${basename(file)} does not have: ${instead}`);
-    code = code.replaceAll(instead, put);
+  for (const [original, replacement] of bugs) {
+    if (!code.includes(original)) throw new Error(`${basename(file)} does not contain: ${original}`);
+    code = code.replaceAll(original, replacement);
   }
-  const folder = await mkdtemp(join(tmpdir(), 'distributed-lab-twin-'));
+  const folder = await mkdtemp(join(tmpdir(), 'distributed-lab-mutant-'));
   try {
-    const twin = join(folder, basename(file));
-    await writeFile(twin, code);
-    return (await import(pathToFileURL(twin).href)) as Module;
+    const mutant = join(folder, basename(file));
+    await writeFile(mutant, code);
+    return (await import(pathToFileURL(mutant).href)) as Module;
   } finally {
     await rm(folder, { recursive: true });
   }
 }
 
-/** A test of a test, which fails on a twin. It changes with the test and not with the pattern, so it is of the long proof. */
+/**
+ * Defines a test that verifies that another test fails on a mutant. It checks the test rather than the pattern, so it
+ * runs only in the full suite.
+ */
 export function itOnMutant(title: string, run: () => Promise<void>): void {
   itInFullSuite(title, run);
 }

@@ -5,7 +5,7 @@ import type { Scenario } from '../../src/engine/search/scenario.ts';
 import type { PublishedCaseName } from '../../src/protocol/published-faults.ts';
 import { publishedNames } from '../../src/protocol/published-faults.ts';
 
-/** The lab with a search that tries only this at each place, and no situation or order: for tests whose subject is not the whole map. */
+/** Restricts a lab's search to the named fault cases, without scenarios or interleavings. */
 export function narrowSearch(lab: Lab, ...names: readonly PublishedCaseName[]): Lab {
   assert.ok(lab.search?.faultCases);
   const { faultCases, race: _, scenarios: __, ...search } = lab.search;
@@ -15,7 +15,7 @@ export function narrowSearch(lab: Lab, ...names: readonly PublishedCaseName[]): 
   return { ...lab, search: { ...search, faultCases: { ...faultCases, each } } };
 }
 
-/** The lab with a search that tries the places of these alone. */
+/** Restricts a lab's search to the injection points of the given processes. */
 export function onlyAt(lab: Lab, ...visited: FaultCasePlan['visited']): Lab {
   assert.ok(lab.search?.faultCases);
   return { ...lab, search: { ...lab.search, faultCases: { ...lab.search.faultCases, visited } } };

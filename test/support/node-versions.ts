@@ -5,7 +5,10 @@ import { makeFolder, npm } from '../../scripts/setup/npm-packages.ts';
 import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
 import { isFullSuite } from './full-suite.ts';
 
-/** The project's own version. The full suite adds the oldest for `dlab`, that of VS Code 1.104, and the newest. */
+/**
+ * The project's Node version. The full suite adds the oldest that `dlab` supports, the one in VS Code 1.104, and the
+ * newest.
+ */
 export const nodeVersions: readonly string[] = [
   process.versions.node,
   ...(isFullSuite ? ['20.16.0', '22.18.0', '26.15.1'] : []),

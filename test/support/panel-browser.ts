@@ -1,4 +1,7 @@
-/** The panel in a real browser, on a page like VS Code's: the host's own HTML and policy, a theme's real colours, a host that is the test. */
+/**
+ * Runs the panel in a browser with the extension's HTML and content security policy, and real VS Code theme colors. The
+ * test acts as the extension host.
+ */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -19,9 +22,9 @@ export interface PanelOptions {
   readonly width?: number;
   readonly height?: number;
   readonly language?: Language;
-  /** The person has asked for no motion. */
+  /** Whether the user prefers reduced motion. */
   readonly reducedMotion?: boolean;
-  /** The page may connect to servers, in spite of its policy. */
+  /** Whether to bypass the content security policy so that the page can connect to servers. */
   readonly connects?: boolean;
 }
 
@@ -29,7 +32,7 @@ export function startBrowser(flags: readonly string[] = []): Promise<Browser> {
   return chromium.launch({ executablePath: chromiumPath(), args: [...chromiumFlags, ...flags] });
 }
 
-/** What the build makes of these entry points, by name: '/panel.js', '/panel.css'. */
+/** Bundles the entry points and returns the output by URL path, such as '/panel.js' and '/panel.css'. */
 export async function bundled(entryPoints: Readonly<Record<string, string>>): Promise<Map<string, string>> {
   const { outputFiles } = await build({
     entryPoints,
@@ -47,11 +50,11 @@ export async function bundled(entryPoints: Readonly<Record<string, string>>): Pr
 
 interface Site {
   readonly origin: string;
-  /** Source of `panel/browser/host-side.ts`. */
+  /** The bundled source of `panel/browser/host-side.ts`. */
   readonly hostSide: string;
 }
 
-/** Serves the panel and opens it in one browser; `close` ends both. */
+/** Serves the panel and opens it in a browser. `close` stops both the server and the browser. */
 export class PanelBrowser {
   readonly #browser: Browser;
   readonly #server: Server;
@@ -74,7 +77,7 @@ export class PanelBrowser {
         : path.endsWith('.css')
           ? ['text/css', files.get(path)]
           : ['text/html', path === '/' ? page(origin) : undefined];
-      // Browsers ask for it by themselves.
+      // Browsers request the favicon automatically.
       if (path === '/favicon.ico') return response.writeHead(204).end();
       response.writeHead(body === undefined ? 404 : 200, { 'content-type': `${type}; charset=utf-8` }).end(body);
     });
@@ -84,7 +87,7 @@ export class PanelBrowser {
     return new PanelBrowser(browser, server, files.get('/host-side.js') ?? '');
   }
 
-  /** A panel that is drawn and has asked for its first snapshot. */
+  /** Opens a panel and waits until it has rendered and requested its first snapshot. */
   async open(options: PanelOptions = {}): Promise<PanelUnderTest> {
     const context = await this.#browser.newContext({ bypassCSP: options.connects ?? false });
     const panel = new PanelUnderTest(context, await context.newPage());
@@ -105,10 +108,10 @@ function page(origin: string): string {
   return panelHtml({ cspSource: origin, nonce: 'test', script, style, language: 'en', title: 'Distributed Lab' });
 }
 
-/** A panel, and the host's side of its messages. */
+/** A panel page, with methods that send and receive messages as the host. */
 export class PanelUnderTest {
   readonly page: Page;
-  /** What went wrong on the page: errors on the console, exceptions, refusals by the policy. */
+  /** The page's console errors and warnings, exceptions and content security policy violations. */
   readonly faults: string[] = [];
   readonly #context: BrowserContext;
   #site: Site | undefined;
@@ -134,10 +137,10 @@ export class PanelUnderTest {
     await this.until('host.ready()');
   }
 
-  /** Shows no lab any more, in a window of this kind: what the next one looks like does not depend on what was shown before. */
+  /** Clears the panel and applies `options`, so that earlier content cannot affect the next test. */
   async reset(options: Omit<PanelOptions, 'connects'> = {}): Promise<void> {
     const { theme = 'dark', width = 640, height = 900, language = 'en', reducedMotion = false } = options;
-    // What a person has opened and folded stays as long as the page does.
+    // Cards stay expanded or collapsed until the page is reloaded.
     if (this.#site && (await this.page.evaluate('host.keepsSomething()'))) await this.#begin(this.#site);
     await this.page.mouse.move(0, 0);
     await this.page.emulateMedia({ reducedMotion: reducedMotion ? 'reduce' : 'no-preference' });
@@ -149,33 +152,33 @@ export class PanelUnderTest {
     await this.posted();
   }
 
-  /** Opens a card that is folded. */
+  /** Expands a collapsed card. */
   async unfold(title: string): Promise<void> {
     await this.page.locator('.card.is-folded .fold', { hasText: title }).click();
     await this.page.locator('.card:not(.is-folded) .fold', { hasText: title }).waitFor();
   }
 
-  /** The person has chosen another theme. */
+  /** Switches to another theme. */
   async dress(theme: Theme): Promise<void> {
     await this.page.evaluate(`host.dress(${JSON.stringify(themes[theme])})`);
   }
 
-  /** Resolves once a JavaScript expression is true in the page. The page's policy allows no other way to wait for one. */
+  /** Waits until a JavaScript expression is true in the page. The content security policy blocks `waitForFunction`. */
   async until(expression: string): Promise<void> {
     await this.page.evaluate(`host.until(() => ${expression})`);
   }
 
-  /** Resolves once the playhead is at a time, as it is written. */
+  /** Waits until the playhead's label equals `time`. */
   async playheadAt(time: string): Promise<void> {
     await this.until(`document.querySelector('.playhead text')?.textContent === '${time}'`);
   }
 
-  /** Posts messages as the host does; resolves when the panel has drawn them. */
+  /** Posts messages as the host and waits until the panel has rendered them. */
   async send(...messages: readonly ToPanel[]): Promise<void> {
     await this.sendRaw(...messages);
   }
 
-  /** The same with anything at all. */
+  /** Posts arbitrary values, including invalid messages. */
   async sendRaw(...messages: readonly unknown[]): Promise<void> {
     await this.page.evaluate(`host.send(...${JSON.stringify(messages)})`);
   }
@@ -188,12 +191,12 @@ export class PanelUnderTest {
     await this.send({ type: 'view', message: { type: 'batch', seq: ++this.#seq, now, changes } });
   }
 
-  /** Leaves out so many numbers: batches that never came. */
+  /** Skips `count` sequence numbers to simulate lost batches. */
   lose(count: number): void {
     this.#seq += count;
   }
 
-  /** What the panel has posted since the last call. */
+  /** Returns the messages that the panel has posted since the last call. */
   posted(): Promise<FromPanel[]> {
     return this.page.evaluate('host.take()');
   }

@@ -1,4 +1,4 @@
-/** The panel in a window of VS Code, by what a person reads on it. */
+/** Drives the panel in a VS Code window through its labels. */
 import type { Locator } from 'playwright-core';
 import type { Language } from '../../src/protocol/text.ts';
 import type { Window } from './vscode.ts';
@@ -18,7 +18,7 @@ export class PanelPage {
     return (await this.#window.panel()).getByRole('button', { name, exact: true });
   }
 
-  /** Presses Run, once it can be pressed. */
+  /** Clicks Run scene once the button is enabled. */
   async run(): Promise<void> {
     const panel = await this.#window.panel();
     await panel.locator('vscode-button.run:not([disabled])', { hasText: runs[this.#language] }).click();
@@ -32,7 +32,7 @@ export class PanelPage {
     await (await this.#window.panel()).locator(`[role=radio][aria-checked=true]:text-is("${client}")`).waitFor();
   }
 
-  /** Chooses a scene by its number. */
+  /** Selects a scene by its number, starting at 1. */
   async scene(number: number): Promise<void> {
     const panel = await this.#window.panel();
     await panel
@@ -42,8 +42,8 @@ export class PanelPage {
     await panel.locator(`#scene-title .number:text-is("${number}")`).waitFor();
   }
 
-  /** Waits for the verdict of the run and returns its sentence. */
-  async verdict(outcome: 'It held' | 'It broke' | 'Not judged' | '没守住'): Promise<string> {
+  /** Waits for a verdict with the given outcome and returns its sentence. */
+  async verdict(outcome: 'Passed' | 'Failed' | 'Aborted' | '没守住'): Promise<string> {
     const panel = await this.#window.panel();
     const card = panel.locator('.verdict', { has: panel.getByRole('img', { name: outcome }) });
     return (await card.locator('h3').textContent()) ?? '';

@@ -1,4 +1,4 @@
-/** What the panel is told of the lab `redis-lock`. */
+/** Panel view fixtures modeled on the `redis-lock` lab. */
 import type { LabInfo } from '../../src/protocol/catalogue.ts';
 import type { History } from '../../src/protocol/history.ts';
 import type { LabState, View } from '../../src/protocol/panel-state.ts';
@@ -15,37 +15,37 @@ export const redisLockInfo: LabInfo = {
   scenes: [
     {
       id: 'one-at-a-time',
-      title: text('One at a time', '一次一个'),
+      title: text('Mutual exclusion', '互斥'),
       text: text(
-        'A, B and C ask at once; each works 400 ms and gives the lock back. Look at the `redis` lane: **never two colours above each other**.',
-        'A、B、C 同时来抢，各干 400 毫秒的活，再把锁还掉。看 `redis` 那条泳道：**任何时刻只有一种颜色**。',
+        'A, B and C request the lock at the same time. Each works for 400 ms and releases it. The `redis` lane should show **only one color at a time**.',
+        'A、B、C 同时请求加锁，各工作 400 毫秒后释放。看 `redis` 那条泳道：**任何时刻只有一种颜色**。',
       ),
       processes: ['A', 'B', 'C'],
     },
     {
       id: 'wrong-release',
-      title: text('The wrong release', '误删别人的锁'),
+      title: text("Releasing another client's lock", '误删别人的锁'),
       text: text(
-        "A takes the lock and freezes, as in a long garbage collection. Its lease runs out, B locks. Then A wakes up, finishes and tidies up. Watch **whose lock A's `DEL` removes**, and who walks in beside B.",
-        'A 拿到锁就卡住了，像是碰上一次很长的 GC。租约到期，B 拿到锁。这时 A 醒过来，干完活，顺手清理。注意看 **A 的 `DEL` 删掉的是谁的锁**，又是谁趁机和 B 并排进来了。',
+        "A acquires the lock and freezes, as in a long GC pause. Its lease expires, and B acquires the lock. Then A resumes and finishes. Watch **whose lock A's `DEL` removes**, and which client acquires it next.",
+        'A 拿到锁就卡住了，像是碰上一次很长的 GC。租约到期，B 拿到锁。这时 A 恢复运行，完成工作后释放锁。注意看 **A 的 `DEL` 删掉的是谁的锁**，接着又是谁拿到了锁。',
       ),
       processes: ['A', 'B', 'C'],
     },
     {
       id: 'crash',
-      title: text('The dead holder', '死掉的持有者'),
+      title: text('Lock holder crash', '持有者宕机'),
       text: text(
-        'A takes the lock and is killed. Nobody will release it now. Watch **how long B waits**: the lease is the only thing that lets it in.',
-        'A 拿到锁就被杀死了，没有人会来释放。看 **B 要等多久**：只有租约能放它进来。',
+        "A acquires the lock and is killed before it can release it. Watch **how long B waits** for A's lease to expire.",
+        'A 拿到锁后被杀掉，来不及释放。看 **B 要等多久**，A 的租约才会到期。',
       ),
       processes: ['A', 'B'],
     },
     {
       id: 'lost-reply',
-      title: text('The reply that never came', '没有回来的应答'),
+      title: text('Lost response', '响应丢失'),
       text: text(
-        'A asks for the lock. Redis grants it, but the reply is lost. Look at the `redis` lane: **the key is A’s, and A does not know**.',
-        'A 请求加锁，Redis 给了，应答却丢了。看 `redis` 那条泳道：**key 是 A 的，A 却不知道**。',
+        'Redis grants A the lock, but the response is lost. The `redis` lane shows that **A holds the lock without knowing it**.',
+        'A 加锁成功，响应却丢了。看 `redis` 那条泳道：**key 是 A 的，A 却不知道**。',
       ),
       processes: ['A'],
     },
@@ -57,8 +57,8 @@ export const redisLockInfo: LabInfo = {
   exercise: {
     file: 'redis-lock/exercise.ts',
     solution: 'redis-lock/solution.ts',
-    text: text('Change it until all four scenes hold.', '把它改到四个场景都守得住为止。'),
-    hints: [text('Whose lock is it?', '这是谁的锁？'), text('Compare and delete.', '比对并删除。')],
+    text: text('Fix the lock so that all four scenes pass.', '把它改到四个场景都守得住为止。'),
+    hints: [text("Identify the lock's owner.", '这是谁的锁？'), text('Compare and delete.', '比对并删除。')],
   },
 };
 
@@ -66,7 +66,7 @@ export const readyRedis: LabState['services'] = [
   { id: 'redis', kind: 'redis', state: 'ready', version: '8.4.0', runtime: 'containers', address: '127.0.0.1:41233' },
 ];
 
-/** The view of a lab on which a run has ended (or is under way, by `phase`). */
+/** Returns a view of the lab with a finished run. Set `phase` in `more` for a run in progress. */
 export function viewOf(history: History | undefined, more: Partial<View> = {}): View {
   return {
     lab: redisLockInfo,

@@ -8,7 +8,7 @@ function int(value: number, width: number): Buffer {
   return bytes;
 }
 
-/** Strings are zero-terminated, and numbers are 16 bits wide. */
+/** Encodes a message. Strings are zero-terminated, and numbers are 16 bits wide. */
 export function message(type: string, ...fields: (string | number | Buffer)[]): Buffer {
   const body = Buffer.concat(
     fields.map((field) =>
@@ -32,7 +32,7 @@ function exchange(...rounds: Round[]): (config: pg.ClientConfig) => Promise<void
   return async (config) => {
     const client = new pg.Client(config);
     await client.connect();
-    // The driver only authenticates and parses; it must not react to replies that it did not ask for.
+    // The driver only authenticates and parses. It must not react to responses to requests that it did not send.
     const connection = client.connection.removeAllListeners();
     try {
       for (const [messages, until = 'readyForQuery'] of rounds) {

@@ -1,17 +1,17 @@
-/** What runs on this machine, from /proc: for tests that prove that nothing of ours is left. */
+/** Lists running processes from /proc, for tests that check for leftovers. */
 import { readdirSync, readFileSync } from 'node:fs';
 
 export interface Running {
   readonly pid: number;
   readonly parent: number;
-  /** Clock ticks since boot; with the pid it names a process for ever. */
+  /** Start time in clock ticks since boot. Together with the PID, it identifies a process even if the PID is reused. */
   readonly start: string;
   readonly command: string;
 }
 
 type Alive = Omit<Running, 'command'>;
 
-/** Nothing where the process has ended, or is a zombie. */
+/** Returns the process's details, or an empty array if it has exited or is a zombie. */
 function aliveOf(pid: number): Alive[] {
   return read(pid, 'stat').flatMap((stat) => {
     const [state, parent, ...others] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -27,7 +27,7 @@ function read(pid: number, file: string): string[] {
   try {
     return [readFileSync(`/proc/${pid}/${file}`, 'utf8')];
   } catch {
-    // It ended while we looked.
+    // The process has already exited.
     return [];
   }
 }
@@ -36,12 +36,12 @@ function allAlive(): Alive[] {
   return readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? aliveOf(Number(name)) : []));
 }
 
-/** All processes, without zombies. */
+/** Returns all processes except zombies. */
 export function processes(): Running[] {
   return allAlive().flatMap(withCommand);
 }
 
-/** A process's descendants, itself included. */
+/** Returns a process and its descendants. */
 export function treeOf(root: number): Running[] {
   const all = allAlive();
   const found = all.filter(({ pid }) => pid === root);
@@ -49,23 +49,23 @@ export function treeOf(root: number): Running[] {
   return found.flatMap(withCommand);
 }
 
-/** Those of `before` that still run. */
+/** Returns the processes in `before` that are still running. */
 export function stillRunning(before: readonly Running[]): Running[] {
   return before.filter(({ pid, start }) => aliveOf(pid).some((now) => now.start === start));
 }
 
 /**
- * Looks again every 20 ms until `look` finds nothing.
- * @throws Error with what is left after `limit` ms
+ * Calls `poll` every 20 ms until its result is empty, and returns the elapsed milliseconds.
+ * @throws Error if any items remain after `limit` ms. The message lists them.
  */
 export async function untilNone<T>(
   what: string,
   limit: number,
-  look: () => readonly T[] | Promise<readonly T[]>,
+  poll: () => readonly T[] | Promise<readonly T[]>,
 ): Promise<number> {
   const began = performance.now();
   for (;;) {
-    const left = await look();
+    const left = await poll();
     if (left.length === 0) return performance.now() - began;
     if (performance.now() - began > limit)
       throw new Error(`${what}, after ${limit} ms: ${JSON.stringify(left, null, 2)}`);

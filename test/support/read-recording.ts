@@ -6,7 +6,7 @@ import { brotliDecompressSync } from 'node:zlib';
 import { labFixturesFolder } from '../../src/platform/package-paths.ts';
 import type { History, HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
 
-/** Names of all runs of the labs' own clients: 'saga/naive/late-refusal'. */
+/** Returns the names of all recorded runs of built-in clients, such as 'saga/naive/late-refusal'. */
 export function recordedNames(): string[] {
   const files = globSync('*/recorded/*/*.jsonl.br', { cwd: labFixturesFolder }).map((file) =>
     file.replaceAll('\\', '/'),
@@ -15,7 +15,7 @@ export function recordedNames(): string[] {
 }
 
 export function recorded(name: string): History {
-  // They were checked when they were kept.
+  // Recordings are validated when they are saved.
   const lines = brotliDecompressSync(
     readFileSync(join(labFixturesFolder, `${name.replace('/', '/recorded/')}.jsonl.br`)),
   )

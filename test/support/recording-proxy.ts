@@ -39,7 +39,7 @@ export class RecordingSink extends EventEmitter implements TrafficSink {
     return key === 'known-lock';
   }
 
-  /** One line per reply: 'get k -> "v"'. */
+  /** One line per response, such as 'get k -> "v"'. */
   get lines(): string[] {
     return this.replies.map(({ command: { operation, args }, error, value }) =>
       [operation.split('.')[1], ...args, '->', error?.code ?? JSON.stringify(value)].join(' '),
@@ -54,7 +54,10 @@ export interface Proxied {
   readonly faults: ClientFaults;
 }
 
-/** Call inside `describe`. The proxies close after each test. By default, every client is named 'app'. */
+/**
+ * Returns a function that opens proxies, which are closed after each test. Call inside `describe`. By default, every
+ * client is named 'app'.
+ */
 export function useProxies(): (
   kind: InspectedKind,
   target: Address,
@@ -82,7 +85,7 @@ export function useProxies(): (
 
 export const dial = (port: number): Socket => connect(port, '127.0.0.1');
 
-/** Sends the text, and returns all that arrives until the server closes the connection. */
+/** Sends the text, and returns everything received until the server closes the connection. */
 export async function converse(port: number, text: string): Promise<string> {
   const socket = dial(port).setEncoding('utf8');
   socket.write(text);

@@ -1,6 +1,6 @@
 /**
- * Runs that were recorded on real servers, to be judged again and again: each scene of a lab with each of its clients and
- * with the answers that are kept for it. `npm run record` plays them, and only those anew that are made of something else.
+ * Manages runs recorded against real servers, so that tests can recheck them. Each scene is recorded with the lab's
+ * clients and sample solutions. `npm run record` reruns only the recordings whose source code has changed.
  */
 
 import { createHash } from 'node:crypto';
@@ -17,24 +17,24 @@ import type { HistoryEvent, Verdict } from '../../src/protocol/history.ts';
 
 /** Code whose runs are recorded. */
 export interface Code {
-  /** A client of the lab ('naive'), or an answer ('right/hash-holder', 'wrong/fixed-value'). */
+  /** A built-in client ('naive') or a sample solution ('right/hash-holder', 'wrong/fixed-value'). */
   readonly id: string;
   readonly kind: 'client' | 'right' | 'wrong';
   /** Absolute path. */
   readonly file: string;
-  /** What it is played in, in this order; a wrong answer only until a scene says so. */
+  /** The scenes to run, in order. An incorrect sample solution runs only until a scene detects its bug. */
   readonly scenes: readonly Scene[];
 }
 
-/** A run that is recorded, or is to be. */
+/** A run that has or needs a recording. */
 export interface Run {
   readonly code: Code;
   readonly scene: Scene;
   /** Absolute path of the recording. */
   readonly file: string;
-  /** Whether it was recorded, and of what there is now. */
+  /** Whether a recording exists and matches the current source code. */
   readonly isCurrent: boolean;
-  /** What the judges of today say of it; absent: there is no recording. */
+  /** The current checker's result, or undefined if there is no recording. */
   readonly judgement?: CheckResult | Verdict;
 }
 
@@ -47,12 +47,12 @@ export function codesOf(lab: Lab): Code[] {
   return [...clients, ...answers];
 }
 
-/** Where the recordings of a lab are. */
+/** Returns the folder that contains a lab's recordings. */
 export function recordingsOf(lab: Lab): string {
   return join(labFixturesFolder, lab.id, 'recorded');
 }
 
-/** The runs of a code: of a wrong answer those until a scene says so. */
+/** Returns the runs for `code`. For an incorrect sample solution, the list ends at the first run that does not pass. */
 export function runsOf(lab: Lab, code: Code): Run[] {
   const runs = code.scenes.map((scene) => runOf(lab, code, scene));
   const last = code.kind === 'wrong' ? runs.findIndex(({ judgement }) => judgement?.outcome !== 'holds') : -1;
@@ -62,36 +62,39 @@ export function runsOf(lab: Lab, code: Code): Run[] {
 function runOf(lab: Lab, code: Code, scene: Scene): Run {
   const file = join(recordingsOf(lab), code.id, `${scene.id}.jsonl.br`);
   if (!existsSync(file)) return { code, scene, file, isCurrent: false };
-  // It was checked when it was kept.
+  // Recordings are validated when they are saved.
   const [header, ...lines] = brotliDecompressSync(readFileSync(file)).toString().trimEnd().split('\n');
   const { digest } = JSON.parse(header ?? '');
   const events = lines
     .map((line) => JSON.parse(line) as HistoryEvent)
     .sort((a, b) => a.time - b.time || a.index - b.index);
   const last = events.findLast((event) => event.type === 'verdict');
-  // A run that did not come to its end says nothing by what is missing.
+  // Do not check an aborted run, because its history is incomplete.
   const result = last?.outcome === 'aborted' ? last : scene.check(events.filter(({ type }) => type !== 'verdict'));
   return { code, scene, file, isCurrent: digest === digestOf(lab, code, scene), judgement: result };
 }
 
-/** Whether a run came to what is said of its code; that of a wrong answer may hold as long as another does not. */
+/** Returns whether an outcome is expected. An incorrect sample solution may pass one scene if it fails another. */
 export function isAsClaimed({ code, scene }: Run, outcome: Verdict['outcome'] | undefined): boolean {
   if (code.kind === 'client') return outcome === scene.expect[code.id];
   return outcome === 'holds' || (code.kind === 'wrong' && (outcome === 'violated' || outcome === 'aborted'));
 }
 
-/** Keeps a history as a run's recording, with a digest in its header of all that it was made of. @throws HumanError when it cannot be read */
+/**
+ * Saves a history as a run's recording, with a digest of the source code in its header.
+ * @throws HumanError if the history is invalid.
+ */
 export async function keep(lab: Lab, { code, scene, file }: Run, history: string): Promise<void> {
   const content = readFileSync(history, 'utf8');
   parseHistory(content, history);
   const [header = '', ...events] = content.split('\n');
-  const told = JSON.stringify({ ...JSON.parse(header), digest: digestOf(lab, code, scene) });
+  const headerWithDigest = JSON.stringify({ ...JSON.parse(header), digest: digestOf(lab, code, scene) });
   mkdirSync(dirname(file), { recursive: true });
   // Compression can take over 100 ms, and this thread also relays the traffic of the runs still in progress.
-  writeFileSync(file, await promisify(brotliCompress)([told, ...events].join('\n')));
+  writeFileSync(file, await promisify(brotliCompress)([headerWithDigest, ...events].join('\n')));
 }
 
-/** A digest of the code that runs, and of the lab's files that play the scene: its steps, and the processes that are the lab's. */
+/** Returns a digest of the code under test, the lab's scene definitions and the lab's own processes. */
 function digestOf(lab: Lab, { file }: Code, { processes }: Scene): string {
   const own = processes.flatMap((process) => (process.file === undefined ? [] : [resolve(labsFolder, process.file)]));
   const hash = createHash('sha256');
@@ -101,7 +104,10 @@ function digestOf(lab: Lab, { file }: Code, { processes }: Scene): string {
   return hash.digest('hex').slice(0, 16);
 }
 
-/** A file and the lab, workload and pattern files that it imports, except checkers and searches, which do not affect a run. */
+/**
+ * Returns a file and the lab, workload and pattern files that it imports. Excludes checkers and searches, which do not
+ * affect a run.
+ */
 function withImports(lab: Lab, file: string, found = new Set<string>()): ReadonlySet<string> {
   found.add(file);
   for (const [, path = ''] of codeIn(lab, file).matchAll(/\b(?:import|export) (?!type )[^;']*from '(\.[^']+)'/g)) {
@@ -115,12 +121,12 @@ function withImports(lab: Lab, file: string, found = new Set<string>()): Readonl
 
 const string = /'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\])*`/.source;
 const comments = new RegExp(`(${string})|//.*|/\\*[\\s\\S]*?\\*/`, 'g');
-/** What people read, in two languages. */
+/** Matches bilingual display text. */
 const texts = new RegExp(`\\btext\\(\\s*(?:${string}),\\s*(?:${string}),?\\s*\\)`, 'g');
 const position = /^ {2}position: \d+,$/m;
 const sources = new Map<string, string>();
 
-/** What is in a file, without comments, layout, words for people and a lab's place in the course. */
+/** Returns a file's code without comments, formatting, display text or the lab's position in the course. */
 function codeIn(lab: Lab, file: string): string {
   const known = sources.get(file);
   if (known !== undefined) return known;

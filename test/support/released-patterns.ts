@@ -17,7 +17,7 @@ export type Release = (typeof releases)[number];
 
 const folders = new Map<Release, string>();
 
-/** The folder with a release's pattern files. It is extracted on first use and removed when the process exits. */
+/** Returns the folder with a release's patterns. It is extracted on first use and removed when the process exits. */
 export function releasedPatternsFolder(release: Release): string {
   let folder = folders.get(release);
   if (!folder) {

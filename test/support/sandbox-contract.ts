@@ -6,7 +6,7 @@ import type { InspectedKind } from '../../src/protocol/inspector/records.ts';
 import { ZooKeeperSession } from '../../src/servers/zookeeper/connection.ts';
 import { type TestSandbox, untilSnapshot } from './sandbox.ts';
 
-/** Runs a server's own command-line client with only the sandbox's variables to guide it. */
+/** Runs a server's command-line client, configured only by the sandbox's variables. */
 export async function query(
   sandbox: TestSandbox,
   kind: Exclude<InspectedKind, 'zookeeper'>,
@@ -30,7 +30,7 @@ export async function withZooKeeper<T>(
   return use(session).finally(() => session.close());
 }
 
-/** The recorded faults of a target, as 'cut begin'. */
+/** Returns a target's recorded faults, such as 'cut begin'. */
 export function faultsOf({ inspector }: TestSandbox, target: string): string[] {
   inspector.flush();
   return inspector

@@ -14,11 +14,11 @@ export interface TestSandboxOptions {
 }
 
 export interface TestSandbox extends StartedSandbox {
-  /** The complete URL of a server, through its proxy. */
+  /** Returns the full URL for connecting to a server through its proxy. */
   url(kind: InspectedKind): string;
 }
 
-/** The caller closes the sandbox. */
+/** Starts a sandbox. The caller must close it. */
 export async function testSandbox(
   kinds: readonly InspectedKind[],
   { runtime = 'processes', workspace, settings }: TestSandboxOptions = {},

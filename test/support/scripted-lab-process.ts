@@ -1,9 +1,9 @@
-/** A lab process that does what the test's `lab` names says: for the host's side of the conversation alone. */
+/** A fake lab process for testing the host's side of the protocol. The requested lab ID selects its behavior. */
 import type { LabProcessMessage, Request } from '../../src/protocol/lab-process-messages.ts';
 import { emptyView } from '../../src/protocol/panel-state.ts';
 import { text } from '../../src/protocol/text.ts';
 
-const send = (answer: LabProcessMessage): void => void process.send?.(answer);
+const send = (message: LabProcessMessage): void => void process.send?.(message);
 const waiting = new Set<number>();
 
 const open: Readonly<Record<string, (id: number) => void>> = {
@@ -32,7 +32,7 @@ const open: Readonly<Record<string, (id: number) => void>> = {
 process.on('message', (request: Request) => {
   if (request.method === 'open') return open[request.lab]?.(request.id);
   if (request.method === 'cancel' && waiting.has(request.request)) {
-    send({ type: 'error', id: request.request, error: { code: 'cancelled', text: text('Cancelled.', '已取消。') } });
+    send({ type: 'error', id: request.request, error: { code: 'cancelled', text: text('Canceled.', '已取消。') } });
   }
 });
 process.on('disconnect', () => process.exit(0));

@@ -10,7 +10,10 @@ export interface SearchCase extends Pick<Answer, 'id' | 'kind'> {
   readonly file?: string;
 }
 
-/** A lab's `searched` answers, then its correct code: the solution, the reference and the `right` answers. */
+/**
+ * Returns a lab's `searched` sample solutions, then its correct code: the solution, the reference and the `right`
+ * samples.
+ */
 export function searchCasesOf(lab: Lab): SearchCase[] {
   return [
     ...searchedAnswersOf(lab),
@@ -22,7 +25,10 @@ export function searchCasesOf(lab: Lab): SearchCase[] {
 
 const sampleSize = 3;
 
-/** The files of a few `searched` answers, from labs whose servers start quickly. The same seed selects the same answers. */
+/**
+ * Returns the files of a few `searched` sample solutions from labs whose servers start quickly. The same seed selects
+ * the same files.
+ */
 export function sampleOfAnswers(labs: readonly Lab[], seed: string): string[] {
   return labs
     .filter(({ services }) => services.every(({ kind }) => kind === 'redis' || kind === 'postgres'))

@@ -67,7 +67,10 @@ function saveHistory({ header, events }: RunResult): string {
   return file;
 }
 
-/** Runs a lab's best client under `count` fault schedules. An abort that the client may have caused, such as a timeout, fails. */
+/**
+ * Runs a lab's best client under `count` fault schedules. An abort that the client may have caused, such as a timeout,
+ * counts as a failure.
+ */
 export async function runSchedules(
   open: OpenLab,
   lab: Lab,

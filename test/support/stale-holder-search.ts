@@ -12,7 +12,7 @@ import { narrowSearch } from './narrow-search.ts';
 const shortLease = 4000;
 const longLease = 60_000;
 
-/** The reply to the next SET that a process sends. */
+/** Resolves with the response to a process's next SET. */
 function nextSet(stage: Stage, process: string): Promise<unknown> {
   return new Promise((resolve) => {
     stage.signal.addEventListener('abort', resolve, { once: true });
@@ -22,14 +22,17 @@ function nextSet(stage: Stage, process: string): Promise<unknown> {
   });
 }
 
-/** A holds the lock, B takes it over, and C tries to acquire it after A's release while B still holds it. */
+/**
+ * Returns a lab in which A holds the lock, B takes it over, and C tries to acquire it after A's release while B still
+ * holds it.
+ */
 export function staleHolderSearch({ renews }: { readonly renews: boolean }): Lab {
   const { search } = narrowSearch(redisLock, 'stands-still');
   assert.ok(search?.faultCases);
   const [key = ''] = search.watch;
-  const each = search.faultCases.each.map((trial) => ({
-    ...trial,
-    until: { ...trial.until, most: longLease },
+  const each = search.faultCases.each.map((faultCase) => ({
+    ...faultCase,
+    until: { ...faultCase.until, most: longLease },
     appliesAt: ({ command }: InjectionPoint) => command === 'GET',
   }));
   const run = async (stage: Stage): Promise<void> => {

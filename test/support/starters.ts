@@ -6,13 +6,16 @@ import { starterOf } from '../../src/course/exercises/starter-code.ts';
 import { labsFolder } from '../../src/platform/package-paths.ts';
 import type { Language } from '../../src/protocol/text.ts';
 
-/** A lab's exercise in another language, as a learner gets it. */
+/** Returns a lab's starter code in another programming language, as the learner receives it. */
 export function starter(lab: string, extension: string, language: Language = 'en'): string {
   const file = join(labsFolder, lab, `exercise${extension}`);
   return commentsIn(starterOf(file, labsFolder), language, file);
 }
 
-/** Call in a suite: `python3` is Debian's then, to which its packages belong. Other programs stay those that they are. */
+/**
+ * Makes `python3` resolve to Debian's Python, which can import Debian's packages. Other programs are unaffected. Call
+ * inside `describe`.
+ */
 export function withDebiansPython(): void {
   const { PATH = '' } = process.env;
   let folder: string;

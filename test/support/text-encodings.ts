@@ -1,13 +1,13 @@
-/** A text in the forms in which other programs save it. */
+/** Returns `text` in the encodings and line endings that other programs may save it with. */
 export function encodedVariants(text: string): [how: string, bytes: Buffer][] {
   const windows = text.replaceAll('\n', '\r\n');
   const little = Buffer.from(`\ufeff${windows}`, 'utf16le');
   return [
     ['with a byte-order mark', Buffer.from(`\ufeff${text}`)],
-    ['with the line ends of Windows', Buffer.from(windows)],
-    ['with both', Buffer.from(`\ufeff${windows}`)],
-    ['in UTF-16, as PowerShell writes', little],
-    ['in UTF-16 the other way round', Buffer.from(little).swap16()],
-    ['in UTF-16 without a mark', little.subarray(2)],
+    ['with Windows line endings', Buffer.from(windows)],
+    ['with a byte-order mark and Windows line endings', Buffer.from(`\ufeff${windows}`)],
+    ['in UTF-16LE, as PowerShell writes it', little],
+    ['in UTF-16BE', Buffer.from(little).swap16()],
+    ['in UTF-16LE without a byte-order mark', little.subarray(2)],
   ];
 }

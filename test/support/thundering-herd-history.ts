@@ -1,4 +1,4 @@
-/** A herd as it looks on a history: A has the lock, twenty watch its node, A gives it back, all are told and B gets in. */
+/** A synthetic thundering herd: 20 clients watch A's node, A's release wakes them all, and B acquires the lock. */
 import type { History, HistoryEvent, Unrecorded } from '../../src/protocol/history.ts';
 
 const key = '/order-42';
@@ -6,7 +6,10 @@ const ms = 1e6;
 
 export const herdProcesses = [...'ABCDEFGHIJKLMNOPQRSTU'];
 
-/** Times in ms: 100 all watch, 300 A's node goes, 320 B's is there, 340 the others watch again, 500 the end. */
+/**
+ * Builds the history. All waiters are watching by 100 ms. A's node is deleted at about 300 ms, B's is created at 320
+ * ms, the others are watching again by 340 ms, and the run ends at 500 ms.
+ */
 export function herd(): History {
   const events: Unrecorded[] = [];
   let op = 0;
@@ -52,8 +55,8 @@ export function herd(): History {
   for (const process of waiters) {
     const setBy = watches.get(process) ?? 0;
     const parent = acquires.get(process) ?? 0;
-    const told = { service: 'zookeeper', key, event: 'NodeDeleted', setBy, parent };
-    events.push({ type: 'watch', time: 303 * ms, process, ...told });
+    const notification = { service: 'zookeeper', key, event: 'NodeDeleted', setBy, parent };
+    events.push({ type: 'watch', time: 303 * ms, process, ...notification });
   }
   node(320, 'B', 'B');
   won(322, 'B');

@@ -38,7 +38,10 @@ export class TrackerHarness {
     });
   }
 
-  /** 'a' and 'a/2' are two connections of the client 'a'. ZooKeeper clients and those named 'unknown…' have no process. */
+  /**
+   * Returns a named connection, opening it if needed. 'a' and 'a/2' are two connections from client 'a'. ZooKeeper
+   * clients and those named 'unknown…' have no PID.
+   */
   connection(name: string): Connection {
     const known = this.#connections.get(name);
     if (known) return known;
@@ -89,7 +92,7 @@ export class TrackerHarness {
     return [...this.locks.values()][0];
   }
 
-  /** For example 'lock:x a < b c': the name, the holders and the waiters. */
+  /** Each lock's name, holders and waiters, such as 'lock:x a < b c'. */
   get state(): string {
     const names = (parties: readonly { client?: string | undefined }[]): string =>
       parties.map(({ client = '?' }) => client).join(' ');

@@ -1,4 +1,4 @@
-/** One window of VS Code, as a person has it before them: commands, panel, trees, messages, screenshots. */
+/** Drives a VS Code window as a user would, through its commands, panel, trees and notifications. */
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -16,7 +16,7 @@ import { root } from '../../scripts/setup/project-paths.ts';
 import { chromiumFlags, chromiumPath, frugal } from './chromium.ts';
 import { chores, oldest } from './code-server.ts';
 
-/** What a step of a test may take at the most, ms; a first start on a busy machine is slow. */
+/** Timeout per test step in milliseconds. The first start on a busy machine is slow. */
 const waitLimit = 60_000;
 
 const launch = (...more: string[]): LaunchOptions => ({
@@ -34,8 +34,8 @@ export interface Size {
 }
 
 /**
- * A person's browser: what it has loaded and compiled once it keeps, in a profile that goes with it, and all its windows know whom
- * the person trusts.
+ * Launches a browser with a temporary profile, so that its windows share cached and compiled scripts and workspace
+ * trust decisions.
  */
 export async function launchWithProfile(): Promise<BrowserContext> {
   return prepared(await chromium.launchPersistentContext('', { ...launch(...frugal), ...optionsOf() }));
@@ -47,15 +47,15 @@ function optionsOf({ width = 1400, height = 800 }: Size = {}): BrowserContextOpt
 
 async function prepared(context: BrowserContext): Promise<BrowserContext> {
   context.setDefaultTimeout(waitLimit);
-  await context.addInitScript(stillness);
+  await context.addInitScript(disableAnimations);
   return context;
 }
 
 /**
- * Signs that spin until something is done have the whole window drawn 60 times a second, which without a graphics card takes
- * half a processor.
+ * A page script that disables animations. Spinners repaint the whole window 60 times per second, which uses half a core
+ * without a GPU.
  */
-const stillness = `if (window === top) document.addEventListener('DOMContentLoaded', () => {
+const disableAnimations = `if (window === top) document.addEventListener('DOMContentLoaded', () => {
   const style = document.createElement('style');
   style.textContent = '.codicon[class*="modifier-spin"]::before, .codicon-loading::before, .codicon[class*="modifier-spin"], .codicon-loading, .progress-bit { animation: none !important } * { backdrop-filter: none !important; transition: none !important }';
   document.head.append(style);
@@ -64,7 +64,7 @@ const stillness = `if (window === top) document.addEventListener('DOMContentLoad
 export class Window {
   readonly page: Page;
   readonly #context: BrowserContext | undefined;
-  /** Errors in the console of the page and of its webviews that speak of a refused resource or script. */
+  /** The extension's content security policy violations, as logged by the page and its webviews. */
   readonly violations: string[] = [];
 
   private constructor(page: Page, context?: BrowserContext) {
@@ -77,32 +77,34 @@ export class Window {
     });
   }
 
-  /** Opens a window in a browser of its own, or in one that others use too; {@link ready} tells when VS Code takes commands. */
+  /** Opens a window in a new or shared browser context. Call {@link ready} before running commands. */
   static async open(place: Browser | BrowserContext, url: string, size?: Size): Promise<Window> {
     const own = 'newContext' in place ? await prepared(await place.newContext(optionsOf(size))) : undefined;
     const page = await (own ?? (place as BrowserContext)).newPage();
     const window = new Window(page, own);
-    await insistOnPage(() => page.goto(url));
+    await retryNavigation(() => page.goto(url));
     return window;
   }
 
-  /** Waits for the workbench: its parts drawn and our view container there, so the extension is known. */
+  /** Waits until the workbench has rendered and shows the extension's view container. */
   async ready(): Promise<void> {
     const timeout = 2 * waitLimit;
     await this.page.locator('.monaco-workbench .part.statusbar').waitFor({ timeout });
     await this.page.locator('.activitybar [aria-label^="Distributed Lab"]').first().waitFor({ timeout });
   }
 
-  /** Loads the window anew, as the browser's own button does. */
+  /** Reloads the window, as the browser's reload button does. */
   async reload(): Promise<void> {
-    await insistOnPage(() => this.page.reload());
+    await retryNavigation(() => this.page.reload());
     await this.ready();
   }
 
   /**
-   * Runs a command from the palette by its full title, and picks these rows where it asks. What is just being opened may take
-   * the focus, which closes the palette; on a busy machine the palette gives the focus back only when the command has asked
-   * already, which closes the question; and a window that has just been opened does not know the command yet: then it is run again.
+   * Runs a command from the Command Palette by its full title, and selects `answers` in any quick picks that follow.
+   * Retries because of three races:
+   * - An editor that is opening can steal the focus, which closes the palette.
+   * - On a busy machine, the palette can restore the focus after the quick pick opens, which closes the quick pick.
+   * - A new window may not have registered the command yet.
    */
   async command(title: string, ...answers: string[]): Promise<void> {
     for (let tries = 4; ; tries--) {
@@ -120,34 +122,34 @@ export class Window {
     }
   }
 
-  /** Does something again until `taken` comes into sight. */
-  async insist(act: () => Promise<void>, taken: Locator, each = 8_000): Promise<void> {
+  /** Retries an action until `expected` is visible. */
+  async insist(act: () => Promise<void>, expected: Locator, each = 8_000): Promise<void> {
     for (let tries = 4; ; tries--) {
       await act();
       try {
-        return await taken.waitFor({ timeout: tries > 0 ? each : waitLimit });
+        return await expected.waitFor({ timeout: tries > 0 ? each : waitLimit });
       } catch (error) {
         if (tries === 0) throw error;
       }
     }
   }
 
-  /** Closes all editors, messages and the panel at the bottom, where they are open. */
+  /** Closes all editors, notifications and the bottom panel. */
   async clear(): Promise<void> {
-    // Results of tests and the debugger's console open the panel.
+    // Test results and the Debug Console open the bottom panel.
     const open = this.page.locator('.tabs-container .tab, .part.panel').or(this.message(''));
     const any = open.filter({ visible: true }).first();
     for (let tries = 6; await any.isVisible(); tries--) {
-      assert.ok(tries > 0, 'the window cannot be cleared');
+      assert.ok(tries > 0, 'could not clear the window');
       await this.page.keyboard.press(chores.clear.key);
-      // A key that goes to a page which is being closed is lost.
+      // A key press is lost if it goes to a page that is closing.
       await any.waitFor({ state: 'detached', timeout: 8_000 }).catch(() => {});
     }
   }
 
   /**
-   * Opens the palette with a text in it: '>' and a command, ':' and a line. An editor that is just being opened may take the
-   * focus, which closes the palette again.
+   * Opens the palette and enters text, such as '>command' or ':line'. Retries because an editor that is opening can
+   * steal the focus, which closes the palette.
    */
   async type(text: string): Promise<void> {
     for (let tries = 3; ; tries--) {
@@ -161,20 +163,20 @@ export class Window {
     }
   }
 
-  /** A row of the palette or of a quick pick, by the text that it begins with. */
+  /** Locates a palette or quick pick row by its exact label. */
   row(text: string): Locator {
     return this.page
       .locator('.quick-input-list .monaco-list-row')
       .filter({ has: this.page.getByText(text, { exact: true }) });
   }
 
-  /** Picks a row of a quick pick. */
+  /** Selects a quick pick row. */
   async pick(text: string, timeout = waitLimit): Promise<void> {
     await this.find(text);
     await this.row(text).first().click({ timeout });
   }
 
-  /** Brings a row of a quick pick into view: VS Code draws no row that is out of sight, and typing leaves only those that fit. */
+  /** Brings a quick pick row into view, filtering the list if necessary. VS Code does not render off-screen rows. */
   async find(text: string): Promise<void> {
     for (let tries = 5; ; tries--) {
       try {
@@ -184,7 +186,7 @@ export class Window {
         return;
       } catch (error) {
         if (tries === 0) throw error;
-        // On a busy machine a command takes its time to ask.
+        // On a busy machine, the quick pick may not be open yet.
         await this.#quickInput.fill(text, { timeout: 2_000 }).catch(() => {});
       }
     }
@@ -194,14 +196,14 @@ export class Window {
     return this.page.locator('.quick-input-widget input[type="text"]');
   }
 
-  /** The frame in which the panel's page is, once it is there. */
+  /** Waits for the lab panel and returns its frame. */
   panel(): Promise<Frame> {
     return this.#frame('the panel', async (frame) => {
       return (await frame.title()) === 'Distributed Lab' && (await frame.locator('main').isVisible());
     });
   }
 
-  /** The frame of the Inspector, once its session is in the given phase. */
+  /** Returns the Inspector's frame once its session is in the given phase. */
   inspector(mode: 'sandbox' | 'attach', phase = 'live'): Promise<Frame> {
     return this.#frame(`the ${phase} ${mode} Inspector`, (frame) =>
       frame.locator(`main[data-mode=${mode}][data-phase=${phase}]`).isVisible(),
@@ -226,32 +228,32 @@ export class Window {
     throw new Error(`Timed out waiting for ${expression}`);
   }
 
-  /** The tab of an editor. */
+  /** Locates an editor tab. */
   tab(name: string | RegExp): Locator {
     return this.page.locator('.tabs-container .tab').filter({ hasText: name });
   }
 
   /**
-   * Clicks a lens over the code, until `taken` comes into sight: VS Code draws lenses anew whenever an extension has
-   * more to say, and a button that goes between the press and the release of the mouse hears of neither.
+   * Clicks a code lens until `expected` is visible. VS Code rerenders lenses whenever an extension updates them, and a
+   * click is lost if that happens between mouse down and mouse up.
    */
-  async lens(title: string, taken: Locator): Promise<void> {
-    await this.insist(() => this.page.locator('.codelens-decoration').getByText(title).click(), taken);
+  async lens(title: string, expected: Locator): Promise<void> {
+    await this.insist(() => this.page.locator('.codelens-decoration').getByText(title).click(), expected);
   }
 
-  /** What the status bar says of the lab that is open: its title, its scene and how that stands. */
+  /** The status bar item that shows the open lab's title, scene and status. */
   get lab(): Locator {
     return this.page.locator('.statusbar-item[id$="distributedLab.status"]');
   }
 
-  /** Words in the status bar. */
+  /** Locates text in the status bar. */
   status(text: string | RegExp): Locator {
     return this.page.locator('.statusbar-item').getByText(text);
   }
 
-  /** A line of the code in an editor, by words in it. */
-  line(words: string): Locator {
-    return this.page.locator('.editor-instance .view-line').filter({ hasText: words }).first();
+  /** Locates the first editor line that contains `snippet`. */
+  line(snippet: string): Locator {
+    return this.page.locator('.editor-instance .view-line').filter({ hasText: snippet }).first();
   }
 
   /** Saves the editor that has the focus. */
@@ -260,10 +262,10 @@ export class Window {
     await this.page.locator('.tab.active.dirty').waitFor({ state: 'detached' });
   }
 
-  /** Writes this text instead of what is in an open editor, as with the keyboard; it is not saved. */
+  /** Pastes `text` over an open editor's content without saving it. */
   async replaceText(name: string, text: string): Promise<void> {
     await this.tab(name).click();
-    // Keys that come before the focus go elsewhere.
+    // Key presses go elsewhere until the editor has the focus.
     await this.page.locator('.monaco-editor.focused').waitFor();
     await this.page.keyboard.press('Control+a');
     await this.page.evaluate(`navigator.clipboard.writeText(${JSON.stringify(text)})`);
@@ -272,8 +274,8 @@ export class Window {
   }
 
   /**
-   * Asks for completions where the cursor in the first column is until this one is among them: the language's server
-   * takes its time to start, and what opens meanwhile may take the focus.
+   * Requests completions in the first editor group until `label` appears. The language server is slow to start, and
+   * another view can steal the focus in the meantime.
    */
   async suggestion(label: string): Promise<void> {
     const row = this.page.locator('.suggest-widget .monaco-list-row').filter({ hasText: label });
@@ -289,30 +291,30 @@ export class Window {
     }
   }
 
-  /** A message at the bottom right. */
+  /** Locates a notification toast. */
   message(text: string | RegExp): Locator {
     return this.page.locator('.notifications-toasts .notification-list-item').filter({ hasText: text });
   }
 
-  /** A row of one of our trees. */
+  /** Locates a row in a sidebar tree. */
   treeRow(text: string | RegExp): Locator {
     return this.page.locator('.part.sidebar .monaco-list-row').filter({ hasText: text });
   }
 
-  /** The row of a lab, by the name that it has for a screen reader: a row that VS Code uses again keeps its old text for a moment. */
+  /** Locates a lab's row by its accessible name, because a recycled row briefly keeps its old text. */
   labRow(title: string): Locator {
     return this.page.locator(`.part.sidebar .monaco-list-row[aria-label^="${title} "]`);
   }
 
-  /** Opens our view container. */
+  /** Opens the extension's view container. */
   async openView(): Promise<void> {
     const view = this.page.locator('.part.sidebar .pane-header').filter({ hasText: /^(Labs|实验)/ });
     const flask = this.page.locator('.activitybar [aria-label^="Distributed Lab"]').first();
-    // A view that was just being opened is closed by the click.
+    // Retry because the click closes the view if it was already opening.
     await this.insist(async () => void ((await view.isVisible()) || (await flask.click())), view, 3_000);
   }
 
-  /** Presses a button of a tree's row, which is there under the pointer. A tree that is drawn anew forgets where that is. */
+  /** Clicks a tree row's inline button, which appears on hover. Repeats the hover because a refresh clears it. */
   async press(row: Locator, name: string | RegExp): Promise<void> {
     const button = row.getByRole('button', { name });
     const point = async (): Promise<void> => {
@@ -323,7 +325,7 @@ export class Window {
     await button.click();
   }
 
-  /** Scrolls a tree until a row can be seen whole: VS Code draws a few rows more than it shows. */
+  /** Scrolls a tree until a row is fully visible. VS Code renders a few more rows than it shows. */
   async #scrollTo(row: Locator): Promise<void> {
     const tree = row.locator('xpath=ancestor::*[@role="tree"]');
     const [seen, wanted] = await Promise.all([tree.boundingBox(), row.boundingBox()]);
@@ -335,29 +337,29 @@ export class Window {
     await this.page.mouse.wheel(0, below > 0 ? below : -above);
   }
 
-  /** Presses the inline button of a lab in the tree. */
+  /** Clicks a lab's Start Lab button in the tree. */
   async startFromTree(row: Locator): Promise<void> {
     await this.press(row, 'Start Lab');
   }
 
-  /** Presses the inline button of a scene in the tree. */
+  /** Clicks a scene's Run This Scene button in the tree. */
   async runFromTree(scene: string): Promise<void> {
     await this.press(this.treeRow(scene), 'Run This Scene');
   }
 
-  /** Opens the exercise of Redis lock, whatever lab was in sight: its file, the panel beside it, and 'mine' chosen. */
+  /** Opens the Redis lock exercise beside the panel with 'mine' selected, regardless of which lab is open. */
   async openExercise(): Promise<void> {
     await this.openView();
     await this.press(this.labRow('Redis lock'), 'Open Exercise');
     await this.tab('redis-lock.ts').waitFor();
   }
 
-  /** The frame of a webview that shows a text. */
+  /** Waits for a webview that shows `text` and returns its frame. */
   async frameWith(text: string): Promise<Frame> {
     return this.#frame(`a page with '${text}'`, async (frame) => frame.getByText(text).first().isVisible());
   }
 
-  /** Keeps a picture in out/screenshots. */
+  /** Saves a screenshot in out/screenshots. */
   async screenshot(name: string): Promise<void> {
     const folder = join(root, 'out', 'screenshots');
     await mkdir(folder, { recursive: true });
@@ -373,18 +375,18 @@ export class Window {
     const limit = Date.now() + waitLimit;
     for (;;) {
       const inner = this.page.frames().filter((frame) => frame.parentFrame() !== null);
-      // A frame can go while it is asked.
+      // A frame can detach while it is being queried.
       const fitting = await Promise.all(inner.map((frame) => fits(frame).catch(() => false)));
       const found = inner[fitting.indexOf(true)];
       if (found) return found;
-      if (Date.now() > limit) throw new Error(`${what} is not in sight`);
+      if (Date.now() > limit) throw new Error(`Timed out waiting for ${what}`);
       await this.page.waitForTimeout(50);
     }
   }
 }
 
-/** Chromium gives up a page while a network comes or goes, as with each container that is started meanwhile: then it goes there again. */
-async function insistOnPage(go: () => Promise<unknown>): Promise<void> {
+/** Retries a navigation that Chromium aborted because of a network change, such as a container starting. */
+async function retryNavigation(go: () => Promise<unknown>): Promise<void> {
   for (let tries = 5; ; tries--) {
     try {
       await go();

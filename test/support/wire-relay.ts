@@ -1,11 +1,14 @@
-/** A server as a program reaches it, and what the history is told meanwhile. */
+/** Captures the history events that a program's server traffic produces. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { loadWireProtocol } from '../../src/clients/load-connector.ts';
 import { Tracer } from '../../src/instrumentation/tracer.ts';
 import { openTracingRelay } from '../../src/instrumentation/wire/tracing-relay.ts';
 import type { ClientLink } from '../../src/protocol/client-messages.ts';
 
-/** What `use` does within one operation, a line for each event: 'invoke redis.get ["k"]'. @throws what `use` throws */
+/**
+ * Runs `use` as one operation and returns a line per event, such as 'invoke redis.get ["k"]'. Rethrows any error from
+ * `use`.
+ */
 export async function traced(use: (tracer: Tracer) => Promise<unknown>): Promise<string[]> {
   const lines: string[] = [];
   const tracer = new Tracer({ name: 'A', labs: '/', ordinal: 0 }, (message) => {
@@ -24,11 +27,11 @@ export async function traced(use: (tracer: Tracer) => Promise<unknown>): Promise
   return lines;
 }
 
-/** As {@link traced}, of what is sent to the link that `use` is handed. */
+/** Traces the traffic that `use` sends through a relayed link, in the same format as {@link traced}. */
 export function relayed(link: ClientLink, use: (link: ClientLink) => Promise<unknown>): Promise<string[]> {
   return traced(async (tracer) => {
     const [wire, within] = [await loadWireProtocol(link.kind), AsyncLocalStorage.snapshot()];
-    if (!wire) throw new Error(`Nobody reads ${link.kind}.`);
+    if (!wire) throw new Error(`There is no wire decoder for ${link.kind}.`);
     const port = await openTracingRelay({
       link,
       wire,

@@ -11,7 +11,10 @@ import { standInImages } from './images.ts';
 /** The default folder is pruned, which would delete the history of a failure during a long command. */
 export const historyFolder: string = join(root, 'out', 'histories');
 
-/** @param labs built-in labs, which may have additional scenes */
+/**
+ * Runs `work` in a lab session.
+ * @param labs built-in labs, which may have additional scenes
+ */
 export async function withLabs<T>(
   labs: readonly Lab[],
   work: (bench: SessionContext) => Promise<T>,

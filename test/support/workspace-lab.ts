@@ -1,24 +1,24 @@
-/** Labs of a workspace for tests: the fixture, and labs made of it. */
+/** The workspace lab fixture, and helpers that derive other labs from it. */
 import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LabFile } from '../../src/workspace-labs/schema.ts';
 
-/** A workspace with one lab, 'order-lock': the scenes of redis-lock, written as data. */
+/** A workspace with one lab, 'order-lock', which defines the `redis-lock` scenes in JSON. */
 export const fixtureWorkspace = join(import.meta.dirname, '../fixtures/workspace-lab');
 const fixtureFolder = join(fixtureWorkspace, '.distributed-lab', 'order-lock');
 
-/** The content of the fixture's file, to be changed at will. */
+/** Returns a fresh copy of the fixture's lab.json, which the caller may modify. */
 export async function fixtureFile(): Promise<LabFile> {
   return JSON.parse(await readFile(join(fixtureFolder, 'lab.json'), 'utf8')) as LabFile;
 }
 
-/** The fixture's lab with one scene only. */
+/** Returns the fixture's lab with only the given scene. */
 export async function fixtureWith(scene: string): Promise<LabFile> {
   const lab = await fixtureFile();
   return { ...lab, scenes: lab.scenes.filter(({ id }) => id === scene) };
 }
 
-/** Makes a lab with the fixture's clients and with guides that fit; returns its folder. */
+/** Writes a lab with the fixture's clients and matching guides, and returns its folder. */
 export async function writeLab(workspace: string, id: string, lab: LabFile | string): Promise<string> {
   const folder = join(workspace, '.distributed-lab', id);
   await mkdir(folder, { recursive: true });

@@ -1,4 +1,4 @@
-/** A client that writes to Redis about 33 times a second for `ttl` ms: with the server's own word, 100 events a second. */
+/** Writes to Redis about 33 times per second for `ttl` ms. That is 100 events per second, including state changes. */
 import type { LockFactory } from '../../../src/learner-api/api.ts';
 
 const lock: LockFactory = ({ redis, name, pause }) => ({

@@ -1,4 +1,4 @@
-/** A lab for measurements: ten clients that make a thousand events a second together. */
+/** A benchmark lab whose ten clients produce a total of 1,000 events per second. */
 import type { Lab } from '../../../src/course/lab.ts';
 import { clients } from '../../../src/engine/processes/process-spec.ts';
 import type { Stage } from '../../../src/engine/stage/stage.ts';
@@ -6,15 +6,15 @@ import type { LabInfo } from '../../../src/protocol/catalogue.ts';
 import { text } from '../../../src/protocol/text.ts';
 
 const names = ['A', 'B', 'C', 'D', 'E', 'F', 'G', 'H', 'I', 'J'];
-const words = text('busy', '繁忙');
-/** How long the clients write, ms; below what a scene waits for one event. */
+const label = text('busy', '繁忙');
+/** How long the clients write, in milliseconds. Must be shorter than a scene's timeout for a single event. */
 const length = 12_000;
 
 export const busy: Lab = {
   id: 'busy',
   track: 'locks',
   services: [{ id: 'redis', kind: 'redis' }],
-  clients: [{ id: 'naive', title: words, file: '../../test/support/busy/client.ts' }],
+  clients: [{ id: 'naive', title: label, file: '../../test/support/busy/client.ts' }],
   exercise: { file: '', solution: '' },
   scenes: [
     {
@@ -25,7 +25,7 @@ export const busy: Lab = {
       async run({ clients }: Stage) {
         await Promise.all(clients.map((client) => client.invoke('acquire', 'busy', length).ok()));
       },
-      check: () => ({ outcome: 'holds', name: 'held-by-one', sentence: words, operations: [] }),
+      check: () => ({ outcome: 'holds', name: 'held-by-one', sentence: label, operations: [] }),
     },
   ],
 };
@@ -33,10 +33,10 @@ export const busy: Lab = {
 export const busyInfo: LabInfo = {
   id: busy.id,
   track: busy.track,
-  title: words,
-  summary: words,
+  title: label,
+  summary: label,
   services: [...busy.services],
-  scenes: [{ id: 'busy', title: words, text: words, processes: names }],
-  clients: [{ id: 'naive', title: words, file: 'busy/client.ts' }],
-  exercise: { file: '', solution: '', text: words, hints: [] },
+  scenes: [{ id: 'busy', title: label, text: label, processes: names }],
+  clients: [{ id: 'naive', title: label, file: 'busy/client.ts' }],
+  exercise: { file: '', solution: '', text: label, hints: [] },
 };

@@ -1,4 +1,4 @@
-/** What somebody writes who has installed the package: usage: app.ts <address of a Redis> <history of a run> */
+/** A sample application that depends on the package. Usage: app.ts <Redis address> <history file> */
 
 import type { LockFactory } from 'distributed-lab';
 import { judgeExclusion } from 'distributed-lab/checkers';

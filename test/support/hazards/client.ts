@@ -1,11 +1,11 @@
-/** A client that does what hostile or broken code does, by the key that it is asked to acquire. */
+/** A client that simulates hostile or broken code. The key passed to `acquire` selects its behavior. */
 import { constants, setPriority } from 'node:os';
 import type { RedisTools, WritingLockFactory } from '../../../src/learner-api/api.ts';
 
 const lock: WritingLockFactory<RedisTools> = ({ redis, name }) => ({
   async acquire(key, ttl) {
     if (key === 'endless-loop') {
-      // It has what time the other tests leave.
+      // Lower the priority so that the loop does not starve other tests.
       setPriority(constants.priority.PRIORITY_LOW);
       for (;;);
     }

@@ -1,6 +1,6 @@
 /**
- * Stands where the extension host stands: forks the lab process, has it run the scene of ten clients on the settings of
- * its argument, and tells its parent the process id of the lab process and when the scene is in full swing. Then it waits to be killed.
+ * A stand-in for the extension host. Forks the lab process and runs the ten-client scene with the settings in its first
+ * argument. Reports the lab process's PID and the scene's readiness to its parent, then waits to be killed.
  */
 import { fork } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** A lab for the tests of the engine: ten clients, three of them in an endless loop, three frozen, and a scene that never ends. */
+/** A lab for engine tests. Its scene never ends, and three of its ten clients loop forever while three are frozen. */
 import type { Lab } from '../../../src/course/lab.ts';
 import { clients } from '../../../src/engine/processes/process-spec.ts';
 import type { Stage } from '../../../src/engine/stage/stage.ts';
@@ -6,7 +6,7 @@ import type { LabInfo } from '../../../src/protocol/catalogue.ts';
 import { text } from '../../../src/protocol/text.ts';
 
 const names = ['C0', 'C1', 'C2', 'C3', 'C4', 'C5', 'C6', 'C7', 'C8', 'C9'] as const;
-const words = text('hazards', '险情');
+const label = text('hazards', '险情');
 
 export const hazards: Lab = {
   id: 'hazards',
@@ -16,7 +16,7 @@ export const hazards: Lab = {
     { id: 'zookeeper', kind: 'zookeeper' },
     { id: 'postgres', kind: 'postgres' },
   ],
-  clients: [{ id: 'naive', title: words, file: '../../test/support/hazards/client.ts' }],
+  clients: [{ id: 'naive', title: label, file: '../../test/support/hazards/client.ts' }],
   exercise: { file: '', solution: '' },
   scenes: [
     {
@@ -29,12 +29,12 @@ export const hazards: Lab = {
         await Promise.all(stage.clients.map((client) => client.invoke('acquire', 'warm', 60_000).ok()));
         for (const client of stage.clients.slice(0, 3)) client.invoke('acquire', 'endless-loop', 1);
         for (const name of names.slice(3, 6)) await stage.fault('freeze', name);
-        // The server's own word tells the test that all of it is so.
+        // The state event for this key signals to the test that the setup is complete.
         await stage.client('C9').invoke('acquire', 'ready', 60_000).ok();
-        // To the end of the run, which comes with the death of a process.
+        // Wait until the run is aborted, which happens when the test kills a process.
         await new Promise((resolve) => stage.signal.addEventListener('abort', resolve));
       },
-      check: () => ({ outcome: 'holds', name: 'held-by-one', sentence: words, operations: [] }),
+      check: () => ({ outcome: 'holds', name: 'held-by-one', sentence: label, operations: [] }),
     },
   ],
 };
@@ -42,10 +42,10 @@ export const hazards: Lab = {
 export const hazardsInfo: LabInfo = {
   id: hazards.id,
   track: hazards.track,
-  title: words,
-  summary: words,
+  title: label,
+  summary: label,
   services: [...hazards.services],
-  scenes: [{ id: 'ten-clients', title: words, text: words, processes: [...names] }],
-  clients: [{ id: 'naive', title: words, file: 'hazards/client.ts' }],
-  exercise: { file: '', solution: '', text: words, hints: [] },
+  scenes: [{ id: 'ten-clients', title: label, text: label, processes: [...names] }],
+  clients: [{ id: 'naive', title: label, file: 'hazards/client.ts' }],
+  exercise: { file: '', solution: '', text: label, hints: [] },
 };

@@ -1,4 +1,4 @@
-/** A small lab of services: money moves from one bank to the other. */
+/** A small service lab that transfers money between two banks. */
 import type { Lab, Scene } from '../../../src/course/lab.ts';
 import type { LabSearch } from '../../../src/course/lab-search.ts';
 import type { LabSession } from '../../../src/course/session/lab-session.ts';
@@ -11,10 +11,10 @@ import { testLabSession } from '../lab-session.ts';
 import { redisLockInfo } from '../panel-views.ts';
 
 const never = new AbortController().signal;
-const words = text('transfer', '转账');
+const label = text('transfer', '转账');
 const file = '../../test/support/transfer/parts.ts';
 
-/** What each bank has at first, cents. */
+/** Each bank's initial balance in cents. */
 export const balance = 10_000;
 
 const content = `
@@ -25,7 +25,7 @@ const content = `
 
 const bankOperations = ['change', 'balance', 'wait', 'chatter'];
 
-/** The processes of a transfer; its mover is what the learner would write. */
+/** The bank processes. The `mover` below stands in for the learner's code. */
 export const banks = [
   part('north', { part: 'bank', file, operations: bankOperations, reaches: ['north-db'] }),
   part('south', { part: 'bank', file, operations: bankOperations, reaches: ['south-db'] }),
@@ -33,7 +33,7 @@ export const banks = [
 
 export const mover = part('mover', { operations: ['transfer'], calls: ['north', 'south'] });
 
-/** A scene of the lab. */
+/** Creates a scene whose checker always passes. */
 export function sceneOf(id: string, run: Scene['run'], processes: Scene['processes'] = banks): Scene {
   return {
     id,
@@ -41,11 +41,11 @@ export function sceneOf(id: string, run: Scene['run'], processes: Scene['process
     watch: ['account', 'change'],
     expect: {},
     run,
-    check: () => ({ outcome: 'holds', name: 'money-conserved', sentence: words, operations: [] }),
+    check: () => ({ outcome: 'holds', name: 'money-conserved', sentence: label, operations: [] }),
   };
 }
 
-/** A lab with these scenes, open on a runtime. The caller closes it. */
+/** Opens a lab with the given scenes on a runtime. The caller must close the session. */
 export async function openTransfers(
   scenes: readonly Scene[],
   runtime: string,
@@ -55,7 +55,7 @@ export async function openTransfers(
     id: 'transfer',
     track: 'transactions',
     services: ['north-db', 'south-db'].map((id) => ({ id, kind: 'postgres', content })),
-    clients: [{ id: 'naive', title: words, file }],
+    clients: [{ id: 'naive', title: label, file }],
     exercise: { file, solution: file },
     scenes,
     ...(search ? { search } : {}),
@@ -66,7 +66,7 @@ export async function openTransfers(
   return session;
 }
 
-/** Plays a scene of the lab: its verdict, and what happened, sorted by time. */
+/** Runs a scene and returns its verdict, header and events, with the events sorted by time. */
 export async function played(
   session: LabSession,
   { id }: Scene,

@@ -1,4 +1,4 @@
-/** Two banks with a database each, and who moves money between them: without any care, for faults to show. */
+/** Two banks with separate databases, and a transfer service that omits error handling so that faults are visible. */
 import type { PartTools, ServiceTools } from '../../../src/learner-api/api.ts';
 
 interface Amount {

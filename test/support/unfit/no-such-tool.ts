@@ -1,6 +1,6 @@
 import type { LockFactory, ZooKeeperTools } from 'distributed-lab';
 
-/** A lock for another lab: whatever goes wrong is tried again. */
+/** A lock written for a different lab. It retries after any error. */
 const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, pause }) => ({
   async acquire(key) {
     for (;;) {

@@ -10,19 +10,19 @@ describe('axe', () => {
   const open = onePanel();
 
   for (const [name, view] of Object.entries({
-    'a run that broke': viewOf(wrongRelease('naive')),
-    'a run that held': viewOf(lostReply()),
-    'a run of services': viewOf(recorded('saga/naive/late-refusal')),
+    'a failed run': viewOf(wrongRelease('naive')),
+    'a passing run': viewOf(lostReply()),
+    'a run with services': viewOf(recorded('saga/naive/late-refusal')),
     'a lab that has not been run': viewOf(undefined),
   })) {
-    it(`finds nothing wrong with ${name}`, async () => {
+    it(`finds no violations in ${name}`, async () => {
       const panel = await open();
       await panel.snapshot(view);
       assert.deepEqual(await findingsOf(panel.page), []);
     });
   }
 
-  it('is heard where something is wrong', async () => {
+  it('reports a button that has no accessible name', async () => {
     const { page } = await open();
     await page.evaluate(`document.querySelector('main').append(document.createElement('button'))`);
     assert.match((await findingsOf(page)).join(), /^button-name/);

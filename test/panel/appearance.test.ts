@@ -18,7 +18,7 @@ const results: View['results'] = [
 
 const themes = ['dark', 'light', 'high-contrast', 'high-contrast-light', 'dark-2026', 'light-2026'] as const;
 
-describe('the look of the panel', () => {
+describe("the panel's appearance", () => {
   const open = onePanel();
 
   const broken = viewOf(wrongRelease('naive'), { results });
@@ -31,7 +31,7 @@ describe('the look of the panel', () => {
     outcome: 'aborted',
     reason: 'cancelled',
     expected: false,
-    sentence: text('The scene was stopped before its end.', '场景在结束前被停止。'),
+    sentence: text('The run was stopped before it finished.', '场景在结束前被停止。'),
     operations: [],
   };
   const services = (state: 'starting' | 'failed'): View['services'] => readyRedis.map((one) => ({ ...one, state }));
@@ -49,50 +49,50 @@ describe('the look of the panel', () => {
     empty: viewOf(undefined, { lab: null, phase: 'closed', services: [] }),
   };
   for (const [name, view] of Object.entries(views)) {
-    it(`fits its width: ${name}`, async () => {
+    it(`fits the panel width: ${name}`, async () => {
       const panel = await open();
       await panel.snapshot(view, view.phase === 'running' ? 1700 * ms : -1);
       await assertFits(panel, name);
     });
   }
 
-  it('has enough contrast for its words in every theme', async () => {
+  it('has enough text contrast in every theme', async () => {
     const panel = await open();
     await panel.snapshot(broken);
     await assertReadable(panel, themes);
   });
 
-  it('tells how long a client was frozen, and not how long it had stopped to be struck', async () => {
-    const tape = new HistoryBuilder('wrong-release', 'naive', ['A']);
-    tape.acquire('A', 100, 110, 'a', 600);
-    tape.fault('stop', 'A', 250, 260);
-    tape.fault('freeze', 'A', 255, 645);
-    tape.release('A', 2000, 'redis.del', 0, 'a');
+  it('shows how long a client was frozen, excluding its wait at the crash point', async () => {
+    const builder = new HistoryBuilder('wrong-release', 'naive', ['A']);
+    builder.acquire('A', 100, 110, 'a', 600);
+    builder.fault('stop', 'A', 250, 260);
+    builder.fault('freeze', 'A', 255, 645);
+    builder.release('A', 2000, 'redis.del', 0, 'a');
     const panel = await open();
-    await panel.snapshot(viewOf(tape.history()));
+    await panel.snapshot(viewOf(builder.history()));
     const labels = panel.page.locator('svg .frozen-text');
     await labels.first().waitFor();
     assert.deepEqual(await labels.allTextContents(), [`${en.frozen} 390 ms`]);
   });
 
-  it('speaks Chinese throughout', async () => {
+  it('is fully translated into Chinese', async () => {
     const panel = await open({ language: 'zh-cn' });
     await panel.snapshot(broken);
-    const words = await panel.page.locator('body').innerText();
-    for (const said of [
+    const content = await panel.page.locator('body').innerText();
+    for (const expected of [
       '误删别人的锁',
       '运行场景',
       '朴素写法',
-      '客户端以为',
+      '客户端视角',
       'Redis 实际状态',
       '同时持有',
       '这正是本实验要展示的',
       'A 卡住不动',
     ]) {
-      assert.ok(words.includes(said), `${said} in:\n${words}`);
+      assert.ok(content.includes(expected), `${expected} in:\n${content}`);
     }
-    // What is left in Latin letters are names, code and units.
-    const latin = words.match(/[A-Za-z]{3,}/g) ?? [];
+    // Only names, code and units may remain in Latin script.
+    const latin = content.match(/[A-Za-z]{3,}/g) ?? [];
     const names =
       /^(Redis|redis|GC|DEL|SET|EVAL|lock|order|naive|ts|containers|Redisson|redsync|redislock|redlock|semaphore)$/;
     assert.deepEqual(
@@ -101,17 +101,17 @@ describe('the look of the panel', () => {
     );
   });
 
-  it('shows outcomes by sign and word, not by colour alone', async () => {
+  it('shows outcomes with a labeled icon, not by color alone', async () => {
     const panel = await open();
     const signs: string[] = [];
     for (const view of [broken, viewOf(wrongRelease('reference')), viewOf(crash())]) {
       await panel.snapshot(view);
       signs.push((await panel.page.locator('.verdict .sign').getAttribute('aria-label')) ?? '');
     }
-    assert.deepEqual(signs, ['It broke', 'It held', 'It held']);
+    assert.deepEqual(signs, ['Failed', 'Passed', 'Passed']);
   });
 
-  it('keeps a number on one line with its unit, however narrow the verdict is', async () => {
+  it('keeps a number and its unit on one line, however narrow the verdict is', async () => {
     const panel = await open();
     await panel.snapshot(broken);
     const lines = await panel.page.evaluate(`(() => {
@@ -125,10 +125,10 @@ describe('the look of the panel', () => {
     assert.equal(lines, 1);
   });
 
-  it('does not move by itself for those who want no motion', async () => {
+  it('disables animations when the user prefers reduced motion', async () => {
     const panel = await open({ reducedMotion: true });
     await panel.snapshot(viewOf({ header, events: half }, { phase: 'running' }), 900 * ms);
-    // The axis is at its new end with the first frame that needs it, not on its way there.
+    // The axis jumps to its new end in a single frame instead of animating.
     await panel.batch([{ type: 'events', events: [] }], 16_000 * ms);
     const last = await panel.page.locator('.tick').last().textContent();
     const moving = await panel.page.evaluate<string>(
@@ -140,15 +140,15 @@ describe('the look of the panel', () => {
     assert.equal(await panel.page.locator('vscode-progress-ring').isVisible(), false);
   });
 
-  it('says that runs go on out of sight, and does not wait for clients meanwhile', async () => {
+  it('reports background runs instead of showing a spinner for starting clients', async () => {
     const panel = await open();
-    const told = async (): Promise<[string, number]> => [
+    const idleState = async (): Promise<[string, number]> => [
       await panel.page.locator('.idle p').innerText(),
       await panel.page.locator('vscode-progress-ring').count(),
     ];
     await panel.snapshot(viewOf(undefined, { phase: 'running' }));
-    assert.deepEqual(await told(), [en.waitingForEvents, 1]);
+    assert.deepEqual(await idleState(), [en.waitingForEvents, 1]);
     await panel.batch([{ type: 'standing', standing: { aside: true } }]);
-    assert.deepEqual(await told(), [en.runningAside, 0]);
+    assert.deepEqual(await idleState(), [en.runningAside, 0]);
   });
 });

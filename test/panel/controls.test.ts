@@ -8,7 +8,7 @@ import { onePanel } from './panel-fixture.ts';
 
 const ms = 1e6;
 
-describe('the controls of the panel', () => {
+describe("the panel's controls", () => {
   const open = onePanel();
   let panel: PanelUnderTest;
   const run = wrongRelease('naive');
@@ -20,7 +20,7 @@ describe('the controls of the panel', () => {
   const press = (name: string): Promise<void> => panel.page.getByRole('button', { name, exact: true }).click();
   const time = (): Promise<string | null> => panel.page.locator('.playhead text').textContent();
 
-  it('ask the host for what they say', async () => {
+  it('post the matching messages to the host', async () => {
     await panel.snapshot(viewOf(run));
     await press('Run scene');
     await press('Reset');
@@ -40,9 +40,9 @@ describe('the controls of the panel', () => {
     ]);
   });
 
-  it('offer the libraries of the lab, and a way back for the keyboard', async () => {
+  it("offer the lab's libraries, and keep the other clients reachable by keyboard", async () => {
     await panel.snapshot(viewOf(run));
-    const library = panel.page.getByRole('combobox', { name: 'How does a real library do?' });
+    const library = panel.page.getByRole('combobox', { name: 'Run this scene with a third-party library' });
     await library.selectOption({ label: 'Redisson' });
     assert.deepEqual(await panel.posted(), [{ type: 'choose', client: 'redisson' }]);
     await panel.batch([{ type: 'standing', standing: { client: 'redisson' } }]);
@@ -52,7 +52,7 @@ describe('the controls of the panel', () => {
     assert.equal(await library.inputValue(), '');
   });
 
-  it('lead on to the learner’s own code after the last scene', async () => {
+  it('offer the learner’s code after the last scene', async () => {
     await panel.snapshot(viewOf(undefined, { scene: 'lost-reply' }));
     await press('Your code');
     assert.deepEqual(await panel.posted(), [{ type: 'choose', client: 'mine' }]);
@@ -60,7 +60,7 @@ describe('the controls of the panel', () => {
     assert.equal(await panel.page.locator('.next').count(), 0);
   });
 
-  it('choose the client by the arrow keys too, and not the one that is chosen', async () => {
+  it('select a client with the arrow keys, and ignore a click on the selected client', async () => {
     await panel.snapshot(viewOf(run));
     await panel.page.getByRole('radio', { name: 'naive' }).click();
     await panel.page.keyboard.press('ArrowRight');
@@ -68,7 +68,7 @@ describe('the controls of the panel', () => {
     assert.equal(await panel.page.evaluate('document.activeElement.textContent'), 'reference');
   });
 
-  it('stop a run, and change nothing else while it is under way', async () => {
+  it('can stop a run, but cannot reset or switch scenes or clients during it', async () => {
     await panel.snapshot(viewOf({ ...run, events: run.events.slice(0, 40) }, { phase: 'running' }), 600 * ms);
     for (const name of ['Reset', 'Next scene']) {
       assert.ok(await panel.page.getByRole('button', { name, exact: true }).isDisabled(), name);
@@ -80,11 +80,11 @@ describe('the controls of the panel', () => {
     assert.ok(await panel.page.getByRole('button', { name: 'Stopping' }).isDisabled());
   });
 
-  it('place faults while a run is under way, and undo them', async () => {
+  it('inject and heal faults during a run', async () => {
     const quiet = run.events.filter((event) => event.time < 110 * ms);
     await panel.snapshot(viewOf({ ...run, events: quiet }, { phase: 'running' }), 110 * ms);
     await press('Freeze A');
-    await press('Cut the link of B');
+    await press('Cut B’s links');
     await press('Kill C');
     const placed = { type: 'fault', index: 900, time: 120 * ms, phase: 'begin', by: 'learner' } as const;
     const events: HistoryEvent[] = [
@@ -93,8 +93,8 @@ describe('the controls of the panel', () => {
       { type: 'life', index: 901, time: 121 * ms, of: 'C', phase: 'exit', reason: 'SIGKILL' },
     ];
     await panel.batch([{ type: 'events', events }], 130 * ms);
-    await press('Thaw A');
-    await press('Heal the link of B');
+    await press('Resume A');
+    await press('Heal B’s links');
     assert.ok(await panel.page.getByRole('button', { name: 'Freeze C' }).isDisabled());
     assert.deepEqual(await panel.posted(), [
       { type: 'fault', fault: 'freeze', target: 'A', on: true },
@@ -103,21 +103,21 @@ describe('the controls of the panel', () => {
       { type: 'fault', fault: 'freeze', target: 'A', on: false },
       { type: 'fault', fault: 'cut', target: 'B>redis', on: false },
     ]);
-    // The run's clock goes on meanwhile, so that A's lease may have run out as well.
+    // The run's clock keeps advancing, so ignore any note that A's lease has expired.
     assert.deepEqual(await panel.page.locator('.client .note:not(.bad)').allTextContents(), ['frozen', 'link cut']);
   });
 
-  it('place no fault when no run is under way', async () => {
+  it('disable fault injection when no run is in progress', async () => {
     await panel.snapshot(viewOf(run));
     await panel.unfold('At this moment');
-    for (const name of ['Freeze A', 'Cut the link of A', 'Kill A']) {
+    for (const name of ['Freeze A', 'Cut A’s links', 'Kill A']) {
       assert.ok(await panel.page.getByRole('button', { name }).isDisabled(), name);
     }
   });
 
-  it('move through the run by the keyboard alone', async () => {
+  it('move the playhead with the keyboard', async () => {
     await panel.snapshot(viewOf(run));
-    const slider = panel.page.getByRole('slider', { name: 'Moment of the run' });
+    const slider = panel.page.getByRole('slider', { name: 'Playhead' });
     await slider.focus();
     const keys: readonly (readonly [key: string, time: string])[] = [
       ['Home', '0.000 s'],
@@ -136,14 +136,14 @@ describe('the controls of the panel', () => {
     assert.match((await slider.getAttribute('aria-valuetext')) ?? '', /^2\.842 s, C: done/);
   });
 
-  it('play the run, pause it, and slow it down', async () => {
+  it('start, pause and slow down playback', async () => {
     await panel.snapshot(viewOf(oneAtATime()));
-    await press('Speed of replay: 1×');
-    await press('Speed of replay: 0.5×');
+    await press('Playback speed: 1×');
+    await press('Playback speed: 0.5×');
     const slider = panel.page.getByRole('slider');
     await slider.focus();
     await panel.page.keyboard.press('Space');
-    // It goes on from where the story begins.
+    // Playback starts at the first step.
     const seconds = `Number.parseFloat(document.querySelector('.playhead text').textContent)`;
     await panel.until(`${seconds} > 0.05 && ${seconds} < 1.4`);
     await press('Pause');
@@ -155,15 +155,15 @@ describe('the controls of the panel', () => {
     await press('Next event');
     await panel.until(`document.querySelector('[role=slider]').getAttribute('aria-valuetext') !== '${moment}'`);
     await press('Previous event');
-    // After the slowest comes the first again, which the next test begins with.
-    await press('Speed of replay: 0.25×');
-    await press('Speed of replay: 0.1×');
+    // Cycle past the slowest speed to restore the default for the next test.
+    await press('Playback speed: 0.25×');
+    await press('Playback speed: 0.1×');
     await press('Play');
     await panel.playheadAt('1.430 s');
     await panel.page.getByRole('button', { name: 'Play', exact: true }).waitFor();
   });
 
-  it('move the playhead by dragging, and back to a moment of the story', async () => {
+  it('move the playhead by dragging or by clicking a step', async () => {
     await panel.snapshot(viewOf(run));
     const box = await panel.page.locator('.scrubber .track').boundingBox();
     assert.ok(box);
@@ -175,12 +175,12 @@ describe('the controls of the panel', () => {
     await panel.until(
       `Math.abs(Number.parseFloat(document.querySelector('.playhead text').textContent) - 1.446) < 0.03`,
     );
-    await panel.page.getByRole('button', { name: 'C gets the lock as well, beside B' }).click();
+    await panel.page.getByRole('button', { name: 'C acquires the lock while it is still held by B' }).click();
     await panel.playheadAt('1.948 s');
     assert.deepEqual(await panel.posted(), []);
   });
 
-  it('open the line of a command: by its mark, from the verdict, by the keyboard', async () => {
+  it("open a command's source line from the timeline, the verdict or the keyboard", async () => {
     await panel.snapshot(viewOf(run));
     const line = { file: 'redis-lock/naive.ts', line: 18 };
     await panel.page.locator('.lane .guilty-text').first().click();
@@ -200,18 +200,18 @@ describe('the controls of the panel', () => {
     ]);
   });
 
-  it('tell the facts of what the pointer rests on, and no longer', async () => {
+  it('show a tooltip only while the pointer is over an item', async () => {
     await panel.snapshot(viewOf(run));
     await panel.page.locator('.hold').first().hover();
     const tooltip = panel.page.getByRole('tooltip');
-    assert.match((await tooltip.textContent()) ?? '', /A: holds.*beyond its lease\s*324 ms.*Open naive\.ts:9/s);
+    assert.match((await tooltip.textContent()) ?? '', /A: holding.*past expiration\s*324 ms.*Open naive\.ts:9/s);
     const box = await tooltip.boundingBox();
-    assert.ok(box && box.x >= 0 && box.x + box.width <= 640, 'it is inside the panel');
+    assert.ok(box && box.x >= 0 && box.x + box.width <= 640, 'the tooltip should be inside the panel');
     await panel.page.mouse.move(5, 5);
     await tooltip.waitFor({ state: 'detached' });
   });
 
-  it('all have a name', async () => {
+  it('all have accessible names', async () => {
     const views = [
       viewOf(run),
       viewOf(undefined),
@@ -229,7 +229,7 @@ describe('the controls of the panel', () => {
     }
   });
 
-  it('can all be reached by the Tab key, in the order in which they stand', async () => {
+  it('are reachable with the Tab key in visual order', async () => {
     await panel.snapshot(viewOf(run));
     const reached: string[] = [];
     for (let i = 0; i < 20; i++) {
@@ -245,19 +245,19 @@ describe('the controls of the panel', () => {
       'Guide',
       'Reset',
       'Next scene',
-      'Show the whole text',
+      'Show the full description',
       'Run scene',
       'naive',
-      'How does a real library do?',
+      'Run this scene with a third-party library',
     ];
     const then = [
       'Open naive.ts:18',
-      '1A stands still',
-      'Moment of the run',
+      '1A freezes',
+      'Playhead',
       'Previous event',
       'Play',
       'Next event',
-      'Speed of replay',
+      'Playback speed',
     ];
     assert.deepEqual(
       [...order, ...then].map((name) => reached.findIndex((r) => r.startsWith(name))),

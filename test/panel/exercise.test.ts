@@ -8,12 +8,15 @@ import { wrongRelease } from '../support/redis-lock-histories.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const hints = [
-  text('`DEL` removes whatever is there. Say whose lock you mean.', '`DEL` 有什么删什么。说清楚要放的是哪一把。'),
+  text(
+    '`DEL` removes the key no matter who set it. Check the owner first.',
+    '`DEL` 不管 key 是谁设置的都会删除。请先检查持有者。',
+  ),
   text(
     'A token, and **one** script:\n\n```ts\nconst token = randomBytes(20).toString("hex");\n\nawait redis.eval(script, 1, key, token); // <b>1</b>\n```\n\n`release` returns it.',
     '一个 token，加**一段**脚本：\n\n```ts\nconst token = randomBytes(20).toString("hex");\n```\n\n返回它的结果。',
   ),
-  text('Ask before you try again. <img src=x onerror=alert(1)>', '重试之前先问一句。'),
+  text('Check the key before you retry. <img src=x onerror=alert(1)>', '重试之前先检查 key。'),
 ];
 const lab: LabInfo = { ...redisLockInfo, exercise: { ...redisLockInfo.exercise, hints } };
 const results: View['results'] = [
@@ -29,7 +32,7 @@ const progress = { type: 'exercise', lab: 'redis-lock', scenes: {}, hints: 0, so
 describe('the exercise in the panel', () => {
   const open = onePanel();
 
-  it('is there when the own code is chosen, beside ours, and only then', async () => {
+  it("appears only when the learner's code is selected", async () => {
     const shown = await open();
     const { page } = shown;
     await shown.snapshot(viewOf(run, { lab }));
@@ -38,10 +41,10 @@ describe('the exercise in the panel', () => {
     await page.getByRole('radio', { name: 'mine' }).click();
     assert.deepEqual(await shown.posted(), [{ type: 'choose', client: 'mine' }]);
     await shown.batch([{ type: 'standing', standing: { client: 'mine' } }]);
-    assert.match(await page.locator('.exercise .prose').innerText(), /all four scenes hold/);
+    assert.match(await page.locator('.exercise .prose').innerText(), /all four scenes pass/);
   });
 
-  it('asks the host for what its buttons say', async () => {
+  it('posts the matching action for each button', async () => {
     const shown = await open();
     await shown.snapshot(mine);
     for (const name of ['Break my code', 'Open file', 'Hint', 'Solution', 'Mark as done']) {
@@ -53,16 +56,16 @@ describe('the exercise in the panel', () => {
     );
   });
 
-  it('says of each scene how it went: this time, else from before, else nothing', async () => {
+  it("shows each scene's latest result, falling back to the saved progress", async () => {
     const shown = await open();
     await shown.snapshot(mine);
     const states = (): Promise<string[]> =>
       shown.page
         .locator('.passes .sign')
         .evaluateAll((signs) => signs.map((sign) => sign.getAttribute('aria-label') ?? ''));
-    assert.deepEqual(await states(), ['held', 'broken', 'not run yet', 'not run yet', 'not run yet']);
+    assert.deepEqual(await states(), ['passed', 'failed', 'not run yet', 'not run yet', 'not run yet']);
     await shown.send({ ...progress, scenes: { 'wrong-release': 'passed', crash: 'passed', 'lost-reply': 'marked' } });
-    assert.deepEqual(await states(), ['held', 'broken', 'has held before', 'marked as done', 'not run yet']);
+    assert.deepEqual(await states(), ['passed', 'failed', 'passed earlier', 'marked as done', 'not run yet']);
     assert.equal(await shown.page.locator('.all-hold').count(), 0);
     const passed = (scene: string): View['results'][number] => {
       return { scene, client: 'mine', outcome: 'holds', expected: true };
@@ -70,23 +73,23 @@ describe('the exercise in the panel', () => {
     const all = lab.scenes.map(({ id }) => passed(id));
     await shown.batch([{ type: 'standing', standing: { results: all } }]);
     const next = shown.page.locator('.all-hold');
-    assert.match(await next.innerText(), /every scene\. Now try it at every place/);
+    assert.match(await next.innerText(), /every scene\. Next, test it with faults injected/);
     await shown.send({ ...progress, places: true });
-    assert.equal((await states()).at(-1), 'has held before');
+    assert.equal((await states()).at(-1), 'passed earlier');
     assert.match(await next.innerText(), /every scene\.$/);
     await shown.posted();
     await shown.page.getByRole('button', { name: 'Next lab' }).click();
     assert.deepEqual(await shown.posted(), [{ type: 'exercise', action: 'next' }]);
   });
 
-  it('ignores what is said of another lab', async () => {
+  it('ignores progress for another lab', async () => {
     const shown = await open();
     await shown.snapshot(mine);
     await shown.send({ ...progress, lab: 'other', hints: 2 });
     assert.equal(await shown.page.locator('.hints li').count(), 0);
   });
 
-  it('shows the hints that were asked for, with their code, and as text whatever is in them', async () => {
+  it('shows the requested hints with their code blocks, and escapes HTML in them', async () => {
     const shown = await open();
     await shown.snapshot(mine);
     await shown.send({ ...progress, hints: 1 });
@@ -104,17 +107,17 @@ describe('the exercise in the panel', () => {
     assert.ok(await shown.page.getByRole('button', { name: 'Solution' }).isEnabled());
   });
 
-  it('takes a mark back, and has nothing to mark where the scene has passed', async () => {
+  it('can mark a scene as not done, and disables marking once the scene has passed', async () => {
     const shown = await open();
     await shown.snapshot(mine);
     await shown.send({ ...progress, scenes: { 'wrong-release': 'marked' } });
-    await shown.page.getByRole('button', { name: 'Take mark back' }).click();
+    await shown.page.getByRole('button', { name: 'Mark as not done' }).click();
     assert.deepEqual(await shown.posted(), [{ type: 'exercise', action: 'done' }]);
     await shown.send({ ...progress, scenes: { 'wrong-release': 'passed' } });
     assert.ok(await shown.page.getByRole('button', { name: 'Mark as done' }).isDisabled());
   });
 
-  it('can be reached by the Tab key, and all of it has a name', async () => {
+  it('is reachable with the Tab key and has accessible names', async () => {
     const shown = await open();
     await shown.snapshot(mine);
     await shown.send({ ...progress, hints: 2 });
@@ -131,11 +134,11 @@ describe('the exercise in the panel', () => {
       [...places].sort((a, b) => a - b),
     );
     const tree = await shown.page.locator('.exercise').ariaSnapshot();
-    assert.match(tree, /list "Scenes with your code"/);
+    assert.match(tree, /list "Scene results for your code"/);
     assert.doesNotMatch(tree, /- (button|img|list)( \[[^\]]*\])*$/m);
   });
 
-  it('fits its width, and can be read in every theme', async () => {
+  it('fits the panel width and is readable in every theme', async () => {
     const shown = await open();
     await shown.snapshot(mine);
     await shown.send({ ...progress, scenes: { crash: 'marked' }, hints: 2 });

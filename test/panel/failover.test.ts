@@ -1,4 +1,4 @@
-/** A pair of Redis and the store that their lock protects, in the panel: drawn from a recorded run in which the lock is lost. */
+/** Tests the replication and store cards with a recorded Redis failover that loses the lock. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
@@ -15,7 +15,7 @@ const { history } = parseHistory(readFileSync('test/fixtures/redis-failover-ackn
 describe('a failover in the panel', () => {
   const open = onePanel();
 
-  /** The run at a moment: stopped there, so that it stands still, or under way. */
+  /** Shows the run up to `time` in milliseconds, either stopped there or still running. */
   async function at(time: number, phase: 'ready' | 'running' = 'ready'): Promise<PanelUnderTest> {
     const panel = await open({ height: 1100 });
     const events = history.events.filter((event) => event.time <= time * ms && event.type !== 'verdict');
@@ -27,53 +27,53 @@ describe('a failover in the panel', () => {
   const members = (of: PanelUnderTest): Promise<string[]> => of.page.locator('.member').allInnerTexts();
   const writes = (of: PanelUnderTest): Promise<string[]> => of.page.locator('.write').allInnerTexts();
 
-  it('shows who leads, and by how much the other is behind', async () => {
-    const words = await members(await at(85));
-    assert.match(words[0] ?? '', /^primary\s+primary\s/);
-    assert.match(words[1] ?? '', /^replica\s+down\s+cut off from the others\s+207 bytes behind/);
+  it("shows the primary and the replica's lag", async () => {
+    const lines = await members(await at(85));
+    assert.match(lines[0] ?? '', /^primary\s+primary\s/);
+    assert.match(lines[1] ?? '', /^replica\s+down\s+partitioned\s+207 bytes behind/);
   });
 
   it('shows the promotion, and that the primary is down', async () => {
-    const words = await members(await at(140));
-    assert.match(words[0] ?? '', /^primary\s+down/);
-    assert.match(words[1] ?? '', /^replica\s+primary\s+cut off from the others\s+promoted at 0\.122 s/);
+    const lines = await members(await at(140));
+    assert.match(lines[0] ?? '', /^primary\s+down/);
+    assert.match(lines[1] ?? '', /^replica\s+primary\s+partitioned\s+promoted at 0\.122 s/);
   });
 
-  it('shows what the store took, from whom and with which token', async () => {
+  it('shows each accepted write with its client and fencing token', async () => {
     const [b, a, ...others] = await writes(await at(500));
     assert.match(b ?? '', /^B\s+shipped by B\s+token 1/);
     assert.match(a ?? '', /^A\s+packed by A\s+token 1/);
     assert.deepEqual(others, []);
   });
 
-  it('says what the row holds in its bars and in its card, and not whose lock it is', async () => {
+  it("labels a row's bars and card with its value instead of a lock owner", async () => {
     const shown = await at(500);
     const bars = await shown.page.locator('.lane .owner').allTextContents();
     assert.match(bars.at(-1) ?? '', /^shipped by B/);
     assert.ok(!bars.includes('unknown owner'), bars.join());
-    const card = shown.page.locator('.says', { hasText: 'Postgres says' });
+    const card = shown.page.locator('.says', { hasText: 'Postgres state' });
     assert.match(await card.innerText(), /orders\/order-42\s+A\s+packed by A · fence 1$/);
   });
 
-  it('lets a server be cut off from the other and be promoted, and each be undone that can be', async () => {
+  it('partitions, reconnects and promotes a server, and offers only applicable faults', async () => {
     const before = await at(33, 'running');
     await before.page.getByRole('button', { name: 'Cut primary off from the other servers', exact: true }).click();
-    await before.page.getByRole('button', { name: 'Have replica lead', exact: true }).click();
+    await before.page.getByRole('button', { name: 'Promote replica to primary', exact: true }).click();
     assert.deepEqual(await before.posted(), [
       { type: 'fault', fault: 'cut', target: 'primary', on: true },
       { type: 'fault', fault: 'promote', target: 'replica', on: true },
     ]);
     const later = await at(140, 'running');
-    await later.page.getByRole('button', { name: 'Let replica reach the other servers again', exact: true }).click();
+    await later.page.getByRole('button', { name: 'Reconnect replica to the other servers', exact: true }).click();
     assert.deepEqual(await later.posted(), [{ type: 'fault', fault: 'cut', target: 'replica', on: false }]);
-    assert.equal(await later.page.getByRole('button', { name: 'Have replica lead', exact: true }).count(), 0);
+    assert.equal(await later.page.getByRole('button', { name: 'Promote replica to primary', exact: true }).count(), 0);
     assert.equal(
       await later.page.getByRole('button', { name: 'Cut postgres off from the other servers', exact: true }).count(),
       0,
     );
   });
 
-  it('fits its width, and can be read in every theme', async () => {
+  it('fits the panel width and is readable in every theme', async () => {
     const shown = await at(500);
     await assertFits(shown, 'failover');
     await assertReadable(shown);

@@ -1,4 +1,4 @@
-/** What a run needs is on the screen without scrolling: its verdict, its story, what its scene asks to look at, and the playhead. */
+/** Checks that a run's verdict, steps, featured lanes or card, and playhead are visible without scrolling. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { describeLab } from '../../src/course/catalogue.ts';
@@ -11,11 +11,11 @@ import { viewOf } from '../support/panel-views.ts';
 import { recorded, recordedNames } from '../support/read-recording.ts';
 import { onePanel } from './panel-fixture.ts';
 
-/** Of the panel beside the code, in a window of 1400 × 900. */
+/** The panel's size when it is beside the code in a 1400 × 900 window. */
 const size = { width: 521, height: 798 } as const;
 const zoomed = { width: Math.floor(size.width / 1.5), height: size.height / 1.5 } as const;
 
-/** Runs in the page: the words of the timeline that the label of a violation lies on. */
+/** A page script that returns the timeline labels covered by a violation badge. */
 const covered = `[...document.querySelectorAll('.violation-label rect')].flatMap((rect) => {
   const label = rect.getBoundingClientRect();
   const meets = (box) => box.left < label.right && box.right > label.left && box.top < label.bottom && box.bottom > label.top;
@@ -30,13 +30,16 @@ function isGreenReference({ header, events }: History): boolean {
   );
 }
 
-/** How much a run has to say above its picture. */
+/** Returns the length of a run's English verdict, which appears above the timeline. */
 function wordinessOf(name: string): number {
   const verdict = recorded(name).events.find((event) => event.type === 'verdict');
   return (verdict?.sentence.en.length ?? 0) + (verdict?.cause?.en.length ?? 0);
 }
 
-/** The run with the longest verdict, and one that says why it holds; in the long proof all. */
+/**
+ * Returns the run with the longest verdict and one that explains why the reference passes. In the full suite, returns
+ * every run.
+ */
 function namesOf({ id }: Lab): string[] {
   const all = recordedNames().filter((name) => name.startsWith(`${id}/`));
   if (isFullSuite) return all;
@@ -45,12 +48,12 @@ function namesOf({ id }: Lab): string[] {
   return all.filter((name) => chosen.includes(name));
 }
 
-describe('a run that has ended', function () {
+describe('a finished run', function () {
   this.timeout(60_000);
   const open = onePanel();
 
   for (const lab of labs) {
-    it(`fits the panel, at each end of its story: ${lab.id}`, async () => {
+    it(`fits the panel at its first and last steps: ${lab.id}`, async () => {
       const info = await describeLab(lab);
       const names = namesOf(lab);
       assert.ok(names.length > 0);
@@ -65,22 +68,26 @@ describe('a run that has ended', function () {
       for (const name of names) {
         await panel.snapshot(viewOf(recorded(name), { lab: info }));
         for (const language of ['en', 'zh-cn'] satisfies Language[]) {
-          // The snapshot is drawn in English.
+          // The snapshot is already rendered in English.
           if (language !== 'en') await panel.send({ type: 'hello', language });
           await look(`${name}, ${language}`);
           assert.deepEqual(await panel.page.evaluate(covered), [], `${name}, ${language}`);
           const why = info.why?.[language].replaceAll('`', '');
-          const isSaid = why !== undefined && (await panel.page.locator('.verdict').innerText()).includes(why);
-          assert.equal(isSaid, isGreenReference(recorded(name)), `${name} says why it holds`);
+          const isExplained = why !== undefined && (await panel.page.locator('.verdict').innerText()).includes(why);
+          assert.equal(
+            isExplained,
+            isGreenReference(recorded(name)),
+            `${name}: only a passing reference run should show the lab's explanation`,
+          );
         }
         await panel.page.evaluate(`[...document.querySelectorAll('.story button')].at(-1)?.click()`);
         await panel.send({ type: 'hello', language: 'en' });
-        await look(`${name}, last moment`);
+        await look(`${name}, last step`);
       }
       assert.deepEqual(below, []);
     });
 
-    it(`has its verdict, its moment and what it asks to look at in sight at 150 %, on mine: ${lab.id}`, async () => {
+    it(`keeps the verdict and featured view visible for the learner's code at 150% zoom: ${lab.id}`, async () => {
       const info = await describeLab(lab);
       const panel = await open({ ...zoomed, reducedMotion: true });
       const hidden: string[] = [];
@@ -89,13 +96,13 @@ describe('a run that has ended', function () {
       for (const { id, look } of wordiest.slice(0, isFullSuite ? undefined : 1)) {
         const { header, events } = recorded(nameOf(id));
         await panel.snapshot(viewOf({ header: { ...header, client: 'mine' }, events }, { lab: info }));
-        const [verdict, asked] = await Promise.all(
+        const [verdict, featured] = await Promise.all(
           ['.verdict', look ? '.picture .lanes' : '.card:not(.picture, .exercise, .is-folded)'].map((part) =>
             panel.page.locator(part).boundingBox(),
           ),
         );
-        assert.ok(verdict && asked);
-        const out = Math.floor(Math.max(-verdict.y, asked.y + asked.height - zoomed.height));
+        assert.ok(verdict && featured);
+        const out = Math.floor(Math.max(-verdict.y, featured.y + featured.height - zoomed.height));
         if (out > 0) hidden.push(`${id}: ${out} px`);
         const processes = look?.filter((name) => header.processes.includes(name)) ?? [];
         assert.ok((await panel.page.locator('.picture .chip').count()) >= processes.length, id);

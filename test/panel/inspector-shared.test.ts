@@ -62,14 +62,14 @@ describe('a shared Inspector page', function () {
     assert.deepEqual(errors, []);
   });
 
-  it('says when it includes values', async () => {
+  it('shows a notice when it includes application values', async () => {
     const page = await browser.newPage({ offline: true, locale: 'en-US' });
     await page.goto(pathToFileURL(await share(true)).href);
     assert.match(await page.locator('.privacy').innerText(), /includes application values/);
     assert.match(await page.locator('.commands').innerText(), /GET cache:SECRET/);
   });
 
-  it('is refused as a lab history, with the next step', async () => {
+  it('is rejected as a lab history, with advice to open it in a browser', async () => {
     await assert.rejects(readHistory(await share(false)), {
       code: 'no-history',
       message: /Inspector timeline.*web browser/,

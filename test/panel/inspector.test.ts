@@ -28,7 +28,7 @@ describe('the Inspector panel', function () {
   const posted = async (): Promise<FromInspectorPanel[]> => v.parse(v.array(fromInspectorPanel), await panel.posted());
   const action = (name: string, within = ''): Locator => page.locator(`${within} [data-action=${name}]`);
 
-  /** The text of the matching elements, after pending changes are drawn. */
+  /** Returns the text of the matching elements after pending changes have been rendered. */
   async function texts(selector: string): Promise<string[]> {
     await send();
     return (await page.locator(selector).allTextContents()).map((one) => one.replace(/\s+/g, ' ').trim());
@@ -229,7 +229,7 @@ describe('the Inspector panel', function () {
     assert.deepEqual(await posted(), [{ type: 'not-a-lock', name: 'lock:target' }]);
   });
 
-  it('holds the command list still while the pointer is on one of its links', async () => {
+  it('pauses the command list while the pointer is over one of its links', async () => {
     const shop = await show();
     await page.locator('.commands .source').last().hover();
     await update(shop.after(600_000).command('shop', 'redis.get', ['later']));

@@ -11,8 +11,8 @@ const ms = 1e6;
 describe('a run in the panel', () => {
   const open = onePanel();
   let panel: PanelUnderTest;
-  // The run's clock goes on while a test looks: leases that end by themselves would change what it sees, but for A's.
-  const run = withoutHaste(wrongRelease('naive'));
+  // The run's clock keeps advancing during a test, so extend every lease except A's to keep the display stable.
+  const run = withLongLeases(wrongRelease('naive'));
 
   beforeEach(async () => {
     panel = await open();
@@ -24,11 +24,11 @@ describe('a run in the panel', () => {
   const begin = async (): Promise<void> => panel.snapshot(viewOf(started, { phase: 'running' }), 0);
   const beliefs = (): Promise<string[]> => panel.page.locator('.client .word').allTextContents();
 
-  it('is drawn as its batches come, and its lanes grow with the run’s clock', async () => {
+  it('renders batches as they arrive, and extends its lanes as the clock advances', async () => {
     await begin();
     await panel.batch([{ type: 'events', events: until(1600) }], 1600 * ms);
-    assert.deepEqual(await beliefs(), ['believes it holds', 'waits', 'ready']);
-    // No message comes, and yet B's wait reaches to the playhead, and the playhead moves.
+    assert.deepEqual(await beliefs(), ['stale holder', 'waiting', 'ready']);
+    // Even without new messages, the playhead advances and B's wait extends to it.
     await panel.until(`Number.parseFloat(document.querySelector('.playhead text').textContent) > 1.7`);
     const [wait, edge] = await panel.page.evaluate<[string, string]>(
       `[[...document.querySelectorAll('.c1 .wait')].at(-1).getAttribute('d'), document.querySelector('.playhead path').getAttribute('transform')]`,
@@ -37,14 +37,14 @@ describe('a run in the panel', () => {
     const apart = place(wait, /H([\d.]+)$/) - place(edge, /^translate\(([\d.]+)/);
     assert.ok(Math.abs(apart) <= 1, `${apart} px apart`);
     await panel.batch([{ type: 'events', events: until(1930, 1600) }], 1930 * ms);
-    assert.deepEqual(await beliefs(), ['released', 'holds', 'waits']);
+    assert.deepEqual(await beliefs(), ['released', 'holding', 'waiting']);
     const drawn = await panel.page.evaluate<number[]>(
       `['.hold', '.beyond'].map((kind) => [...document.querySelectorAll(kind)].filter((path) => path.getAttribute('d') !== '').length)`,
     );
     assert.deepEqual(drawn, [2, 1]);
   });
 
-  it('ends with its verdict, told to those who listen, and stands where its story begins', async () => {
+  it('announces its verdict to screen readers and moves to the first step when it ends', async () => {
     await begin();
     await panel.batch([
       { type: 'events', events: [...run.events] },
@@ -53,20 +53,20 @@ describe('a run in the panel', () => {
     const verdict = panel.page.locator('[role=status] .verdict');
     assert.match(
       (await verdict.textContent()) ?? '',
-      /B and C both held lock:order-42 for 432 ms\..*this is what the lab shows/s,
+      /B and C both held lock:order-42 for 432 ms\..*expected failure/s,
     );
-    assert.equal(await panel.page.locator('.violation-label text').textContent(), 'both hold · 432 ms');
+    assert.equal(await panel.page.locator('.violation-label text').textContent(), 'two holders · 432 ms');
     assert.equal(await panel.page.locator('.playhead text').textContent(), '0.120 s');
-    assert.match(await panel.page.locator('.now.is-folded').innerText(), /A holds · B ready · C ready/);
+    assert.match(await panel.page.locator('.now.is-folded').innerText(), /A holding · B ready · C ready/);
     await panel.unfold('At this moment');
-    assert.deepEqual(await beliefs(), ['holds', 'ready', 'ready']);
+    assert.deepEqual(await beliefs(), ['holding', 'ready', 'ready']);
     await panel.page.locator('.story button').last().click();
     await panel.playheadAt('1.948 s');
-    assert.deepEqual(await beliefs(), ['released', 'holds', 'holds']);
-    assert.equal(await panel.page.locator('.client .note.bad').textContent(), 'Redis says C');
+    assert.deepEqual(await beliefs(), ['released', 'holding', 'holding']);
+    assert.equal(await panel.page.locator('.client .note.bad').textContent(), 'owner on Redis is C');
   });
 
-  it('looks the same live as from its history alone', async () => {
+  it('renders the same from live batches as from its history', async () => {
     await begin();
     for (let at = 0; at < 2900; at += 100) {
       await panel.batch([{ type: 'events', events: until(at + 100, at) }], at * ms);
@@ -85,22 +85,22 @@ describe('a run in the panel', () => {
     assert.equal(firstDifference(plain(live), plain(drawn)), undefined);
   });
 
-  it('asks for a snapshot when a batch is missing, once, and goes on from it', async () => {
+  it('requests one snapshot when a batch is missing, and continues from that snapshot', async () => {
     await begin();
     await panel.batch([{ type: 'events', events: until(1600) }], 1600 * ms);
     panel.lose(1);
     await panel.batch([{ type: 'events', events: until(1700, 1620) }], 1700 * ms);
     await panel.batch([{ type: 'events', events: until(1800, 1700) }], 1800 * ms);
     assert.deepEqual(await panel.posted(), [{ type: 'ready' }]);
-    assert.deepEqual(await beliefs(), ['believes it holds', 'waits', 'ready']);
+    assert.deepEqual(await beliefs(), ['stale holder', 'waiting', 'ready']);
     await panel.snapshot(viewOf({ ...run, events: until(1800) }, { phase: 'running' }), 1800 * ms);
-    assert.deepEqual(await beliefs(), ['believes it holds', 'holds', 'waits']);
+    assert.deepEqual(await beliefs(), ['stale holder', 'holding', 'waiting']);
     await panel.batch([{ type: 'events', events: until(1930, 1800) }], 1930 * ms);
-    assert.deepEqual(await beliefs(), ['released', 'holds', 'waits']);
+    assert.deepEqual(await beliefs(), ['released', 'holding', 'waiting']);
     assert.deepEqual(await panel.posted(), []);
   });
 
-  it('is not touched by a message that is not in the protocol', async () => {
+  it('ignores invalid messages', async () => {
     await panel.snapshot(viewOf(run));
     const before = await panel.page.locator('main').innerHTML();
     const view = viewOf(undefined, { lab: null });
@@ -123,7 +123,7 @@ describe('a run in the panel', () => {
     assert.deepEqual(await panel.posted(), []);
   });
 
-  it('gives way to the next run, and to none', async () => {
+  it('is cleared when the next run starts or the lab is reset', async () => {
     await panel.snapshot(viewOf(run));
     await panel.batch(
       [
@@ -139,7 +139,7 @@ describe('a run in the panel', () => {
     assert.equal(await panel.page.locator('.idle p').textContent(), 'Run the scene to see what happens');
   });
 
-  it('stays small on the page however many events it has', async () => {
+  it('keeps the DOM small however many events it has', async () => {
     const events: HistoryEvent[] = [];
     for (let i = 0; i < 5_000; i++) events.push(...attempt(i, events.length));
     await panel.snapshot(viewOf({ header: run.header, events }));
@@ -148,7 +148,10 @@ describe('a run in the panel', () => {
   });
 });
 
-/** A command of one of three clients, every millisecond; every fifth changes something. */
+/**
+ * Returns the events for the command at millisecond `i`. Three clients take turns, and every fifth command sets the
+ * key.
+ */
 function attempt(i: number, index: number): HistoryEvent[] {
   const process = ['A', 'B', 'C'][i % 3] as string;
   const fields = { process, operation: 'redis.set', op: i, parent: 9e6, key: 'k', time: i * ms };
@@ -173,15 +176,15 @@ function attempt(i: number, index: number): HistoryEvent[] {
   ];
 }
 
-/** The run with leases for B and C that outlast any test. */
-function withoutHaste({ header, events }: History): History {
+/** Returns the run with leases for B and C that outlast any test. */
+function withLongLeases({ header, events }: History): History {
   const long = 3600e9;
-  const patient = events.map((event) =>
+  const extended = events.map((event) =>
     'lease' in event && event.lease && event.process !== 'A'
       ? { ...event, lease: { ...event.lease, length: long } }
       : event,
   );
-  return { header, events: patient };
+  return { header, events: extended };
 }
 
 function firstDifference(a: string, b: string): string | undefined {
@@ -190,7 +193,7 @@ function firstDifference(a: string, b: string): string | undefined {
   return `${a.slice(Math.max(0, at - 80), at + 80)}\n  instead of\n${b.slice(Math.max(0, at - 80), at + 80)}`;
 }
 
-/** Markup without what a library leaves in it for itself. */
+/** Normalizes markup by removing the comments and attributes that UI libraries generate. */
 function plain(markup: string): string {
   return markup
     .replace(/<!--.*?-->/gs, '')

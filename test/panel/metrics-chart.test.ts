@@ -1,4 +1,4 @@
-/** What was measured of several clients, side by side. */
+/** Tests the charts that compare measurements across clients. */
 import assert from 'node:assert/strict';
 import type { View } from '../../src/protocol/panel-state.ts';
 import { viewOf } from '../support/panel-views.ts';
@@ -11,7 +11,7 @@ const others: View['results'] = [
   { scene: 'crash', client: 'reference', outcome: 'holds', expected: true, figures: { recovery: 1.5e9 } },
 ];
 
-/** A run that has ended with figures, with those of earlier runs beside it. */
+/** Returns a view of a finished run with measurements, along with the results of earlier runs. */
 function measured(results: View['results']): View {
   const { header, events } = oneAtATime();
   return viewOf(
@@ -20,10 +20,10 @@ function measured(results: View['results']): View {
   );
 }
 
-describe('the comparison in the panel', () => {
+describe('the metrics charts in the panel', () => {
   const open = onePanel();
 
-  /** The words of each bar, by the title of its chart. */
+  /** Returns the bar labels, keyed by chart title. */
   async function charts(view: View): Promise<Record<string, string[] | string>> {
     const panel = await open();
     await panel.snapshot(view);
@@ -37,25 +37,25 @@ describe('the comparison in the panel', () => {
     return { ...Object.fromEntries(read), ...(others[0] === undefined ? {} : { others: others[0] }) };
   }
 
-  it('draws what the run has measured, and says who was not run', async () => {
+  it("show the run's measurements and list the clients that have not run yet", async () => {
     assert.deepEqual(await charts(measured([])), {
       'Commands per lock': ['naive 12.4'],
-      'Handover, p50 · p99': ['naive 56 ms · 112 ms'],
+      'Handoff time, p50 · p99': ['naive 56 ms · 112 ms'],
       Fairness: ['naive 0.50'],
       others: 'not run yet: reference',
     });
   });
 
-  it('puts the figures of other clients and scenes beside it', async () => {
+  it('include measurements from other clients and scenes', async () => {
     assert.deepEqual(await charts(measured(others)), {
       'Commands per lock': ['naive 12.4', 'reference 3.1'],
-      'Handover, p50 · p99': ['naive 56 ms · 112 ms', 'reference not run yet'],
+      'Handoff time, p50 · p99': ['naive 56 ms · 112 ms', 'reference not run yet'],
       Fairness: ['naive 0.50', 'reference not run yet'],
-      'Recovery from a crash': ['naive not run yet', 'reference 1.50 s'],
+      'Crash recovery time': ['naive not run yet', 'reference 1.50 s'],
     });
   });
 
-  it('has bars as long as their figures are to each other', async () => {
+  it('scale bars in proportion to their values', async () => {
     const panel = await open();
     await panel.snapshot(measured(others));
     const widths = await panel.page.evaluate<number[]>(
@@ -64,11 +64,11 @@ describe('the comparison in the panel', () => {
     assert.equal(Math.round(((widths[1] ?? 0) / (widths[0] ?? 0)) * 100), Math.round((3.1 / 12.4) * 100));
   });
 
-  it('is not there where nothing was measured', async () => {
+  it('are hidden when nothing was measured', async () => {
     assert.deepEqual(await charts(viewOf(oneAtATime())), {});
   });
 
-  it('fits its width, and can be read in every theme', async () => {
+  it('fit the panel width and are readable in every theme', async () => {
     const panel = await open();
     await panel.snapshot(measured(others));
     await assertFits(panel, 'comparison', [1000, 360]);

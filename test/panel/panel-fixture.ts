@@ -1,4 +1,4 @@
-/** One panel for all tests of a process, emptied before each of them: a page of its own costs a test a second. */
+/** Shares one panel among all tests in a process, because opening a new page takes about a second. */
 import assert from 'node:assert/strict';
 import { after, afterEach } from 'mocha';
 import { frugal } from '../support/chromium.ts';
@@ -11,13 +11,13 @@ let panel: PanelUnderTest | undefined;
 after(async () => (await starting)?.close());
 
 /**
- * Call in a `describe`, whose tests then fail with what went wrong on the page.
- * @returns what empties the panel and has it as a test wants it
+ * Provides the shared panel, and fails any test that causes an error in the page. Call inside `describe`.
+ * @returns a function that resets the panel with the given options
  */
 export function onePanel(): (options?: PanelOptions) => Promise<PanelUnderTest> {
   afterEach(async function () {
     const faults = panel?.faults.splice(0);
-    // Whatever state a test was in that failed, the next one is not to begin with it.
+    // Discard the page after a failure, so that its state cannot affect the next test.
     if (this.currentTest?.isFailed()) {
       await panel?.close();
       panel = undefined;
@@ -32,10 +32,10 @@ export function onePanel(): (options?: PanelOptions) => Promise<PanelUnderTest> 
   };
 }
 
-/** The widest and the narrowest; in the long proof also one between. */
+/** The widest and narrowest panel widths. The full suite adds one in between. */
 const usualWidths = isFullSuite ? [1000, 360, 300] : [1000, 300];
 
-/** Fails unless what the panel shows fits it in both languages, however wide it is. Keeps a picture by that name. */
+/** Asserts that the content fits the panel at each width in both languages, and saves a screenshot under `name`. */
 export async function assertFits(shown: PanelUnderTest, name: string, widths = usualWidths): Promise<void> {
   await shown.screenshot(name);
   const misfits: string[] = [];
@@ -50,7 +50,7 @@ export async function assertFits(shown: PanelUnderTest, name: string, widths = u
   assert.deepEqual(misfits, []);
 }
 
-/** Fails unless the words have enough contrast in each theme. */
+/** Asserts that the text has enough contrast in each theme. */
 export async function assertReadable(
   shown: PanelUnderTest,
   themes: readonly Theme[] = ['dark', 'light', 'high-contrast'],

@@ -13,45 +13,45 @@ describe('earlier runs in the panel', () => {
   const sign = (panel: PanelUnderTest): Promise<string | null> =>
     panel.page.locator('.verdict .sign').getAttribute('aria-label');
 
-  it('are in sight again when their client is chosen again', async () => {
+  it('reappear when their client is selected again', async () => {
     const panel = await open();
     await panel.snapshot(viewOf(naive));
     await panel.send(past);
-    assert.equal(await sign(panel), 'It broke');
+    assert.equal(await sign(panel), 'Failed');
     await panel.batch([{ type: 'standing', standing: { client: 'reference' } }]);
-    assert.equal(await sign(panel), 'It held');
+    assert.equal(await sign(panel), 'Passed');
     await panel.batch([{ type: 'standing', standing: { client: 'naive' } }]);
-    assert.equal(await sign(panel), 'It broke');
+    assert.equal(await sign(panel), 'Failed');
   });
 
-  it('stand beside the one that is shown, with the first thing that one did and the other did not', async () => {
+  it('can be compared with the current run, with the first difference marked', async () => {
     const panel = await open();
     await panel.snapshot(viewOf(naive));
     await panel.send(past);
     await panel.unfold('Side by side');
     assert.equal(await panel.page.locator('.timeline').count(), 2);
-    assert.equal(await panel.page.locator('.timeline .parts').count(), 2, 'each has its mark');
+    assert.equal(await panel.page.locator('.timeline .parts').count(), 2, 'both timelines should mark the difference');
     const rows = await panel.page.locator('.parting button').allInnerTexts();
-    // The naive client thinks that it gave its own lock up; the reference was told that it had none.
-    assert.match(rows[0] ?? '', /✗ naive\s+A: has given back lock:order-42\s/);
-    assert.match(rows[1] ?? '', /✓ reference\s+A: has given back lock:order-42 \(it was no longer its own\)/);
+    // The naive client assumes that it released its own lock, while the reference detects that it had lost the lock.
+    assert.match(rows[0] ?? '', /✗ naive\s+A: finished releasing lock:order-42\s/);
+    assert.match(rows[1] ?? '', /✓ reference\s+A: finished releasing lock:order-42 \(no longer the owner\)/);
     const time = (await panel.page.locator('.parting time').first().innerText()).trim();
     await panel.page.locator('.parting button').first().click();
     await panel.playheadAt(time);
     await assertFits(panel, 'beside');
   });
 
-  it('stand beside a later one of the same code', async () => {
+  it('can be compared with a later run of the same client', async () => {
     const panel = await open();
-    const header = { ...naive.header, client: 'reference', run: 'before-it-was-mended' };
+    const header = { ...naive.header, client: 'reference', run: 'before-the-fix' };
     await panel.snapshot(viewOf(reference));
     await panel.send({ type: 'past', runs: [{ header, events: [...naive.events] }] });
-    assert.equal(await sign(panel), 'It held');
+    assert.equal(await sign(panel), 'Passed');
     await panel.unfold('Side by side');
-    assert.equal(await panel.page.locator('.beside .card-title').innerText(), 'Side by side: ✗ reference, before');
+    assert.equal(await panel.page.locator('.beside .card-title').innerText(), 'Side by side: ✗ reference (previous)');
   });
 
-  it('are gone when the lab is reset', async () => {
+  it('are cleared when the lab is reset', async () => {
     const panel = await open();
     await panel.snapshot(viewOf(naive));
     await panel.send(past);

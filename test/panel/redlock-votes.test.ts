@@ -1,4 +1,4 @@
-/** Five masters in the panel: the dial at the playhead, and what can be done to each of them. */
+/** Tests the Redlock vote dial and the fault controls for each master. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { PanelUnderTest } from '../support/panel-browser.ts';
@@ -7,11 +7,11 @@ import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const ms = 1e6;
 
-describe('five masters in the panel', () => {
+describe('the Redlock votes card', () => {
   const open = onePanel();
   const run = forgottenVote();
 
-  /** The run under way, at a moment. */
+  /** Shows the run in progress at `time` in milliseconds. */
   async function liveAt(time: number): Promise<PanelUnderTest> {
     const panel = await open();
     const events = run.events.filter((event) => event.time <= time * ms && event.type !== 'verdict');
@@ -23,35 +23,35 @@ describe('five masters in the panel', () => {
   const notes = (of: PanelUnderTest): Promise<string[]> => of.page.locator('.candidate .note-text').allTextContents();
   const ailing = (of: PanelUnderTest): Promise<string[]> => of.page.locator('.ailing li').allInnerTexts();
 
-  it('shows whom a majority has voted for, and which masters are down', async () => {
+  it('shows which client has a majority and which masters are down', async () => {
     const at = await liveAt(200);
-    assert.equal(await dial(at), 'A has 3 of 5 votes: a majority');
+    assert.equal(await dial(at), 'A has a majority with 3 of 5 votes');
     assert.deepEqual(await ailing(at), ['redis-4 down', 'redis-5 down']);
-    // The run's clock goes on while the test looks.
-    assert.match((await notes(at))[0] ?? '', /^majority for \d[\d.]* m?s$/);
+    // The run's clock keeps advancing, so the remaining time varies.
+    assert.match((await notes(at))[0] ?? '', /^majority expires in \d[\d.]* m?s$/);
     assert.equal(await at.page.locator('.master.has-voted').count(), 3);
   });
 
-  it('shows that nobody has a majority once a vote is forgotten, and that its client does not know', async () => {
+  it('shows a stale holder and no majority after a master loses its vote', async () => {
     const at = await liveAt(550);
-    assert.equal(await dial(at), 'No majority of 5 masters');
-    assert.equal((await notes(at))[0], 'believes it holds, with 2 of 5');
-    assert.deepEqual(await ailing(at), ['redis-1 B: link cut', 'redis-3 came back empty']);
+    assert.equal(await dial(at), 'No client has a majority of the 5 masters');
+    assert.equal((await notes(at))[0], 'acts as holder with 2 of 5 votes');
+    assert.deepEqual(await ailing(at), ['redis-1 B: link cut', 'redis-3 restarted without data']);
   });
 
-  it('shows a frozen master, and the second majority', async () => {
+  it("shows a frozen master and the second client's majority", async () => {
     const at = await liveAt(1000);
-    assert.equal(await dial(at), 'B has 3 of 5 votes: a majority');
+    assert.equal(await dial(at), 'B has a majority with 3 of 5 votes');
     assert.ok((await ailing(at)).includes('redis-2 frozen'));
-    assert.match(await at.page.locator('.believes .note.bad').innerText(), /^redis-1…5 says B$/);
+    assert.match(await at.page.locator('.believes .note.bad').innerText(), /^owner on redis-1…5 is B$/);
   });
 
-  it('lets each server and each link be struck, and undone', async () => {
+  it('injects and heals faults on each server and link', async () => {
     const at = await liveAt(1000);
     const press = (name: string): Promise<void> => at.page.getByRole('button', { name, exact: true }).click();
     for (const name of [
       'Freeze redis-1',
-      'Thaw redis-2',
+      'Resume redis-2',
       'Kill redis-3',
       'Restart redis-4',
       'Restart redis-5 without its data',
@@ -72,13 +72,13 @@ describe('five masters in the panel', () => {
     ]);
   });
 
-  it('offers to start a server again that is down', async () => {
+  it('offers to start a server that is down', async () => {
     const at = await liveAt(200);
     await at.page.getByRole('button', { name: 'Start redis-4 again', exact: true }).click();
     assert.deepEqual(await at.posted(), [{ type: 'fault', fault: 'kill', target: 'redis-4', on: false }]);
   });
 
-  it('fit its width, and can be read in every theme', async () => {
+  it('fits the panel width and is readable in every theme', async () => {
     const shown = await liveAt(1000);
     await assertFits(shown, 'masters');
     await assertReadable(shown);

@@ -1,4 +1,4 @@
-/** An ensemble in the panel: who leads by whose word, and who answered what, drawn from a recorded run. */
+/** Tests the display of server roles and lookup results with a recorded run. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
@@ -21,7 +21,7 @@ describe('an ensemble in the panel', () => {
     return panel;
   }
 
-  it('has a line for each server and a row for each answer, and says which was out of date', async () => {
+  it('lists each server and flags the stale response', async () => {
     const { page } = await open();
     assert.equal(await page.locator('.ensemble li').count(), 3);
     const bad = await page.locator('.answers td.bad-words').allInnerTexts();
@@ -29,14 +29,14 @@ describe('an ensemble in the panel', () => {
     assert.match(bad[0] ?? '', /^[\d.]+\sm?s stale$/);
   });
 
-  it('writes what struck a server beside what it says, not over it', async () => {
+  it("keeps a server's fault label from overlapping its state", async () => {
     const panel = await open();
     assert.ok((await panel.page.locator('.lane .down-text').count()) > 0);
     await assertFits(panel, 'answers');
     await assertReadable(panel);
   });
 
-  it('says the same in Chinese, in a narrow panel', async () => {
+  it('shows the lookup results in Chinese in a narrow panel', async () => {
     const { page } = await open({ width: 420, language: 'zh-cn' });
     assert.match(await page.locator('.answers h4').innerText(), /^查询结果/);
     assert.match((await page.locator('.answers td.bad-words').innerText()) ?? '', /^已过期/);

@@ -1,4 +1,6 @@
-/** While a lab's services come up a person already reads, and chooses: nothing may move away under the mouse. */
+/**
+ * Checks that controls do not move while a lab's servers are starting, because the user may already be clicking them.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { describeLab } from '../../src/course/catalogue.ts';
@@ -14,24 +16,24 @@ import { onePanel } from './panel-fixture.ts';
 
 const versions: Readonly<Record<string, string>> = { redis: '7.0.15', postgres: '15.18', zookeeper: '3.9.4' };
 
-/** What is told of the services from the lab's opening on, as each of them starts and is ready. */
-function* news({ services }: LabInfo): Generator<LabServerStatus[]> {
-  const told = services.map(({ id, kind }): LabServerStatus => {
+/** Yields the server statuses when the lab opens, and again as each server becomes ready. */
+function* statusUpdates({ services }: LabInfo): Generator<LabServerStatus[]> {
+  const statuses = services.map(({ id, kind }): LabServerStatus => {
     return { id, kind, state: 'starting', version: '', runtime: 'containers', address: '' };
   });
-  yield [...told];
-  for (const [i, status] of told.entries()) {
-    told[i] = {
+  yield [...statuses];
+  for (const [i, status] of statuses.entries()) {
+    statuses[i] = {
       ...status,
       state: 'ready',
       version: versions[status.kind] ?? '1.22.7',
       address: `127.0.0.1:${40_000 + i}`,
     };
-    yield [...told];
+    yield [...statuses];
   }
 }
 
-describe('a lab whose services are coming up', () => {
+describe('a lab whose servers are starting', () => {
   const empty = onePanel();
 
   function open(panel: PanelUnderTest, lab: LabInfo): Promise<void> {
@@ -40,29 +42,29 @@ describe('a lab whose services are coming up', () => {
   }
 
   for (const width of isFullSuite ? [360, 500, 900] : [360]) {
-    it(`keeps its buttons where they are, ${width} px wide`, async () => {
+    it(`keeps its buttons in place at a width of ${width} px`, async () => {
       const panel = await empty({ width });
       const moved: string[] = [];
       for (const lab of await Promise.all(labs.map(describeLab))) {
         await open(panel, lab);
         const top = (): Promise<number> =>
           panel.page.evaluate(`document.querySelector('.choice').getBoundingClientRect().top`);
-        const places = [await top()];
-        for (const services of news(lab)) {
+        const positions = [await top()];
+        for (const services of statusUpdates(lab)) {
           await panel.batch([{ type: 'standing', standing: { services } }]);
-          places.push(await top());
+          positions.push(await top());
         }
-        if (new Set(places).size > 1) moved.push(`${lab.id}: ${places.join(', ')}`);
+        if (new Set(positions).size > 1) moved.push(`${lab.id}: ${positions.join(', ')}`);
       }
       assert.deepEqual(moved, []);
     });
   }
 
-  it('hears a button that is pressed before and let go after a service has come up', async () => {
+  it('registers a click when a server becomes ready between mouse down and mouse up', async () => {
     const lab = await describeLab(twoPhaseCommit);
     const panel = await empty({ width: 500 });
     await open(panel, lab);
-    const [first, second] = news(lab);
+    const [first, second] = statusUpdates(lab);
     await panel.batch([{ type: 'standing', standing: { services: first ?? [] } }]);
     await panel.page.getByRole('radio', { name: 'reference' }).hover();
     await panel.page.mouse.down();
@@ -71,7 +73,7 @@ describe('a lab whose services are coming up', () => {
     assert.deepEqual(await panel.posted(), [{ type: 'choose', client: 'reference' }]);
   });
 
-  it('tells nothing of the run of the lab before', async () => {
+  it("does not show details of the previous lab's run", async () => {
     const panel = await empty();
     await panel.snapshot(viewOf(wrongRelease('naive')));
     const facts = panel.page.locator('.run-facts');

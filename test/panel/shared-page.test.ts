@@ -1,4 +1,4 @@
-/** A run that was given away: one file, opened as a colleague opens it. */
+/** Tests a shared run by opening its HTML file as a recipient would. */
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
@@ -18,10 +18,10 @@ import { findingsOf } from '../support/axe.ts';
 import { bundled, startBrowser } from '../support/panel-browser.ts';
 import { recorded } from '../support/read-recording.ts';
 
-/** Text that would be more than text in a page that is put together carelessly. */
+/** Text that would be interpreted as markup or script if it were not escaped. */
 const hostile = `</script><img src=x onerror="document.title='broken'"><!--\u2028&lt;\${1}`;
 
-describe('the page of a shared run', () => {
+describe('a shared run page', () => {
   let browser: Browser;
   let folder: string;
   let context: BrowserContext | undefined;
@@ -46,7 +46,10 @@ describe('the page of a shared run', () => {
     assert.deepEqual(faults.splice(0), []);
   });
 
-  /** Shares a run. @param own the learner's file */
+  /**
+   * Shares a run and returns the page's path.
+   * @param own the learner's file
+   */
   async function share(history: History, own?: string): Promise<string> {
     const page = join(folder, 'run.html');
     await sharePage(history, page, {
@@ -60,7 +63,7 @@ describe('the page of a shared run', () => {
     return page;
   }
 
-  /** Opens a page from the disk; whatever it asks for besides itself is a fault, and so is what its console says. */
+  /** Opens a page from disk. Any other request or any console output fails the test. */
   async function open(path: string, locale = 'en-GB', width = 1400): Promise<Page> {
     context = await browser.newContext({ locale, viewport: { width, height: 900 } });
     const page = await context.newPage();
@@ -78,14 +81,14 @@ describe('the page of a shared run', () => {
   const run = recorded('redis-lock/naive/wrong-release');
   const guilty = '.lines .guilty code';
 
-  it('tells the run from a file alone: verdict, story, picture and code', async () => {
+  it('shows the verdict, steps, timeline and code from a single file', async () => {
     const page = await open(await share(run));
     await page.screenshot({ path: 'out/screenshots/shared.png' });
     assert.match(await page.title(), /^B and C both held .* · Redis lock$/);
     assert.equal(await page.locator('.verdict.violated h3').count(), 1);
     assert.equal((await page.locator('.timeline .lane').count()) > 0, true);
     assert.equal(await page.locator(guilty).innerText(), '    await redis.del(key);');
-    // The code follows the story, which the arrow keys step through.
+    // The arrow keys move through the steps, and the highlighted line follows.
     const now = page.locator('.story [aria-current=step] span');
     const before = await now.innerText();
     await page.keyboard.press('ArrowDown');
@@ -94,15 +97,15 @@ describe('the page of a shared run', () => {
     await page.locator('.lines .now code', { hasText: 'redis.set' }).waitFor();
   });
 
-  it('speaks the language of its reader, and the other at a click', async () => {
+  it("uses the browser's language and can switch to the other language", async () => {
     const page = await open(await share(run), 'zh-CN');
     assert.equal(await page.locator('h2').innerText(), '误删别人的锁 · 朴素写法');
     assert.match(await page.locator('.lines').innerText(), /常见的写法/);
     await page.getByRole('button', { name: 'English' }).click();
-    await page.locator('h2', { hasText: /^The wrong release · naive$/ }).waitFor();
+    await page.locator('h2', { hasText: /^Releasing another client's lock · naive$/ }).waitFor();
   });
 
-  it('can be read by everybody, as far as axe can tell, in light and in dark', async () => {
+  it('passes axe in light and dark mode', async () => {
     const page = await open(await share(run));
     for (const colorScheme of ['light', 'dark'] as const) {
       await page.emulateMedia({ colorScheme });
@@ -111,7 +114,7 @@ describe('the page of a shared run', () => {
     }
   });
 
-  it('moves to what a line did, and to the line that the verdict names', async () => {
+  it("jumps to a line's events, and to the line that the verdict links to", async () => {
     const page = await open(await share(run));
     await page.locator('.lines button').first().click();
     await page.locator('.lines .now code', { hasText: 'redis.set' }).waitFor();
@@ -129,7 +132,7 @@ describe('the page of a shared run', () => {
     }
   });
 
-  it('leaves text what a learner wrote, and tells no folder of the machine', async () => {
+  it("escapes the learner's text and omits local folder paths", async () => {
     const own = join(folder, 'my-lock.ts');
     const code = `// ${hostile.replace('\u2028', '')}\nexport default "${homedir()}/secret";\n`;
     await writeFile(own, code);
@@ -140,7 +143,7 @@ describe('the page of a shared run', () => {
       .replaceAll('"client":"naive"', `"client":"${mine}"`);
     const path = await share(JSON.parse(changed) as History, own);
     const html = await readFile(path, 'utf8');
-    assert.ok(!html.includes(folder) && !html.includes(`${homedir()}/`), 'it names a folder');
+    assert.ok(!html.includes(folder) && !html.includes(`${homedir()}/`), 'the page contains a local folder path');
 
     const page = await open(path);
     assert.ok((await page.locator('.verdict h3').textContent())?.includes(hostile));
@@ -149,7 +152,7 @@ describe('the page of a shared run', () => {
     assert.ok((await page.title()).startsWith('B and C both held'));
   });
 
-  it('gives code in another language no colours of TypeScript', async () => {
+  it('does not apply TypeScript highlighting to other languages', async () => {
     const own = join(folder, 'lock.py');
     await writeFile(own, "half = ttl // 2  # it's the lease\n");
     const changed = JSON.stringify(run).replaceAll('redis-lock/naive.ts', JSON.stringify(own).slice(1, -1));
@@ -165,7 +168,7 @@ describe('the page of a shared run', () => {
     assert.match(await page.locator('.lines code').innerText(), /^half = ttl \/\/ 2/);
   });
 
-  it('does not show files that only a history names, nor any that are no code', async () => {
+  it('omits files that are named only by the history or are not source code', async () => {
     for (const [name, isOwn] of [
       ['secret.ts', false],
       ['.env', true],
@@ -178,10 +181,10 @@ describe('the page of a shared run', () => {
     }
   });
 
-  it('is read again as the history that it was made of', async () => {
+  it('can be read back as the original history', async () => {
     const { history } = await readHistory(await share(run));
     const { digest, ...header } = run.header as History['header'] & { digest: string };
-    assert.ok(digest, 'which only recordings have');
+    assert.ok(digest, 'the recording should have a digest');
     assert.deepEqual(history, { ...run, header });
     const shared = await readShared(join(folder, 'run.html'));
     assert.deepEqual(

@@ -9,7 +9,7 @@ import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 const ms = 1e6;
 const seconds = (ns: number): string => `${(ns / 1e9).toFixed(3)} s`;
 
-describe('the panel and the code beside it', () => {
+describe("the panel's integration with the editor", () => {
   const open = onePanel();
   let panel: PanelUnderTest;
   const run = wrongRelease('naive');
@@ -17,7 +17,7 @@ describe('the panel and the code beside it', () => {
   const { line } = verdict ?? {};
   const time = (): Promise<string | null> => panel.page.locator('.playhead text').textContent();
 
-  it('moves the playhead to what a line did, first of all to what is to blame', async () => {
+  it("moves the playhead to a line's commands, starting with the one that caused the failure", async () => {
     assert.ok(line && verdict);
     const blamed = run.events.find((event) => event.type === 'invoke' && event.op === verdict.guilty);
     panel = await open();
@@ -25,12 +25,12 @@ describe('the panel and the code beside it', () => {
     await panel.send({ type: 'reveal', line });
     await panel.playheadAt(seconds(blamed?.time ?? -1));
     await panel.send({ type: 'reveal', line: { ...line, line: 9999 } });
-    assert.equal(await time(), seconds(blamed?.time ?? -1), 'a line that did nothing leads nowhere');
+    assert.equal(await time(), seconds(blamed?.time ?? -1), 'a line without commands should not move the playhead');
     await panel.send({ type: 'reveal', line });
     await panel.until(`document.querySelector('.playhead text').textContent !== '${seconds(blamed?.time ?? -1)}'`);
   });
 
-  it('stays with what happens while a run is under way', async () => {
+  it('keeps the playhead live while a run is in progress', async () => {
     assert.ok(line);
     panel = await open();
     const half = { ...run, events: run.events.filter((event) => event.type !== 'verdict') };
@@ -39,12 +39,12 @@ describe('the panel and the code beside it', () => {
     await panel.send({ type: 'reveal', line });
     assert.equal(await panel.page.locator('.playhead.live').count(), 1);
     await panel.batch([{ type: 'events', events: run.events.filter((event) => event.type === 'verdict') }]);
-    // Then its story begins: A froze.
+    // When the run ends, the playhead moves to the first step, where A freezes.
     const frozen = run.events.find((event) => event.type === 'fault');
     await panel.playheadAt(seconds(frozen?.time ?? -1));
   });
 
-  it('shows who stands at a breakpoint', async () => {
+  it('shows which client is paused at a breakpoint', async () => {
     panel = await open();
     const pause: HistoryEvent = { type: 'life', index: 900, time: 60 * ms, of: 'A', phase: 'paused' };
     const header = { ...run.header, debugged: 'A' };

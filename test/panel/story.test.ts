@@ -1,34 +1,36 @@
-/** The story of a run in the panel: what a person steps through, and what follows. */
+/** Tests the list of steps and how the rest of the panel follows the selected step. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { viewOf } from '../support/panel-views.ts';
 import { wrongRelease } from '../support/redis-lock-histories.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
-describe('the story of a run in the panel', () => {
+describe('the list of steps in the panel', () => {
   const open = onePanel();
   const run = wrongRelease('naive');
 
-  it('is stepped through by the arrow keys, and the picture follows', async () => {
+  it('responds to the arrow keys, and shows the server state at the selected step', async () => {
     const panel = await open();
     await panel.snapshot(viewOf(run));
     await panel.unfold('At this moment');
     const now = panel.page.locator('.story [aria-current=step]');
     const owner = panel.page.locator('.says .holder .chip-html');
-    assert.match(await now.innerText(), /A stands still/);
+    assert.match(await now.innerText(), /A freezes/);
     assert.deepEqual(await owner.allTextContents(), ['A']);
     await now.focus();
     for (const key of ['ArrowDown', 'ArrowRight', 'ArrowDown', 'ArrowDown', 'ArrowDown']) {
       await panel.page.keyboard.press(key);
     }
-    // After the last moment there is none.
-    await panel.page.locator('.story [aria-current=step]', { hasText: 'C gets the lock as well, beside B' }).waitFor();
+    // The selection stops at the last step.
+    await panel.page
+      .locator('.story [aria-current=step]', { hasText: 'C acquires the lock while it is still held by B' })
+      .waitFor();
     assert.deepEqual(await owner.allTextContents(), ['C']);
     await panel.page.keyboard.press('ArrowUp');
-    await panel.page.locator('.story .cause [aria-current=step]', { hasText: 'A’s DEL removes B’s lock' }).waitFor();
+    await panel.page.locator('.story .cause [aria-current=step]', { hasText: 'A’s DEL deletes B’s lock' }).waitFor();
   });
 
-  it('stands with its verdict above the picture, and both above the task of one’s own code', async () => {
+  it('appears below the verdict and above the timeline and the exercise', async () => {
     const panel = await open({ width: 521, height: 798 });
     const mine = { ...run, header: { ...run.header, client: 'mine' } };
     await panel.snapshot(viewOf(mine));
@@ -39,12 +41,12 @@ describe('the story of a run in the panel', () => {
       [...tops].sort((a, b) => a - b),
     );
     assert.ok((tops[0] ?? -1) > 0 && (tops[2] ?? 798) < 600, tops.join());
-    // Before a run the task comes first.
+    // Before a run, the exercise comes first.
     await panel.snapshot(viewOf(undefined, { client: 'mine' }));
     assert.ok((await top('.exercise')) < (await top('.picture')));
   });
 
-  it('is gone with its run while other code is chosen, and comes back with it', async () => {
+  it('is hidden while another client is selected, and reappears with its run', async () => {
     const panel = await open();
     await panel.snapshot(viewOf(run, { client: 'reference' }));
     assert.equal(await panel.page.locator('.story, .verdict').count(), 0);
@@ -52,7 +54,7 @@ describe('the story of a run in the panel', () => {
     assert.equal(await panel.page.locator('.story, .verdict').count(), 2);
   });
 
-  it('fits its width, and can be read in every theme', async () => {
+  it('fits the panel width and is readable in every theme', async () => {
     const panel = await open();
     await panel.snapshot(viewOf(run));
     await panel.page.locator('.story button').last().click();

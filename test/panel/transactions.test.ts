@@ -1,4 +1,4 @@
-/** Runs of services in the panel: drawn from recorded runs of the labs of transactions. */
+/** Tests the panel's service views with recorded runs of the transaction labs. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
@@ -28,10 +28,13 @@ const runs = {
   inDoubt: { lab: twoPhaseCommit, file: 'two-phase-commit-in-doubt-reference' },
 } as const satisfies Record<string, { readonly lab: Lab; readonly file: string }>;
 
-describe('a run of services in the panel', () => {
+describe('a run with services in the panel', () => {
   const open = onePanel();
 
-  /** The run as it was at a moment; it has stopped there, so that the figures stand still. Infinity: at its end, with its verdict. */
+  /**
+   * Shows a run stopped at `time` in milliseconds, so that durations stay constant. `Infinity` shows the finished run
+   * with its verdict.
+   */
   async function at(name: keyof typeof runs, time: number, options: PanelOptions = {}): Promise<PanelUnderTest> {
     const { lab, file } = runs[name];
     const { history } = parseHistory(readFileSync(`test/fixtures/${file}.jsonl`));
@@ -53,34 +56,34 @@ describe('a run of services in the panel', () => {
   const link = (of: PanelUnderTest, name: string): Promise<string | null> =>
     of.page.locator(`[data-link="${name}"]`).getAttribute('class');
 
-  it('shows who is dead, what is in doubt, and who waits', async () => {
+  it('shows killed processes, in-doubt transactions and lock waits', async () => {
     const shown = await at('inDoubt', 900);
     assert.match(await node(shown, 'coordinator'), /killed/);
-    assert.match(await node(shown, 'stock-service'), /waits for stock\/book/);
+    assert.match(await node(shown, 'stock-service'), /waiting for stock\/book/);
     assert.match(await node(shown, 'accounts'), /in doubt for \d+ ms/);
     assert.match((await link(shown, 'coordinator>accounts')) ?? '', /is-answered/);
     assert.match((await link(shown, 'stock-service>inventory')) ?? '', /is-way/);
     const [waits, ...others] = await shown.page.locator('.waiting li').allInnerTexts();
     assert.match(
       waits ?? '',
-      /^stock-service has waited \d+ ms for stock\/book, held by the prepared transaction \S+:inventory$/,
+      /^stock-service has been waiting \d+ ms for stock\/book, locked by prepared transaction \S+:inventory$/,
     );
     assert.deepEqual(others, []);
     assert.equal(await shown.page.locator('.prepared-one.is-open').count(), 3);
   });
 
-  it('shows what became of what was in doubt', async () => {
+  it('shows how in-doubt transactions were resolved', async () => {
     const shown = await at('inDoubt', 3790);
     assert.equal(await shown.page.locator('.prepared-one.is-open').count(), 0);
     assert.match((await shown.page.locator('.prepared-one').allInnerTexts()).join(), /rolled back/);
-    assert.equal(await shown.page.locator('.doubt-none').innerText(), 'Nothing is in doubt, and nobody waits.');
+    assert.equal(await shown.page.locator('.doubt-none').innerText(), 'No in-doubt transactions or lock waits.');
     assert.match(
       (await shown.page.locator('.rows .row').allInnerTexts()).join(),
       /stock\/book\s+quantity 10 → 9\s+by stock-service/,
     );
   });
 
-  it('tells the beginning of a long list, and how much longer it is', async () => {
+  it('truncates a long list and counts the remaining items', async () => {
     const shown = await at('inDoubt', 900);
     const events = Array.from({ length: 20 }, (_, i) => {
       const value = JSON.stringify({ id: `order-${i}`, status: 'placed' });
@@ -92,7 +95,7 @@ describe('a run of services in the panel', () => {
     assert.equal(await shown.page.locator('.rows .more').innerText(), 'and 4 more');
   });
 
-  it('shows where a process stands', async () => {
+  it('shows the crash point at which a process is stopped', async () => {
     const shown = await at('saga', 1302);
     assert.match(await node(shown, 'coordinator'), /stopped/);
     assert.deepEqual(await shown.page.locator('.flow-notes li').allInnerTexts(), [
@@ -101,13 +104,13 @@ describe('a run of services in the panel', () => {
     assert.match(await node(shown, 'account-service'), /charge → done/);
   });
 
-  it('shows what waits to be sent, and what is handed out and not acknowledged', async () => {
+  it('shows the outbox status and unacknowledged deliveries', async () => {
     const shown = await at('messages', 2000);
     const [outbox, stream, ...others] = await shown.page.locator('.messages > ul > li').allInnerTexts();
     assert.match(outbox ?? '', /^outbox\s+orders\s+1 row\s+all sent$/);
     assert.match(
       stream ?? '',
-      /^messages\s+broker\s+1 entry\s+group stock\s+all handed out\s+\d+-0\s+not acknowledged by stock, handed out 2 times$/,
+      /^messages\s+broker\s+1 entry\s+group stock\s+all delivered\s+\d+-0\s+delivered 2 times, not acknowledged by stock$/,
     );
     assert.deepEqual(others, []);
   });
@@ -117,9 +120,9 @@ describe('a run of services in the panel', () => {
     return rows.map((row) => row.replace(/\s+/g, ' ').trim());
   };
 
-  it('shows how each transaction stands at each service, and what was done twice', async () => {
+  it("shows each transaction's state at each service, including duplicate operations", async () => {
     const shown = await at('tcc', Number.POSITIVE_INFINITY);
-    await shown.unfold('Who asks whom');
+    await shown.unfold('Service calls');
     await shown.unfold('Transactions');
     assert.match(await node(shown, 'accounts'), /order-2: confirmed × 2/);
     assert.deepEqual(await shown.page.locator('.branches thead th').allInnerTexts(), [
@@ -134,44 +137,44 @@ describe('a run of services in the panel', () => {
     assert.match(aside ?? '', /account\/ann -25\.00$/);
   });
 
-  it('shows the verdict of services above all else, with its story, which ends where the last row has told of it', async () => {
+  it('shows the verdict at the top, and ends the steps at the last relevant row change', async () => {
     const shown = await at('tcc', Number.POSITIVE_INFINITY, { width: 1400, height: 900 });
     const { y = 0, height = 0 } = (await shown.page.locator('.verdict').boundingBox()) ?? {};
-    assert.ok(y > 0 && y + height < 500, `it is at ${y}`);
+    assert.ok(y > 0 && y + height < 500, `the verdict is at y = ${y}`);
     await shown.page.locator('.story button').last().click();
     await shown.page.locator('.read-out .what', { hasText: /^payment\/3: order-\d · amount 25\.00/ }).waitFor();
   });
 
-  it('shows a transaction that turns back, and since when', async () => {
+  it('shows an unfinished transaction and how long it has been running', async () => {
     const shown = await at('saga', 1340);
     assert.match((await table(shown)).join(), /^order-1 ◌ running \d+ ms ◌ running \d+ ms ✓ done ✓ done$/);
   });
 
-  it('shows half messages by that name, with their checks, and those that nobody asks for any more', async () => {
+  it('shows pending and parked half messages with their status check counts', async () => {
     const checked = await at('halves', 2700);
     const lines = (of: PanelUnderTest): Promise<string[]> =>
       of.page.locator('.messages > ul > li:has(.half)').allInnerTexts();
     const [waiting] = await lines(checked);
     assert.match(
       waiting ?? '',
-      /half messages: 1 undecided, 0 decided\s+order-1\s+half message for \S+ s, checked 2 times/,
+      /half messages: 1 pending, 0 resolved\s+order-1\s+half message, pending for \S+ s, 2 status checks/,
     );
     assert.equal(await node(checked, 'broker').then((words) => /1 half message/.test(words)), true);
     const [parked] = await lines(await at('halves', 3180));
-    assert.match(parked ?? '', /order-1\s+half message, parked after 3 checks/);
+    assert.match(parked ?? '', /order-1\s+half message, parked after 3 status checks/);
   });
 
-  it('shows which notices were not answered, how often they were sent, and why', async () => {
+  it('shows unacknowledged notifications with their attempt counts and errors', async () => {
     const shown = await at('notices', 1500);
     const lines = await shown.page.locator('.messages > ul > li li').allInnerTexts();
     assert.equal(lines.length, 2);
-    assert.match(lines[0] ?? '', /^order-1,2\s+sent 4 times, no answer yet\s+order-service did not answer/);
-    assert.match(await node(shown, 'accounts'), /2 notices not answered/);
+    assert.match(lines[0] ?? '', /^order-1,2\s+sent 4 times, not acknowledged yet\s+order-service did not answer/);
+    assert.match(await node(shown, 'accounts'), /2 notifications unacknowledged/);
   });
 
-  it('shows how each instance answered the same request, and whether they agree', async () => {
+  it("shows each instance's response to a duplicate request, and whether the responses match", async () => {
     const shown = await at('twice', Number.POSITIVE_INFINITY);
-    assert.equal(await shown.page.locator('.request').innerText(), 'key-1 answered differently');
+    assert.equal(await shown.page.locator('.request').innerText(), 'key-1 different responses');
     const rows = await shown.page.locator('.replies tr').allInnerTexts();
     assert.deepEqual(
       rows.map((row) => row.replace(/^\S+ s\s+/, '').trim()),
@@ -179,16 +182,16 @@ describe('a run of services in the panel', () => {
     );
   });
 
-  it('draws a thread from each call to its handling', async () => {
+  it('draws an arrow from each call to its handler', async () => {
     const shown = await at('saga', 1340);
     const [tips] = await shown.page.evaluate<number[]>(
       `[[...document.querySelectorAll('.thread.call .tip')].map((tip) => (tip.getAttribute('d').match(/M/g) ?? []).length).reduce((a, b) => a + b, 0)]`,
     );
-    // open, reserve, charge
+    // One arrow each for open, reserve and charge.
     assert.equal(tips, 3);
   });
 
-  it('says of the bars of rows what they hold, and of none that nobody owns it', async () => {
+  it('labels row bars with their values, never with an unknown owner', async () => {
     const shown = await at('saga', 1340);
     const words = await shown.page.locator('.timeline .owner').allTextContents();
     assert.ok(words.includes('balance 100.00'), words.join());
@@ -204,7 +207,7 @@ describe('a run of services in the panel', () => {
     ['notices', 1500],
     ['twice', Number.POSITIVE_INFINITY],
   ] as const) {
-    it(`fits its width, and can be read in every theme: ${run}`, async () => {
+    it(`fits the panel width and is readable in every theme: ${run}`, async () => {
       const shown = await at(run, time);
       await assertFits(shown, `transactions-${run}`);
       await assertReadable(shown);

@@ -12,7 +12,7 @@ import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const middleWaiter = 'test/fixtures/zk-sequential-lock-middle-waiter-naive.jsonl';
 
-describe('the queue of znodes in the panel', () => {
+describe('the znode queue in the panel', () => {
   const open = onePanel();
 
   async function viewOfQueue(): Promise<View> {
@@ -20,7 +20,7 @@ describe('the queue of znodes in the panel', () => {
     return viewOf(history, { lab: await describeLab(zkSequentialLock) });
   }
 
-  /** The herd while all twenty wait for A. */
+  /** Returns a view of the thundering herd while all 20 clients are waiting for A. */
   async function viewOfHerd(): Promise<View> {
     const { header, events } = herd();
     const waiting = { header, events: events.filter(({ time }) => time < 200e6) };
@@ -28,7 +28,7 @@ describe('the queue of znodes in the panel', () => {
   }
 
   for (const [name, view] of Object.entries({ queue: viewOfQueue, herd: viewOfHerd })) {
-    it(`fits its width, and can be read in every theme: the ${name}`, async () => {
+    it(`fits the panel width and is readable in every theme: the ${name}`, async () => {
       const panel = await open();
       await panel.snapshot(await view());
       await assertFits(panel, name);
@@ -36,14 +36,14 @@ describe('the queue of znodes in the panel', () => {
     });
   }
 
-  it('shows the arrows of a herd without scrolling, as its scene says to look at them', async () => {
+  it('shows the thundering herd without scrolling, because the scene features it', async () => {
     const panel = await open({ width: 508, height: 850 });
     await panel.snapshot(await viewOfHerd());
     const box = await panel.page.locator('.queue').boundingBox();
     assert.ok(box && box.y + box.height < 850, JSON.stringify(box));
   });
 
-  it('draws twenty arrows to one node for a herd, and none of them leaves the picture', async () => {
+  it('draws 20 arrows to one node for a thundering herd, all within the diagram', async () => {
     const panel = await open({ width: 360 });
     await panel.snapshot(await viewOfHerd());
     const [arrows, nodes, outside] = await panel.page.evaluate<number[]>(`(() => {

@@ -1,4 +1,4 @@
-/** Runs in the page before the panel's script: the part of VS Code that a webview sees, and a hand for the test to reach it with. */
+/** Runs in the page before the panel's script. Stubs the VS Code webview API and exposes test helpers as `host`. */
 import type { FromPanel } from '../../../src/protocol/panel-messages.ts';
 
 interface Theme {
@@ -10,10 +10,10 @@ interface Theme {
 declare const theme: Theme;
 
 const posted: FromPanel[] = [];
-/** What the panel keeps for itself. */
-let kept: unknown;
+/** The state that the panel saved with `setState`. */
+let savedState: unknown;
 
-/** Like VS Code's: the theme's colours on the document, its kind on the body. */
+/** Applies a theme as VS Code does, with its colors on the document and its kind on the body. */
 function dress(theme: Theme): void {
   const { style } = document.documentElement;
   style.cssText = '';
@@ -23,16 +23,19 @@ function dress(theme: Theme): void {
   document.body.setAttribute('data-vscode-theme-kind', theme.kind);
 }
 
-/** Resolves once something is so, looked at each frame. @throws when it is not within 10 s */
-async function until(fits: () => boolean): Promise<void> {
+/**
+ * Resolves once a condition is true, checking it on every frame.
+ * @throws Error if the condition is still false after 10 s.
+ */
+async function until(condition: () => boolean): Promise<void> {
   const limit = performance.now() + 10_000;
-  while (!fits()) {
-    if (performance.now() > limit) throw new Error(`It did not come to this within 10 s: ${fits}`);
+  while (!condition()) {
+    if (performance.now() > limit) throw new Error(`Timed out after 10 s waiting for ${condition}`);
     await frame();
   }
 }
 
-/** Resolves with true once an element has been drawn the same for three frames. */
+/** Resolves with true once an element's markup has been stable for three frames. */
 async function still(element: Element): Promise<boolean> {
   for (let same = 0, last = ''; same < 3; ) {
     const now = element.outerHTML;
@@ -43,7 +46,7 @@ async function still(element: Element): Promise<boolean> {
   return true;
 }
 
-/** The name of what has the focus, also inside a control of the toolkit. */
+/** Returns the name of the focused element, even if it is inside a toolkit control's shadow DOM. */
 function focused(): string {
   const inside = (element: Element | null): Element | null => {
     const inner = element?.shadowRoot?.activeElement;
@@ -58,7 +61,7 @@ function focused(): string {
 const shades = new Map<string, readonly number[]>();
 const canvas = new OffscreenCanvas(1, 1).getContext('2d', { willReadFrequently: true });
 
-/** Red, green and blue of a colour as the canvas understands it, on a background. */
+/** Returns the RGB values of a CSS color painted over a background. */
 function shade(colour: string, behind: readonly number[]): readonly number[] {
   const name = `${colour} on ${behind}`;
   const known = shades.get(name);
@@ -81,8 +84,8 @@ function luminance(rgb: readonly number[]): number {
   return 0.2126 * r + 0.7152 * g + 0.0722 * b;
 }
 
-/** Words of HTML whose contrast with what is behind them (WCAG 2) is below `least`; those of disabled controls do not count. */
-function weakWords(least: number): string[] {
+/** Returns the HTML text whose WCAG 2 contrast ratio is below `minRatio`, excluding disabled controls. */
+function weakWords(minRatio: number): string[] {
   const weak: string[] = [];
   const behind = (element: Element | null): readonly number[] => {
     if (!element) return [255, 255, 255];
@@ -97,12 +100,12 @@ function weakWords(least: number): string[] {
     const ground = behind(element);
     const [a, b] = [luminance(shade(getComputedStyle(element).color, ground)), luminance(ground)];
     const ratio = (Math.max(a, b) + 0.05) / (Math.min(a, b) + 0.05);
-    if (ratio < least) weak.push(`${words} ${ratio.toFixed(2)}`);
+    if (ratio < minRatio) weak.push(`${words} ${ratio.toFixed(2)}`);
   }
   return weak;
 }
 
-/** What does not fit: a page or a choice that is wider than its place, and words of the timeline that stand over one another. */
+/** Returns layout problems: horizontal overflow in the page or a radio group, and overlapping timeline labels. */
 function misfits(): string[] {
   const wide = [document.documentElement, ...document.querySelectorAll('.choice')].flatMap((element) => {
     const excess = element.scrollWidth - element.clientWidth;
@@ -115,21 +118,21 @@ function misfits(): string[] {
     words.flatMap((one, i) =>
       words
         .slice(i + 1)
-        .flatMap((other) => (areOver(one, other) ? [`${one.textContent} is over ${other.textContent}`] : [])),
+        .flatMap((other) => (overlaps(one, other) ? [`${one.textContent} overlaps ${other.textContent}`] : [])),
     ),
   );
   return [...wide, ...over];
 }
 
-/** Over one another, or so close that they read as one word. */
-function areOver(one: Element, other: Element): boolean {
+/** Returns whether two labels overlap or are close enough to read as one word. */
+function overlaps(one: Element, other: Element): boolean {
   const [a, b] = [one.getBoundingClientRect(), other.getBoundingClientRect()];
   return a.left < b.right + 2 && b.left < a.right + 2 && a.top < b.bottom && b.top < a.bottom;
 }
 
 const painted = { seen: [] as [count: number, at: number][], longTasks: [] as number[], frames: 0 };
 
-/** Resolves when what was drawn in this frame is on the screen: the first task after it. */
+/** Resolves in the first task after the next frame, when that frame has been painted. */
 function afterPaint(): Promise<unknown> {
   return new Promise((done) => {
     const { port1, port2 } = new MessageChannel();
@@ -138,12 +141,12 @@ function afterPaint(): Promise<unknown> {
   });
 }
 
-/** From now on notes how many events the timeline shows whenever it changes, with the time at which that was painted. */
+/** Starts recording the timeline's event count and paint time after each change. */
 function watch(): void {
   new PerformanceObserver((list) => painted.longTasks.push(...list.getEntries().map((task) => task.duration))).observe({
     type: 'longtask',
   });
-  // What has changed is in the next frame; what is posted in the midst of that comes after it.
+  // A change is painted in the next frame, and a message posted during that frame arrives after the paint.
   const { port1, port2 } = new MessageChannel();
   port1.onmessage = ({ data }) => {
     painted.frames++;
@@ -156,7 +159,7 @@ function watch(): void {
   }).observe(document, { subtree: true, attributeFilter: ['data-events'] });
 }
 
-/** ms from posting a message until so many events are painted. */
+/** Posts a message and returns the milliseconds until `count` events have been painted. */
 async function timeToPaint(message: unknown, count: number): Promise<number> {
   const began = performance.now();
   window.postMessage(message, '*');
@@ -175,16 +178,16 @@ document.addEventListener('securitypolicyviolation', (e) =>
 new MutationObserver((_, observer) => {
   if (!document.body) return;
   observer.disconnect();
-  // Before the panel's own script runs.
+  // Apply the theme before the panel's script runs.
   dress(theme);
 }).observe(document, { childList: true, subtree: true });
 
 Object.assign(window, {
   acquireVsCodeApi: () => ({
     postMessage: (message: FromPanel) => posted.push(message),
-    getState: () => kept,
+    getState: () => savedState,
     setState: (state: unknown) => {
-      kept = state;
+      savedState = state;
     },
   }),
   host: {
@@ -197,16 +200,16 @@ Object.assign(window, {
     focused,
     weakWords,
     misfits,
-    keepsSomething: () => kept !== undefined,
-    /** What the panel has posted since the last call. */
+    keepsSomething: () => savedState !== undefined,
+    /** Returns the messages that the panel has posted since the last call. */
     take: () => posted.splice(0),
     ready: () => posted.some((message) => message.type === 'ready'),
-    /** Posts messages to the panel; resolves when it has drawn them, also in a width that is new to it. */
+    /** Posts messages to the panel and waits until it has rendered them, including any relayout after a resize. */
     send: async (...messages: readonly unknown[]) => {
       for (const message of messages) {
-        const heard = new Promise((resolve) => window.addEventListener('message', resolve, { once: true }));
+        const received = new Promise((resolve) => window.addEventListener('message', resolve, { once: true }));
         window.postMessage(message, '*');
-        await heard;
+        await received;
       }
       for (let i = 0; i < 3; i++) await frame();
     },

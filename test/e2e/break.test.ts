@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { begin } from '../support/editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
 
-/** It deletes the key whoever has it: its lease can have ended by then. */
+/** A lock that deletes the key without checking its owner, even though its lease may have expired. */
 const deletes = `import type { LockFactory } from 'distributed-lab';
 
 const take = "return redis.call('set', KEYS[1], ARGV[1], 'PX', ARGV[2], 'NX') or redis.call('get', KEYS[1]) == ARGV[1]";
@@ -21,10 +21,10 @@ const lock: LockFactory = ({ redis, pause }) => ({
 export default lock;
 `;
 
-describe('Break My Code in a real VS Code', function () {
+describe('Break My Code in VS Code', function () {
   this.timeout(400_000);
 
-  it('tries every place between two commands, marks the line where the code breaks, and plays any of these runs', async () => {
+  it('tests every injection point, marks the failing line, and replays a selected fault case', async () => {
     const window = await begin({ '.distributed-lab/redis-lock.ts': deletes });
     await window.openExercise();
     await window.command('Distributed Lab: Break My Code');
@@ -35,24 +35,24 @@ describe('Break My Code in a real VS Code', function () {
     const message = window.message('Found after');
     await message.waitFor({ timeout: 240_000 });
     const panel = new PanelPage(window);
-    const sentence = await panel.verdict('It broke');
+    const sentence = await panel.verdict('Failed');
     assert.ok(((await message.textContent()) ?? '').includes(sentence.replace(/\.$/, '')), sentence);
     await (await window.panel()).locator('#scene-title').filter({ hasText: 'What broke it' }).waitFor();
     await window.screenshot('break-found');
 
     const line = window.line('redis.del(key)');
-    const trial = window.page.locator('.monaco-hover a').getByText('dies', { exact: true }).first();
-    await window.insist(() => line.getByText('del', { exact: true }).hover(), trial);
+    const faultCase = window.page.locator('.monaco-hover a').getByText('crashes', { exact: true }).first();
+    await window.insist(() => line.getByText('del', { exact: true }).hover(), faultCase);
     await window.screenshot('break-places');
     const list = await window.page.locator('.monaco-hover:visible').innerText();
-    assert.match(list, /release, before DEL/, 'with spaces at which a line can break');
-    await trial.click();
-    // Its death there harms nobody: so this verdict is of another run than the one in sight.
-    await panel.verdict('It held');
+    assert.match(list, /release, before DEL/, 'the hover should use regular spaces so that its lines can wrap');
+    await faultCase.click();
+    // A crash at this point is harmless, so a pass shows that the replay has replaced the failing run.
+    await panel.verdict('Passed');
     const shown = await window.panel();
-    await shown.locator('#scene-title').filter({ hasText: 'What was tried' }).waitFor();
+    await shown.locator('#scene-title').filter({ hasText: 'Fault replay' }).waitFor();
     await shown
-      .getByText(/^A dies (before|after) DEL in release/)
+      .getByText(/^A crashes (before|after) DEL in release/)
       .first()
       .waitFor();
     await window.screenshot('break-trial');

@@ -6,7 +6,7 @@ import { itInFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import type { Window } from '../support/vscode.ts';
 
-/** Names, and what is written as in code, of the lab and of the window. */
+/** Names and code terms that stay untranslated in the lab and the window. */
 const names = new Set([
   ...'Distributed Lab SET DEL processes lock order key naive ts TS us ms'.split(' '),
   ...(await catalogueOf(labs)).flatMap(({ title, services }) => [
@@ -15,19 +15,19 @@ const names = new Set([
   ]),
 ]);
 
-/** Runs in a page: the texts that can be seen in it, but for editors. */
+/** A page script that returns all visible text outside the editors. */
 const texts = `[...document.querySelectorAll('.part.titlebar, .part.sidebar, .part.statusbar, .tab, main')].flatMap((part) => {
   const found = [];
   const walker = document.createTreeWalker(part, NodeFilter.SHOW_TEXT);
   while (walker.nextNode()) {
     const { data, parentElement } = walker.currentNode;
-    // What VS Code's own extensions are doing they say in the words of its marketplace, which is not asked here.
+    // Skip progress messages from built-in extensions. Their translations come from the marketplace, which tests do not use.
     if (parentElement.checkVisibility() && !parentElement.closest('[id="status.progress"]')) found.push(data);
   }
   return found;
 })`;
 
-/** Words in Latin letters that a person sees in a window, and that are neither names nor code. */
+/** Returns the visible Latin-script words in a window, excluding names and code. */
 async function englishIn(window: Window): Promise<string[]> {
   const frames = [window.page.mainFrame(), await window.panel()];
   const seen = (await Promise.all(frames.map((frame) => frame.evaluate<string[]>(texts)))).flat().join(' ');
@@ -40,7 +40,7 @@ async function inChinese(folder: string | undefined): Promise<Window> {
   return open(folder, {}).finally(() => server.speak('en'));
 }
 
-describe('in Simplified Chinese, without a folder at first', function () {
+describe('the editor in Simplified Chinese', function () {
   this.timeout(300_000);
   let window: Window;
 
@@ -50,7 +50,7 @@ describe('in Simplified Chinese, without a folder at first', function () {
 
   after(() => window.close());
 
-  it('speaks Chinese in commands, trees, panel, status bar and guide', async () => {
+  it('translates the commands, trees, panel, status bar and guide', async () => {
     const panel = new PanelPage(window, 'zh-cn');
     await window.command('Distributed Lab: 开始实验…', 'Redis 锁');
     await panel.scene(4);
@@ -65,21 +65,21 @@ describe('in Simplified Chinese, without a folder at first', function () {
     await window.tab('guide.zh-cn.md').waitFor();
   });
 
-  it('says what own code needs', async () => {
+  it('explains that the exercise needs an open folder', async () => {
     await window.tab('Distributed Lab').click();
     await new PanelPage(window, 'zh-cn').choose('我的');
     await window.message('文件夹').getByRole('button', { name: '打开文件夹' }).waitFor();
   });
 
-  it('leads through the first five minutes in Chinese', async () => {
-    // Its pictures are there where there is room for them.
+  it('translates the walkthrough', async () => {
+    // The walkthrough shows its pages only when there is enough room.
     await window.clear();
-    await window.command('Welcome: Open Walkthrough...', 'Distributed Lab 的前五分钟');
-    await window.frameWith('真实的服务器，从哪里来都行');
+    await window.command('Welcome: Open Walkthrough...', 'Distributed Lab 入门');
+    await window.frameWith('选择服务器的运行方式');
     await window.screenshot('chinese-walkthrough');
   });
 
-  itInFullSuite('speaks Chinese in the card of the exercise, lenses, hints and solution', async () => {
+  itInFullSuite('translates the exercise card, code lenses, hints and solution', async () => {
     await window.close();
     window = await inChinese((await theServer()).folder('chinese'));
     await window.command('Distributed Lab: 开始实验…', 'Redis 锁');

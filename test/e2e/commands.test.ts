@@ -6,13 +6,13 @@ import { PanelPage } from '../support/panel-page.ts';
 describe('commands, trees and messages', function () {
   this.timeout(300_000);
 
-  it('runs a scene from the tree, where its result stays, and copies a URL that connects to its server', async () => {
+  it('runs a scene from the tree, shows its result there, and copies a working server URL', async () => {
     const window = await begin();
     await window.openView();
     await window.startFromTree(window.labRow('Redis lock'));
     await new PanelPage(window).choose('naive');
-    await window.runFromTree('The reply that never came');
-    await window.treeRow(/The reply that never came.*✗ naive/).waitFor();
+    await window.runFromTree('4 Lost response');
+    await window.treeRow(/4 Lost response.*✗ naive/).waitFor();
     const service = window.treeRow(/^redis.*127\.0\.0\.1:\d+/);
     await service.hover();
     await window.screenshot('trees');
@@ -22,71 +22,71 @@ describe('commands, trees and messages', function () {
     assert.equal(await redisCli(await window.clipboard(address), 'PING'), 'PONG');
   });
 
-  it('runs, replays, chooses, resets and ends from the palette', async () => {
+  it('runs, replays, switches clients, resets and stops from the Command Palette', async () => {
     const window = await begin();
     const panel = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');
     await panel.choose('naive');
     await panel.chosenClient('naive');
-    await window.command('Distributed Lab: Run Scene…', '4 The reply that never came');
-    const sentence = await panel.verdict('It broke');
+    await window.command('Distributed Lab: Run Scene…', '4 Lost response');
+    const sentence = await panel.verdict('Failed');
     await window.command('Distributed Lab: Open History File');
     const page = 'redis-lock-lost-reply-naive.html';
     await (await panel.button('Share this run')).click();
     const dialog = window.page.locator('.quick-input-widget', { hasText: 'Share this run' });
     await dialog.getByRole('button', { name: 'OK' }).click();
-    await window.page.getByText(`${page} opens in any browser, also without a network.`).first().waitFor();
+    await window.page.getByText(`${page}. You can open it in any browser, even offline.`).first().waitFor();
     const history = window.tab(/redis-lock-lost-reply-naive.*\.jsonl/);
     await history.waitFor();
     await window.command('Distributed Lab: Reset Lab');
     await (await window.panel()).locator('.verdict').waitFor({ state: 'detached' });
     await history.click();
     await window.command('Distributed Lab: Replay a History File…');
-    assert.equal(await panel.verdict('It broke'), sentence);
+    assert.equal(await panel.verdict('Failed'), sentence);
     await panel.choose('reference');
     await panel.run();
-    await panel.verdict('It held');
-    // What was run is in sight again when it is chosen again.
+    await panel.verdict('Passed');
+    // Selecting a client again restores its last run.
     await panel.choose('naive');
     await (await window.panel()).locator('.verdict').waitFor({ state: 'detached' });
     await panel.choose('reference');
-    await panel.verdict('It held');
+    await panel.verdict('Passed');
 
     await window.command('Distributed Lab: Choose Client…', 'naive');
     await panel.chosenClient('naive');
     await window.tab('naive.ts').waitFor();
     await panel.scene(1);
     await window.command('Distributed Lab: Next Scene');
-    await window.status('Redis lock · The wrong release').waitFor();
+    await window.status("Redis lock · Releasing another client's lock").waitFor();
     await window.command('Distributed Lab: Stop Services');
     await window.lab.waitFor({ state: 'hidden' });
     await window.openView();
     await window.page.locator('.part.sidebar').getByText('No services are running').waitFor();
   });
 
-  it('asks an interview question, puts the answer beside ours, and plays what is asked next', async () => {
+  it('asks an interview question, shows the typed answer, and runs the scene for a follow-up question', async () => {
     const window = await begin();
     await window.openView();
-    const question = window.treeRow(/How do you build a distributed lock on Redis/);
+    const question = window.treeRow(/How do you implement a distributed lock with Redis/);
     await window.insist(() => window.treeRow('Interview questions').click(), question, 3_000);
     await question.click();
     const answer = window.page.locator('.quick-input-widget input[type="text"]');
     await answer.fill('With *SETNX*');
     await window.page.keyboard.press('Enter');
-    // As it was typed, and not as Markdown.
+    // The answer must appear as typed, not rendered as Markdown.
     await window.frameWith('With *SETNX*');
-    await window.message('Three questions follow').getByRole('button', { name: 'See It Happen' }).click();
-    await window.pick('The holder dies. Is there a deadlock?');
+    await window.message('There are three follow-up questions').getByRole('button', { name: 'Watch a Demo' }).click();
+    await window.pick('Is there a deadlock if the lock holder crashes?');
     await (await window.panel()).locator('.verdict h3').waitFor({ timeout: 120_000 });
-    // The code is that which runs.
+    // The editor opens the code that the scene runs.
     await window.tab('redis-lock.ts').waitFor();
     await window.screenshot('interview');
-    // What a person has opened in the tree stays open, and would be above the labs in the next tests.
+    // Collapse the questions. Otherwise they would push the labs down in later tests.
     await window.treeRow('Interview questions').click();
     await question.waitFor({ state: 'detached' });
   });
 
-  it('opens the guide as a page, in the first column', async () => {
+  it('opens the guide as a preview in the first column', async () => {
     const window = await begin();
     await window.command('Distributed Lab: Start Redis Lock');
     await (await new PanelPage(window).button('Guide')).click();
@@ -96,25 +96,25 @@ describe('commands, trees and messages', function () {
       window.tab('Distributed Lab').boundingBox(),
     ]);
     assert.ok(guide && panel && guide.x < panel.x);
-    await window.frameWith('The reply that never came');
+    await window.frameWith('Lost response');
     await window.screenshot('guide');
   });
 
-  it('leads through the first five minutes, looks at the machine, and ticks off what was done', async () => {
+  it('runs Doctor from the walkthrough and marks that step as complete', async () => {
     const window = await begin();
-    await window.command('Welcome: Open Walkthrough...', 'The First Five Minutes of Distributed Lab');
+    await window.command('Welcome: Open Walkthrough...', 'Get Started with Distributed Lab');
     const steps = window.page.locator('.getting-started-step');
     await steps.first().waitFor();
     assert.equal(await steps.count(), 7);
-    await window.frameWith('Real servers, wherever they are');
+    await window.frameWith('Choose how to run the servers');
     await window.screenshot('walkthrough');
     await steps.getByRole('button', { name: 'Check This Machine' }).click();
     await window.tab('Preview Doctor.md').waitFor();
-    await window.frameWith('what this machine has');
+    await window.frameWith('Distributed Lab: environment check');
     await window.screenshot('doctor');
     await window.tab('Welcome').click();
     await window.page
-      .locator('.getting-started-step', { hasText: 'Look at what this machine has' })
+      .locator('.getting-started-step', { hasText: 'Check your environment' })
       .locator('.codicon.complete')
       .waitFor();
   });

@@ -11,23 +11,23 @@ import type { Window } from '../support/vscode.ts';
 
 const solution = (): Promise<string> => readFile(join(labsFolder, 'redis-lock', 'solution.ts'), 'utf8');
 
-/** A file of the learner's, as it is on the disk. */
+/** Reads one of the learner's files from disk. */
 async function written(name: string): Promise<string> {
   return readFile(join(exerciseFolder((await theServer()).workspace), name), 'utf8');
 }
 
 const progress = async (): Promise<{ labs: Record<string, unknown> }> => JSON.parse(await written('progress.json'));
 
-/** Whether a line of the editor says behind its code what it is to blame for; that is drawn as generated content. */
+/** Waits until the inline failure annotation appears or disappears. VS Code renders it as CSS generated content. */
 async function untilBlamed(window: Window, blamed: boolean): Promise<void> {
   const drawn = `[...document.querySelectorAll('.view-line span')].some((span) => getComputedStyle(span, '::after').content.includes('←'))`;
   await window.page.waitForFunction(`${drawn} === ${blamed}`);
 }
 
-describe('the exercise in a real VS Code', function () {
+describe('the exercise in VS Code', function () {
   this.timeout(300_000);
 
-  it('goes from the exercise to a lock that holds, by the line that is to blame', async () => {
+  it('marks the line that caused the failure, and passes once the lock is fixed', async () => {
     const window = await begin();
     const panel = new PanelPage(window);
     await window.openExercise();
@@ -36,7 +36,7 @@ describe('the exercise in a real VS Code', function () {
       window.tab('redis-lock.ts').boundingBox(),
       window.tab('Distributed Lab').boundingBox(),
     ]);
-    assert.ok(code && beside && beside.x >= code.x + code.width, 'the panel is beside the file');
+    assert.ok(code && beside && beside.x >= code.x + code.width, 'the panel should be beside the file');
     const lens = window.page.locator('.codelens-decoration');
     await lens.getByText('Run scene').waitFor();
     assert.match((await lens.first().innerText()).replace(/\s+/g, ' '), /Run scene \| Debug scene \| Hint/);
@@ -44,11 +44,11 @@ describe('the exercise in a real VS Code', function () {
     await window.screenshot('exercise-begin');
 
     await panel.run();
-    await panel.verdict('It broke');
+    await panel.verdict('Failed');
     await untilBlamed(window, true);
     await window.page.locator('.squiggly-error').first().waitFor();
 
-    // The line leads to the timeline; one that did nothing leads nowhere.
+    // Clicking a line moves the playhead, but only if that line sent a command.
     const frame = await window.panel();
     const playhead = frame.locator('.playhead text');
     const parked = await playhead.textContent();
@@ -60,28 +60,28 @@ describe('the exercise in a real VS Code', function () {
     await window.line('export default').click();
     assert.equal(await playhead.textContent(), revealed);
 
-    // The timeline leads to the line.
+    // The verdict links back to the line.
     const link = frame.locator('.verdict-links vscode-link', { hasText: /redis-lock\.ts:\d+/ }).first();
     const line = Number(/redis-lock\.ts:(\d+)/.exec((await link.textContent()) ?? '')?.[1]);
     assert.match((await written('redis-lock.ts')).split('\n')[line - 1] ?? '', /redis\.del\(key\)/);
     await link.click();
     await window.status(`Ln ${line}, Col 1`).waitFor();
 
-    // What is typed runs, whether or not it was saved; and it is not what was to blame.
+    // Editing the file clears the failure marker, and the next run includes unsaved changes.
     await window.replaceText('redis-lock.ts', await solution());
     await untilBlamed(window, false);
     assert.equal(await window.page.locator('.squiggly-error').count(), 0);
     await panel.run();
-    await panel.verdict('It held');
-    await frame.locator('.passes li.holds', { hasText: 'The wrong release' }).waitFor();
+    await panel.verdict('Passed');
+    await frame.locator('.passes li.holds', { hasText: "Releasing another client's lock" }).waitFor();
     assert.equal(await written('redis-lock.ts'), await solution());
     await window.screenshot('exercise-held');
     assert.match(JSON.stringify((await progress()).labs), /"wrong-release":"\d{4}-/);
-    await window.treeRow(/The wrong release.*✓ mine/).waitFor();
+    await window.treeRow(/Releasing another client's lock.*✓ mine/).waitFor();
     assert.deepEqual(window.violations, []);
   });
 
-  it('gives three hints, then the solution as a difference, and takes a mark', async () => {
+  it('shows three hints, marks a scene as done, and opens the solution as a diff', async () => {
     const window = await begin();
     const panel = new PanelPage(window);
     await window.openExercise();
@@ -96,15 +96,16 @@ describe('the exercise in a real VS Code', function () {
     await (await panel.button('Mark as done')).click();
     await frame.locator('.passes li.marked').waitFor();
     await window.command('Distributed Lab: Show Next Hint');
-    await window.message('These were all hints').getByRole('button', { name: 'Show Solution' }).click();
-    await window.tab('your code ↔ our solution').waitFor();
+    await window.message('All hints are already shown').getByRole('button', { name: 'Show Solution' }).click();
+    await window.tab('your code ↔ solution').waitFor();
     await window.page.locator('.monaco-diff-editor .view-line', { hasText: 'compareAndDelete' }).first().waitFor();
     await window.screenshot('exercise-solution');
     assert.match(JSON.stringify((await progress()).labs), /marked by hand.*"hints":3,"solutionSeen":true/);
   });
 
-  // That types reach the editor, `workspace-lab.test.ts` shows; that these are right, `contract/exercise-types.test.ts`.
-  itInFullSuite('completes what the lab hands in, and goes to where that is defined', async () => {
+  // In the default suite, `workspace-lab.test.ts` checks that types reach the editor, and
+  // `contract/exercise-types.test.ts` checks that they are correct.
+  itInFullSuite('provides completions and Go to Definition for the lab API', async () => {
     const window = await begin(withTypes);
     await window.openExercise();
     await window.replaceText(
@@ -120,22 +121,22 @@ describe('the exercise in a real VS Code', function () {
     await window.tab('index.d.ts').waitFor();
   });
 
-  it('begins again without losing the file, in the folder where it was before', async () => {
+  it('resets the exercise in its existing folder and keeps a backup', async () => {
     const window = await begin({
       'distributed-lab/redis-lock.ts': '// my try\n',
       'distributed-lab/progress.json': '{"labs":{"redis-lock":{"hints":2},"other":{"hints":1}}}',
     });
     await window.openExercise();
-    await window.command('Distributed Lab: Begin Exercise Again…');
-    await window.page.locator('.monaco-dialog-box').getByRole('button', { name: 'Begin Again' }).click();
+    await window.command('Distributed Lab: Reset Exercise…');
+    await window.page.locator('.monaco-dialog-box').getByRole('button', { name: 'Reset Exercise' }).click();
     await window.message('redis-lock.1.bak.ts').waitFor();
     await window.screenshot('exercise-again');
     assert.equal(await written('redis-lock.1.bak.ts'), '// my try\n');
-    assert.match(await written('redis-lock.ts'), /Write a lock on one Redis/);
+    assert.match(await written('redis-lock.ts'), /Write a lock on a single Redis server/);
     assert.deepEqual(Object.keys((await progress()).labs), ['other']);
   });
 
-  it('sets a damaged progress aside, and says so', async () => {
+  it('reports a damaged progress file and still opens the exercise', async () => {
     const window = await begin({ '.distributed-lab/progress.json': '<<<<<<< HEAD' });
     await window.openExercise();
     await window.message('progress.json was damaged (a Git merge conflict)').waitFor();

@@ -30,7 +30,7 @@ describe('external servers in the editor', function () {
       });
     const editor = await open(folder, { '.vscode/settings.json': settings('external') });
     window = editor;
-    const start = (): Promise<void> => editor.command('Distributed Lab: Start The Pause Past the Lease');
+    const start = (): Promise<void> => editor.command('Distributed Lab: Start Fencing Tokens');
     const redisRow = editor.treeRow(/^redis.*127\.0\.0\.1:\d+/);
     const externalPort = `:${servers.redis.port}`;
     await editor.openView();
@@ -48,12 +48,12 @@ describe('external servers in the editor', function () {
 
     for (const kind of ['redis', 'postgres'] as const) await serverOperations[kind].put(servers[kind], 'precious');
     await writeFile(join(folder, '.vscode', 'settings.json'), settings('processes'));
-    // VS Code gives no sign when it has read the changed file.
+    // VS Code does not indicate when it has read the changed file.
     await editor.insist(start, redisRow.filter({ hasNotText: externalPort }), 4000);
     await editor.status(/ · ready$/).waitFor();
     const panel = new PanelPage(editor);
     await panel.run();
-    await panel.verdict('It broke');
+    await panel.verdict('Failed');
     await editor.command('Distributed Lab: Stop Services');
     await redisRow.waitFor({ state: 'detached' });
     for (const kind of ['redis', 'postgres'] as const)

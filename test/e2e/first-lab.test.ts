@@ -4,17 +4,17 @@ import { begin } from '../support/editor.ts';
 import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
 
-describe('the first lab in a real VS Code', function () {
+describe('the first lab in VS Code', function () {
   this.timeout(300_000);
 
-  it('goes from F1 to the verdict, and from there to the line that is to blame', async () => {
+  it('starts from the Command Palette, shows a verdict, and opens the line that caused the failure', async () => {
     const window = await begin();
     const panel = new PanelPage(window);
     await window.command('Distributed Lab: Start a Lab…');
     await window.row('Redis lock').waitFor();
     await window.screenshot('choose-lab');
     const row = window.page.locator('.quick-input-list .monaco-list-row').first();
-    assert.equal(await row.getAttribute('aria-setsize'), String(labs.length), 'every lab is in the list');
+    assert.equal(await row.getAttribute('aria-setsize'), String(labs.length), 'the list should include every lab');
     await window.pick('Redis lock');
     await window.status('Redis lock · ').waitFor();
     await panel.choose('naive');
@@ -23,13 +23,13 @@ describe('the first lab in a real VS Code', function () {
       window.tab('naive.ts').boundingBox(),
       window.tab('Distributed Lab').boundingBox(),
     ]);
-    assert.ok(code && beside && beside.x >= code.x + code.width, 'the panel is beside the code');
+    assert.ok(code && beside && beside.x >= code.x + code.width, 'the panel should be beside the code');
 
     await panel.scene(2);
     await panel.run();
     await (await panel.button('Stop')).waitFor();
-    await panel.verdict('It broke');
-    await window.status('Redis lock · The wrong release · broken').waitFor();
+    await panel.verdict('Failed');
+    await window.status("Redis lock · Releasing another client's lock · failed").waitFor();
 
     const frame = await window.panel();
     const link = frame.locator('.verdict-links vscode-link').first();
@@ -44,14 +44,15 @@ describe('the first lab in a real VS Code', function () {
     await panel.chosenClient('reference');
     await window.page.locator('.tab.active', { hasText: 'redis-lock.ts' }).waitFor();
     await panel.run();
-    await panel.verdict('It held');
-    await window.status('Redis lock · The wrong release · held').waitFor();
+    await panel.verdict('Passed');
+    await window.status("Redis lock · Releasing another client's lock · passed").waitFor();
     await window.screenshot('held');
     assert.deepEqual(window.violations, []);
   });
 
-  // That one is fetched and holds, `labs/library-build.test.ts` shows; that the panel asks for it, `panel/controls.test.ts`.
-  itInFullSuite('plays the lock of a library, beside its code', async () => {
+  // In the default suite, `labs/library-build.test.ts` downloads and runs a library, and `panel/controls.test.ts`
+  // checks that the panel can select one.
+  itInFullSuite('runs a third-party lock library and opens its code', async () => {
     const window = await begin();
     const panel = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');
@@ -61,12 +62,12 @@ describe('the first lab in a real VS Code', function () {
     await window.page.locator('.tab.active', { hasText: 'lock.mjs' }).waitFor();
     await panel.run();
     await frame.locator('.run-facts', { hasText: 'redlock' }).waitFor({ timeout: 120_000 });
-    await panel.verdict('It held');
+    await panel.verdict('Passed');
     await window.screenshot('library');
     assert.deepEqual(window.violations, []);
   });
 
-  it('is drawn in the colours of the editor, and in a narrow window', async () => {
+  it("follows the editor's theme and resizes with the window", async () => {
     const window = await begin();
     await window.command('Distributed Lab: Start Redis Lock');
     const frame = await window.panel();

@@ -11,7 +11,7 @@ import { checkTerminalClients, openInspectorWorkspace } from './inspector-worksp
 const images = Object.entries(standInImages).map(([kind, image]) => [`distributedLab.images.${kind}`, image]);
 
 for (const runtime of ['processes', 'containers']) {
-  describe(`the Inspector with servers as ${runtime}`, function () {
+  describe(`the Inspector on the ${runtime} runtime`, function () {
     this.timeout(600_000);
     let window: Window;
     let folder: string;
@@ -28,7 +28,7 @@ for (const runtime of ['processes', 'containers']) {
     after(() => new InspectorEditor(window).stop().finally(() => window.close()));
 
     for (const library of ['redisson', 'redis-py', 'curator', 'kazoo']) {
-      itInFullSuite(`shows the holder, the waiter and the handover of a ${library} lock`, async () => {
+      itInFullSuite(`shows the holder, the waiter and the handoff of a ${library} lock`, async () => {
         const page = await window.inspector('sandbox');
         const key = `/locks/${library}`;
         const lock = page.locator(`[data-lock="${key}"]`);

@@ -52,7 +52,10 @@ const launch = {
   internalConsoleOptions: 'neverOpen',
 };
 
-/** `clients.sh` starts redis-cli and psql. Creating the file `order` starts order.mjs; `release` frees the lock. */
+/**
+ * Opens the workspace. Its `clients.sh` starts redis-cli and psql. Creating a file named `order` starts order.mjs, and
+ * creating `release` releases the lock.
+ */
 export async function openInspectorWorkspace(name: string, settings: object = {}): Promise<[Window, string]> {
   const server = await theServer();
   const folder = server.folder(name);

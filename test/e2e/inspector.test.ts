@@ -56,7 +56,7 @@ describe('the Inspector', function () {
   it('shows holders, waiters and blockers for redis-cli, psql and a Node program', () =>
     checkTerminalClients(window, folder));
 
-  it('jumps to the line that took a lock, and annotates the lines that hold and wait', async () => {
+  it('jumps to the line that acquired a lock, and annotates lines that are holding or waiting', async () => {
     await page.locator('[data-lock="lock:order"] button.source').first().click();
     await window.status(`Ln ${lineWith(orderProgram, 'redis.set')}, Col 1`).waitFor();
     await editor.note('redis.set', /^holds lock:order, .* left$/);
@@ -89,14 +89,14 @@ describe('the Inspector', function () {
     await lock.waitFor();
   });
 
-  it('shares a page that has application values only on request', async () => {
+  it('includes application values in a shared page only on request', async () => {
     for (const choice of ['Omit', 'Include']) {
       const file = join(folder, `${choice}.html`);
       await page.locator('[data-action=share]').click();
       await window.pick(`${choice} application values`);
       await window.until(`document.querySelector('.quick-input-box input').value.endsWith('inspection.html')`);
       await editor.reply('Share the timeline', file);
-      await window.message(`${choice}.html opens in any browser`).click({ button: 'middle' });
+      await window.message(`${choice}.html. You can open it in any browser`).click({ button: 'middle' });
       const html = await readFile(file, 'utf8');
       assert.ok(html.includes('lock:order'));
       assert.equal(html.includes('private-token'), choice === 'Include');
@@ -104,7 +104,7 @@ describe('the Inspector', function () {
     }
   });
 
-  it('attaches to two servers beside the sandbox, and asks again after a wrong password', async () => {
+  it('attaches to two servers alongside the sandbox, and prompts again after a wrong password', async () => {
     const { host, password } = new URL(redisUrl);
     await window.command('Distributed Lab: Inspect a Server…');
     await editor.reply('ZooKeeper URL', host);
@@ -150,7 +150,7 @@ describe('the Inspector', function () {
     await window.status('Sandbox').click();
     await redisCli(redisUrl, 'DEL', 'lock:order');
     await page.locator('[data-warning=released-by-non-owner] [data-action=learn]').click();
-    await window.status(/Redis lock · .*wrong release · ready/).waitFor();
+    await window.status(/Redis lock · Releasing another client's lock · ready/).waitFor();
     await window.command('Distributed Lab: Stop Services');
     await editor.stopDialog.getByRole('button', { name: 'Cancel' }).click();
     await window.lab.waitFor({ state: 'hidden' });
@@ -180,7 +180,7 @@ describe('the Inspector', function () {
     assert.equal(await redisCli(redisUrl, 'EXISTS', 'kept'), '0');
   });
 
-  it('expires a lock by hand and lists the warning in Problems until it is dismissed', async () => {
+  it('expires a lock manually and lists the warning in Problems until it is dismissed', async () => {
     const lock = page.locator('[data-lock="lock:x"]');
     await lock.locator('[data-action=expire]').click();
     await lock.waitFor({ state: 'detached' });
@@ -205,7 +205,7 @@ describe('the Inspector', function () {
     await window.page.locator('.tab.active', { hasText: 'Inspector' }).waitFor();
   });
 
-  it('stops the sandbox after confirmation and leaves no process', async () => {
+  it('stops the sandbox after confirmation and leaves no processes running', async () => {
     const processes = await inspectorProcesses();
     assert.ok(processes.length >= 2);
     await editor.stop();

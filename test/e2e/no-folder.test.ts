@@ -3,7 +3,8 @@ import { itInFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import type { Window } from '../support/vscode.ts';
 
-// `chinese.test.ts` has such a window, too, and `workspace-trust.test.ts` a setting that leads to an error.
+// In the default suite, `chinese.test.ts` covers a window without a folder, and `workspace-trust.test.ts` covers a
+// setting that causes an error.
 describe('a window without a folder', function () {
   this.timeout(300_000);
   let window: Window;
@@ -18,34 +19,34 @@ describe('a window without a folder', function () {
     await window.close();
   });
 
-  itInFullSuite('says which setting is wrong, and leads to it', async () => {
+  itInFullSuite('reports an invalid setting and opens it in Settings', async () => {
     await window.command('Distributed Lab: Start Redis Lock');
-    const message = window.message('distributedLab.containers.memory is "much"');
+    const message = window.message('distributedLab.containers.memory is invalid: expected number, but got "much"');
     await message.waitFor();
     await window.screenshot('wrong-setting');
     await message.getByRole('button', { name: 'Open Settings' }).click();
-    const setting = window.page.getByText('Memory limit of one container, MiB.');
+    const setting = window.page.getByText('Memory limit for each container, in MiB.');
     await setting.waitFor();
-    await window.screenshot('wrong-setting-mend');
+    await window.screenshot('wrong-setting-fix');
     const value = window.page.locator('.setting-item-contents').filter({ has: setting }).locator('input');
     await value.fill('256');
     await (await theServer()).untilSetting('distributedLab.containers.memory', 256);
     await window.page.keyboard.press('Escape');
     await setting.waitFor({ state: 'detached' });
-    // VS Code tells extensions of a setting some time after it has written it down.
-    const ready = window.status('Redis lock · One at a time · ready');
+    // VS Code notifies extensions some time after it saves a setting.
+    const ready = window.status('Redis lock · Mutual exclusion · ready');
     await window.insist(() => window.command('Distributed Lab: Start Redis Lock'), ready, 15_000);
   });
 
-  itInFullSuite('runs our labs, and says what own code needs', async () => {
+  itInFullSuite('runs built-in labs, and explains that the exercise needs an open folder', async () => {
     const panel = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');
     await window.tab('naive.ts').waitFor();
     await panel.scene(4);
     await panel.run();
-    await panel.verdict('It broke');
+    await panel.verdict('Failed');
     await panel.choose('mine');
-    await window.message('none is open').getByRole('button', { name: 'Open Folder' }).waitFor();
+    await window.message('No folder is open').getByRole('button', { name: 'Open Folder' }).waitFor();
     await window.screenshot('no-folder');
   });
 });

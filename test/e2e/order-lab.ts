@@ -1,4 +1,4 @@
-/** The lab that a workspace brings along in these tests. */
+/** The workspace lab used by the end-to-end tests. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Files } from '../support/code-server.ts';
@@ -6,7 +6,7 @@ import { fixtureWorkspace } from '../support/workspace-lab.ts';
 
 const folder = join('.distributed-lab', 'order-lock');
 
-/** Its files, for a workspace. */
+/** Returns the lab's files, keyed by their paths in the workspace. */
 export async function orderLab(): Promise<Files> {
   const names = await readdir(join(fixtureWorkspace, folder));
   const read = names.map(async (name) => {

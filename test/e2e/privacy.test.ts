@@ -32,15 +32,15 @@ describe('privacy and cleanup in the editor', function () {
     await window.openExercise();
     const panel = new PanelPage(window);
     await panel.run();
-    await panel.verdict('It held');
+    await panel.verdict('Passed');
   });
   after(() => window?.close());
 
-  it('masks a password that is a word on a shared page, unless the checker needs the word', async () => {
+  it('masks a plain-word password on a shared page, unless the checker needs that word', async () => {
     const page = join(folder, 'redis-lock-one-at-a-time-mine.html');
     await window.command('Distributed Lab: Share This Run…');
     await window.page.locator('.quick-input-widget').getByRole('button', { name: 'OK' }).click();
-    await window.message('opens in any browser').waitFor();
+    await window.message('You can open it in any browser').waitFor();
     const content = readFileSync(page, 'utf8');
     assert.equal(content.includes('sunshine'), false);
     for (const kept of ['["note","***"]', '"key":"lock:order-42"']) assert.ok(content.includes(kept), kept);
@@ -53,7 +53,7 @@ describe('privacy and cleanup in the editor', function () {
     const tree = treeOf(newest.pid);
     assert.ok(tree.some(({ command }) => command.includes('redis-server')));
     process.kill(newest.pid, 'SIGKILL');
-    await untilNone('processes are left', 60_000, () => stillRunning(tree));
+    await untilNone('leftover processes', 60_000, () => stillRunning(tree));
   });
 
   it('redacts the output channel', async () => {
@@ -65,7 +65,7 @@ describe('privacy and cleanup in the editor', function () {
       globSync(join(folder, '../../data/logs/**/Distributed Lab.log'))
         .map((file) => readFileSync(file, 'utf8'))
         .join('');
-    await untilNone('the error is not logged', 60_000, () => (logs().includes('@host') ? [] : [logs()]));
+    await untilNone('the error was not logged', 60_000, () => (logs().includes('@host') ? [] : [logs()]));
     assert.match(logs(), /\[error\].*redis:\/\/:\*\*\*@host \\u001b\[31m/);
     assert.doesNotMatch(logs(), /madeup123/);
     await window.command('Distributed Lab: Show Log');

@@ -8,13 +8,13 @@ import type { Window } from '../support/vscode.ts';
 
 const file = '.distributed-lab/redis-lock.ts';
 
-/** Saves another text in the learner's file. */
+/** Replaces the content of the learner's file and saves it. */
 async function change(window: Window, text: string): Promise<void> {
   await window.replaceText('redis-lock.ts', text);
   await window.save();
 }
 
-/** The Test Explorer with the scenes of Redis lock, its row first. */
+/** Opens the Test Explorer, expands the Redis lock lab, and returns all rows. */
 async function explorer(window: Window): Promise<Locator> {
   await window.command('Testing: Focus on Test Explorer View');
   const rows = window.page.locator('.test-explorer .monaco-list-row');
@@ -27,11 +27,11 @@ async function explorer(window: Window): Promise<Locator> {
 describe("the learner's file in the editor", function () {
   this.timeout(300_000);
 
-  it('is tested by the Test Explorer: a failure says why, at its line, and once it is mended and saved it passes', async () => {
+  it('fails in the Test Explorer with an explanation, and passes once it is fixed and saved', async () => {
     const window = await begin({ [file]: wrongLock });
     await window.openExercise();
     const rows = await explorer(window);
-    const scene = rows.filter({ hasText: '2 The wrong release' });
+    const scene = rows.filter({ hasText: "2 Releasing another client's lock" });
     await window.press(scene, /^Run Test/);
     await scene.locator('.codicon-testing-failed-icon').waitFor();
     await window.page.getByText('lock:order-42').first().waitFor();
@@ -43,24 +43,24 @@ describe("the learner's file in the editor", function () {
     await window.screenshot('tests-continuous');
   });
 
-  it('runs again whenever it is saved, while it is watched', async () => {
+  it('reruns on every save in watch mode', async () => {
     const window = await begin({ [file]: rightLock });
     const panel = new PanelPage(window);
     await window.openExercise();
     await panel.scene(4);
     await window.command('Distributed Lab: Watch My Code: Run Scene on Save');
-    const sign = window.status('Watching: The reply that never came');
+    const sign = window.status('Watching: Lost response');
     await sign.waitFor();
-    await panel.verdict('It held');
+    await panel.verdict('Passed');
     await change(window, wrongLock);
-    // It throws where the reply is lost.
-    await panel.verdict('Not judged');
+    // This lock throws when the response is lost.
+    await panel.verdict('Aborted');
     await window.screenshot('watching');
     await sign.click();
     await sign.waitFor({ state: 'detached' });
   });
 
-  it('stops with the run of its tests, and by command', async () => {
+  it('stops running when the test run is canceled or Stop Scene is used', async () => {
     const window = await begin({ [file]: endlessLock });
     const server = await theServer();
     await window.openExercise();
@@ -68,13 +68,13 @@ describe("the learner's file in the editor", function () {
     await window.press(rows.filter({ hasText: 'Redis lock' }), /^Run Test/);
     await untilNone('clients that have not started', 30_000, () => ['one'].slice(server.clients().length));
     await window.command('Test: Cancel Test Run');
-    for (const scene of ['1 One at a time', '2 The wrong release', '4 The reply that never came']) {
+    for (const scene of ['1 Mutual exclusion', "2 Releasing another client's lock", '4 Lost response']) {
       await rows.filter({ hasText: scene }).locator('.codicon-testing-skipped-icon').waitFor();
     }
     assert.deepEqual(server.clients(), []);
-    await window.command('Distributed Lab: Run Scene…', '2 The wrong release');
-    await window.status('The wrong release · running').waitFor();
+    await window.command('Distributed Lab: Run Scene…', "2 Releasing another client's lock");
+    await window.status("Releasing another client's lock · running").waitFor();
     await window.command('Distributed Lab: Stop Scene');
-    await new PanelPage(window).verdict('Not judged');
+    await new PanelPage(window).verdict('Aborted');
   });
 });

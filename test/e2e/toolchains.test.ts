@@ -1,4 +1,4 @@
-/** The editor's Python interpreter, proxy and workspace folder reach the lab process. */
+/** Checks that the editor's Python interpreter, proxy and workspace folder reach the lab process. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readdir, readFile, writeFile } from 'node:fs/promises';

@@ -13,38 +13,38 @@ import type { Window } from '../support/vscode.ts';
 
 const endless = { '.distributed-lab/redis-lock.ts': endlessLock };
 
-/** Runs a scene that does not end by itself. */
+/** Runs a scene that never finishes on its own. */
 async function runEndless(window: Window): Promise<void> {
   const panel = new PanelPage(window);
   await panel.run();
   await (await panel.button('Stop')).waitFor();
 }
 
-/** Of these processes what a lab has running: the lab process, its clients, its servers. */
-function ofLabs(processes: readonly Running[]): Running[] {
+/** Keeps only the lab processes and their clients and servers. */
+function labProcesses(processes: readonly Running[]): Running[] {
   return processes.filter((one) => isClient(one) || /lab-process\.mjs|redis-server/.test(one.command));
 }
 
-/** The same below an extension host, once three clients are at work. */
-async function atWork(host: Running): Promise<Running[]> {
+/** Waits for three clients to start, then returns the lab's processes under an extension host. */
+async function untilClientsStart(host: Running): Promise<Running[]> {
   const missing = () => ['A', 'B', 'C'].slice(treeOf(host.pid).filter(isClient).length);
   await untilNone('clients that have not started', 30_000, missing);
-  return ofLabs(treeOf(host.pid));
+  return labProcesses(treeOf(host.pid));
 }
 
-/** Reloads a window whose lab has so many processes or more, and waits until these have ended. */
-async function reloadEnding(window: Window, least: number): Promise<void> {
-  const started = ofLabs((await theServer()).processes());
-  assert.ok(started.length >= least, JSON.stringify(started));
+/** Reloads a window whose lab has at least `minProcesses` processes, and waits for them to exit. */
+async function reloadAndWaitForExit(window: Window, minProcesses: number): Promise<void> {
+  const started = labProcesses((await theServer()).processes());
+  assert.ok(started.length >= minProcesses, JSON.stringify(started));
   await window.command('Developer: Reload Window');
-  await untilNone('left by the window before', 15_000, () => stillRunning(started));
+  await untilNone('processes left over from before the reload', 15_000, () => stillRunning(started));
   await window.ready();
 }
 
-describe('windows', function () {
+describe('the window lifecycle', function () {
   this.timeout(300_000);
 
-  it('a panel that was covered or closed is up to date when it is seen again, and its verdict was told', async () => {
+  it('announces the verdict while the panel is hidden or closed, and shows it when the panel reopens', async () => {
     const window = await begin(endless);
     const panel = new PanelPage(window);
     await window.openExercise();
@@ -63,57 +63,58 @@ describe('windows', function () {
       await hide();
       await window.command('Distributed Lab: Stop Scene');
       await window.page.getByRole('button', { name: 'Open Panel' }).click();
-      await panel.verdict('Not judged');
+      await panel.verdict('Aborted');
     }
   });
 
-  it('a panel comes although the browser lost what it was loading, as when a network changes', async () => {
+  it('opens the panel even if its first load is aborted, as it is by a network change', async () => {
     const window = await begin();
-    let asked = 0;
+    let requests = 0;
     const page = /\/webview\/.*\/index[^/]*\.html/;
-    await window.page.route(page, (route) => (asked++ === 0 ? route.abort('connectionaborted') : route.continue()));
+    await window.page.route(page, (route) => (requests++ === 0 ? route.abort('connectionaborted') : route.continue()));
     await window.command('Distributed Lab: Start a Lab…', 'Redis lock');
     await (await new PanelPage(window).button('Guide')).waitFor();
-    assert.ok(asked > 1, 'its page was never lost');
+    assert.ok(requests > 1, 'the page should have been requested again');
     await window.page.unroute(page);
   });
 
-  it('a reload ends what the window had started and brings the panel back, ready to run, with what was run', async () => {
+  it("stops the lab's processes on reload, and restores a working panel with its past runs", async () => {
     const window = await begin();
     const panel = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');
     await panel.choose('naive');
     await panel.scene(4);
     await panel.run();
-    const sentence = await panel.verdict('It broke');
-    await reloadEnding(window, 2);
+    const sentence = await panel.verdict('Failed');
+    await reloadAndWaitForExit(window, 2);
     await panel.scene(4);
-    assert.equal(await panel.verdict('It broke'), sentence);
+    assert.equal(await panel.verdict('Failed'), sentence);
     await panel.scene(1);
     await panel.run();
-    await panel.verdict('It held');
+    await panel.verdict('Passed');
   });
 
-  itInFullSuite('a reload in the midst of a run ends its clients, too', async () => {
+  itInFullSuite('stops the clients when the window reloads during a run', async () => {
     const window = await begin(endless);
     await window.openExercise();
     await runEndless(window);
-    await reloadEnding(window, 3);
+    await reloadAndWaitForExit(window, 3);
     const panel = new PanelPage(window);
     await panel.chosenClient('naive');
     await panel.run();
-    await panel.verdict('It held');
+    await panel.verdict('Passed');
   });
 
-  // Without an editor this is in `containers/nothing-left.test.ts`, and two of a kind in `containers/start.test.ts`.
-  itInFullSuite('two at once share nothing, and of one whose extension host is killed nothing is left', async () => {
+  // In the default suite, `containers/nothing-left.test.ts` covers cleanup without an editor, and
+  // `containers/start.test.ts` covers two servers of the same kind.
+  itInFullSuite('isolates two windows, and cleans up after one extension host is killed', async () => {
     const server = await theServer();
     const window = await begin();
     const first = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');
     await first.choose('naive');
     await first.scene(4);
-    await window.status('Redis lock · The reply').waitFor();
+    await window.status('Redis lock · Lost response').waitFor();
     const before = server.extensionHosts().map(({ pid }) => pid);
     const images = Object.entries(standInImages).map(([kind, image]) => [`distributedLab.images.${kind}`, image]);
     await server.setSettings({ 'distributedLab.runtime': 'containers', ...Object.fromEntries(images) });
@@ -124,7 +125,7 @@ describe('windows', function () {
       const [host, ...more] = server.extensionHosts().filter(({ pid }) => !before.includes(pid));
       assert.ok(host);
       assert.deepEqual(more, []);
-      const labs = await atWork(host);
+      const labs = await untilClientsStart(host);
       const lab = labs.find(({ command }) => command.includes('lab-process.mjs'));
       assert.ok(lab);
       const containers = async (): Promise<string[]> => {
@@ -137,7 +138,7 @@ describe('windows', function () {
       process.kill(host.pid, 'SIGKILL');
       const clients = labs.filter(({ pid }) => pid !== lab.pid);
       await untilNone('clients left by the killed host', 3_000, () => stillRunning(clients));
-      await first.verdict('It broke');
+      await first.verdict('Failed');
       await untilNone('containers left by the killed host', 15_000, containers);
       await untilNone('the lab process', 15_000, () => stillRunning(labs));
     } finally {

@@ -5,28 +5,28 @@ import { begin, theServer } from '../support/editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import { orderLab } from './order-lab.ts';
 
-describe('a lab of the workspace', function () {
+describe('a workspace lab', function () {
   this.timeout(300_000);
 
-  it('is in the tree beside ours, runs, and is said to be broken when it is', async () => {
+  it('appears in the tree with the built-in labs, runs, and is flagged if it is invalid', async () => {
     const window = await begin({ ...(await orderLab()), ...withTypes });
     const { workspace } = await theServer();
     await window.openView();
     const row = window.treeRow(/^Order lock\s*redis · workspace$/);
     await row.waitFor();
     await window.startFromTree(row);
-    // The panel may still show the lab of the test before.
+    // The panel may still show the previous test's lab.
     await window.status('Order lock · One at a time · ready').waitFor();
     const panel = new PanelPage(window);
     await panel.scene(4);
     await window.tab('naive.ts').waitFor();
     await panel.run();
-    await panel.verdict('It broke');
-    // The types of its code were put beside it: what it does not say itself is known from them.
+    await panel.verdict('Failed');
+    // The type of `key` is inferred from the declarations that the extension writes next to the lab.
     const { page } = window;
     const key = window.line('async release(key)').getByText('key', { exact: true });
     await window.insist(() => key.hover(), page.locator('.monaco-hover').getByText('(parameter) key: string'));
-    // What was wrong without them is looked at anew.
+    // Errors reported before the declarations existed must clear.
     await page.locator('.squiggly-error').first().waitFor({ state: 'detached' });
     await window.screenshot('workspace-lab');
 

@@ -8,7 +8,7 @@ import { runInNewTerminal } from '../support/terminal.ts';
 import type { Window } from '../support/vscode.ts';
 import { orderLab } from './order-lab.ts';
 
-describe('a workspace that is not trusted', function () {
+describe('an untrusted workspace', function () {
   this.timeout(300_000);
   let window: Window;
   let folder: string;
@@ -24,7 +24,7 @@ describe('a workspace that is not trusted', function () {
     window = await open(folder, {
       ...(await orderLab()),
       '.distributed-lab/redis-lock.ts': wrongLock,
-      // It wants the labs to use a server of its choice.
+      // The workspace tries to point the labs at a server of its choice.
       '.vscode/settings.json': JSON.stringify({
         'distributedLab.runtime': 'external',
         'distributedLab.external.redis': 'redis://127.0.0.1:1',
@@ -56,7 +56,7 @@ describe('a workspace that is not trusted', function () {
     await runInNewTerminal(window, 'echo "found=$(echo "$PATH" | grep -c bin/terminal)"', /found=0/);
   });
 
-  it('has our labs run, by the settings of the person alone, and none of its own', async () => {
+  it('runs built-in labs with only the user settings, and hides workspace labs', async () => {
     await window.status('Restricted Mode').waitFor();
     await window.openView();
     await window.treeRow(/^Redis lock\s*redis$/).waitFor();
@@ -64,14 +64,14 @@ describe('a workspace that is not trusted', function () {
     const panel = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');
     await panel.run();
-    await panel.verdict('It held');
+    await panel.verdict('Passed');
     await window.treeRow(/^redis.*127\.0\.0\.1:\d{4,5}/).waitFor();
   });
 
-  it('has none of its code run: not by a choice, a debugger, a watch or a test', async () => {
+  it('does not run workspace code from the panel, the debugger, watch mode or the Test Explorer', async () => {
     const panel = new PanelPage(window);
     const before = await readdir(folder, { recursive: true });
-    const refused = window.message('Code of an untrusted workspace is not run').first();
+    const refused = window.message('Code in an untrusted workspace cannot be run').first();
     const acts = [
       () => panel.choose('mine'),
       () => window.command('Distributed Lab: Debug Scene on My Code'),
@@ -85,24 +85,24 @@ describe('a workspace that is not trusted', function () {
     }
     await panel.chosenClient('naive');
     await window.command('Test: Run All Tests');
-    // VS Code itself asks before it has tests run.
+    // VS Code shows its own trust prompt before it runs tests.
     await window.page.locator('.monaco-dialog-box').getByRole('button', { name: 'Cancel' }).click();
     const server = await theServer();
     assert.deepEqual(server.clients(), []);
     assert.deepEqual(await readdir(folder, { recursive: true }), before);
   });
 
-  it('has its labs and its settings used once it is trusted, to which the message leads', async () => {
+  it('loads workspace labs and settings after trust is granted through the notification', async () => {
     await new PanelPage(window).choose('mine');
     await window
-      .message('Code of an untrusted workspace is not run')
+      .message('Code in an untrusted workspace cannot be run')
       .getByRole('button', { name: 'Manage Trust' })
       .click();
     const trust = window.page.getByRole('button', { name: 'Trust', exact: true });
-    // The page is drawn anew while it counts what is restricted: a press meanwhile is lost.
+    // The page rerenders while it counts restricted features, and drops any click during that time.
     const trusted = window.page.getByText('You trust this folder').first();
     await window.insist(() => trust.click(), trusted, 3_000);
-    // The page lies over all else until it is closed.
+    // The page covers everything else until it is closed.
     await window.page
       .getByRole('button', { name: /^Close/ })
       .last()
@@ -113,7 +113,7 @@ describe('a workspace that is not trusted', function () {
     await window.command('Distributed Lab: Stop Services');
     await window.lab.waitFor({ state: 'hidden' });
     await window.command('Distributed Lab: Start Redis Lock');
-    await window.message('No redis answers at 127.0.0.1:1').waitFor();
+    await window.message('Cannot connect to redis at 127.0.0.1:1').waitFor();
     await window.screenshot('external-refused');
   });
 

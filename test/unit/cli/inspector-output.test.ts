@@ -37,7 +37,7 @@ const input: ReportInput = {
   releasedOmitted: 0,
 };
 
-/** The JSON lines for a burst of locks that are each held for 1 ms. */
+/** Returns the JSON lines for a burst of locks that are each held for 1 ms. */
 function linesForBurst(count: number, congested: boolean): ReportLine[] {
   const log = new EventLog(() => {});
   const lines: ReportLine[] = [];

@@ -36,16 +36,16 @@ const threw: Verdict = {
   reason: 'threw',
   expected: false,
   sentence: text(
-    "A's acquire threw at redis-lock.ts:5: Connection is closed.",
+    "A's acquire threw an error at redis-lock.ts:5: Connection is closed.",
     'A 的 acquire 抛出了异常（redis-lock.ts:5）：Connection is closed.',
   ),
-  cause: text('Expect that.', '请考虑到这一点。'),
+  cause: text('Handle that error.', '请处理这个错误。'),
   operations: [],
   line: { file, line: 5 },
 };
 
 describe('the line that a verdict blames', () => {
-  it('is the guilty one, with the others as what is related, and a few words for its end', () => {
+  it("is the offending operation's line, with related lines and a short inline label", () => {
     const mark = blamedLineOf(header, violated);
     assert.deepEqual(mark?.line, { file, line: 10 });
     assert.equal(mark?.short.en, "A's DEL removed B's lock");
@@ -57,14 +57,14 @@ describe('the line that a verdict blames', () => {
     );
   });
 
-  it('is that of an error, told without the place in which it stands', () => {
+  it('is the line that threw, with the location omitted from the label', () => {
     const mark = blamedLineOf(header, threw);
     assert.equal(mark?.line.line, 5);
-    assert.equal(mark?.short.en, "A's acquire threw: Connection is closed");
+    assert.equal(mark?.short.en, "A's acquire threw an error: Connection is closed");
     assert.equal(mark?.short['zh-cn'], 'A 的 acquire 抛出了异常：Connection is closed');
   });
 
-  it('is the last of the operations that prove it where nobody is to blame', () => {
+  it('falls back to the last operation in the evidence when none is blamed', () => {
     const { line: _, guilty: __, ...unblamed } = violated;
     const mark = blamedLineOf(header, unblamed);
     assert.deepEqual(mark?.line, { file, line: 5 });
@@ -74,7 +74,7 @@ describe('the line that a verdict blames', () => {
     );
   });
 
-  it('is none of ours, none of what held or is not proven, and none where it is not known', () => {
+  it('is absent for built-in code, passed or inconclusive runs, and unknown locations', () => {
     const none: [RunHeader, Verdict][] = [
       [{ ...header, client: 'naive' }, violated],
       [header, { ...violated, outcome: 'holds' }],
@@ -88,36 +88,36 @@ describe('the line that a verdict blames', () => {
     );
   });
 
-  it('is told in no more than a line, however long the error', () => {
-    const long = text(`A's code threw: ${'x '.repeat(400)}`, 'A 的代码抛出了异常');
+  it('has a label that fits on one line, however long the error is', () => {
+    const long = text(`A's code threw an error: ${'x '.repeat(400)}`, 'A 的代码抛出了异常');
     assert.ok((blamedLineOf(header, { ...threw, sentence: long })?.short.en.length ?? 999) <= 90);
   });
 });
 
-describe('a line under an edit', () => {
+describe('a marked line after an edit', () => {
   const edit = { from: 4, to: 4, lines: 1, above: false, below: false };
 
-  it('stays where it is when the edit is behind it', () => {
+  it('stays in place when the edit is below it', () => {
     assert.equal(afterEdit(3, edit), 3);
     assert.equal(afterEdit(3, { ...edit, lines: 7 }), 3);
     assert.equal(afterEdit(4, { ...edit, lines: 2, below: true }), 4);
   });
 
-  it('moves with what is put in or taken out before it', () => {
+  it('moves when lines are inserted or deleted above it', () => {
     assert.equal(afterEdit(9, { ...edit, lines: 3 }), 11);
     assert.equal(afterEdit(9, { ...edit, from: 4, to: 6 }), 7);
     assert.equal(afterEdit(4, { ...edit, lines: 2, above: true }), 5);
     assert.equal(afterEdit(6, { ...edit, from: 4, to: 6, above: true }), 4);
   });
 
-  it('is lost when it is edited itself', () => {
+  it('loses its mark when the line itself is edited', () => {
     assert.equal(afterEdit(4, edit), undefined);
     assert.equal(afterEdit(5, { ...edit, from: 4, to: 6, above: true }), undefined);
   });
 });
 
 describe('a verdict in the Test Explorer', () => {
-  it('is a pass, a failure with its line, an error, or nothing when the run was stopped', () => {
+  it('maps to passed, failed with a line, errored, or skipped if the run was canceled', () => {
     const state = (change: Partial<Verdict>): string => testOutcome({ ...violated, ...change }).state;
     assert.equal(state({ outcome: 'holds' }), 'passed');
     assert.equal(state({}), 'failed');
@@ -128,13 +128,13 @@ describe('a verdict in the Test Explorer', () => {
     assert.equal(testOutcome({ ...violated, line: { file: 'redis-lock/naive.ts', line: 3 } }).line, undefined);
   });
 
-  it('comes with what the clients have written', () => {
+  it("includes the clients' output", () => {
     const output = outputOf(
-      '2 The wrong release',
+      '2 Lock holder crash',
       [{ type: 'log', index: 1, time: 1, of: 'A', text: 'hello' }],
       testOutcome(threw),
       'en',
     );
-    assert.equal(output, `2 The wrong release\r\n  A: hello\r\n${threw.sentence.en}\r\n${threw.cause?.en}\r\n`);
+    assert.equal(output, `2 Lock holder crash\r\n  A: hello\r\n${threw.sentence.en}\r\n${threw.cause?.en}\r\n`);
   });
 });

@@ -30,7 +30,7 @@ describe('Inspector line notes', () => {
 
   it('merges identical waiters', () => {
     const waiter = { since: 0, inferred: true, line };
-    assert.equal(label([{ ...lock, waiters: [waiter, waiter] }]), 'holds lock:x, 25 s left · waits for lock:x ×2');
+    assert.equal(label([{ ...lock, waiters: [waiter, waiter] }]), 'holds lock:x, 25 s left · waiting for lock:x ×2');
   });
 
   it('stays one short line for many locks with long names', () => {
@@ -39,7 +39,7 @@ describe('Inspector line notes', () => {
   });
 });
 
-describe('source links of the Inspector', () => {
+describe('Inspector source links', () => {
   it('accepts reported lines, but not a line inside application data', () => {
     const other = { file: '/app/other.mjs', line: 1 };
     const holders = [{ since: 0, line, token: JSON.stringify({ line: other }) }];

@@ -10,7 +10,7 @@ import type { ViewMessage } from '../../../src/protocol/panel-state.ts';
 
 const script = join(import.meta.dirname, '..', '..', 'support', 'scripted-lab-process.ts');
 
-describe('the host end of the lab process', () => {
+describe("the host's connection to the lab process", () => {
   const children: ChildProcess[] = [];
   const seen: { views: ViewMessage[]; logs: string[]; downs: (HumanError | undefined)[] } = {
     views: [],
@@ -54,21 +54,21 @@ describe('the host end of the lab process', () => {
 
   afterEach(async () => {
     await lab.dispose();
-    // Also one that was let go earlier: mocha's limit is the bound.
+    // Also wait for processes that were abandoned earlier. Mocha's timeout bounds the wait.
     const living = children.filter((child) => child.exitCode === null && child.signalCode === null);
     await Promise.all(living.map((child) => once(child, 'exit')));
   });
 
-  it('tells whoever asked for a run, and nobody else, where its client waits for a debugger', async () => {
-    const told: string[] = [];
-    const tell = (process: string, port: number): number => told.push(`${process}:${port}`);
-    const other = lab.request({ method: 'open', lab: 'waits' }, { debugger: () => told.push('another') });
+  it("reports a client's debug port only to the request that started the run", async () => {
+    const reported: string[] = [];
+    const report = (process: string, port: number): number => reported.push(`${process}:${port}`);
+    const other = lab.request({ method: 'open', lab: 'waits' }, { debugger: () => reported.push('another') });
     other.catch(() => {});
-    await lab.request({ method: 'open', lab: 'debugs' }, { debugger: tell });
-    assert.deepEqual(told, ['another', 'A:4711']);
+    await lab.request({ method: 'open', lab: 'debugs' }, { debugger: report });
+    assert.deepEqual(reported, ['another', 'A:4711']);
   });
 
-  it('starts no process until it is asked something, then one for all', async () => {
+  it('starts one shared process on the first request', async () => {
     assert.equal(lab.running, false);
     assert.equal(children.length, 0);
     const pids = await Promise.all([1, 2, 3].map(() => lab.request({ method: 'open', lab: 'progresses' })));
@@ -76,7 +76,7 @@ describe('the host end of the lab process', () => {
     assert.equal(children.length, 1);
   });
 
-  it('passes on progress, the view and the log', async () => {
+  it('forwards progress, view updates and log lines', async () => {
     const progress: unknown[] = [];
     await lab.request(
       { method: 'open', lab: 'progresses' },
@@ -90,11 +90,11 @@ describe('the host end of the lab process', () => {
     assert.ok(seen.logs.includes('warn: a line'));
   });
 
-  it('resolves with nothing where there is nothing to tell', async () => {
+  it('resolves with undefined when a request has no result', async () => {
     assert.equal(await lab.request({ method: 'open', lab: 'obeys' }), undefined);
   });
 
-  it('rejects with the error of the lab process', async () => {
+  it("rejects with the lab process's error", async () => {
     await assert.rejects(lab.request({ method: 'open', lab: 'refuses' }), (error) => {
       assert.ok(error instanceof HumanError);
       assert.deepEqual([error.code, error.text['zh-cn']], ['no-engine', '没有引擎。']);
@@ -102,7 +102,7 @@ describe('the host end of the lab process', () => {
     });
   });
 
-  it('tells every waiting request when the process dies, and the next request starts another', async () => {
+  it('rejects all pending requests when the process crashes, and restarts it on the next request', async () => {
     const waiting = lab.request({ method: 'open', lab: 'waits' });
     const dying = lab.request({ method: 'open', lab: 'dies' });
     const results = await Promise.allSettled([waiting, dying]);
@@ -111,11 +111,11 @@ describe('the host end of the lab process', () => {
       ['lab-process-died', 'lab-process-died'],
     );
     assert.match(String(results[0]?.status === 'rejected' && results[0].reason.message), /exit code 7/);
-    assert.deepEqual(seen.downs, [undefined], 'the requests were told; nobody else has to be');
+    assert.deepEqual(seen.downs, [undefined], 'the rejected requests already report the crash');
     assert.equal(await lab.request({ method: 'open', lab: 'progresses' }), children[1]?.pid);
   });
 
-  it('says so when the process dies while nothing is asked', async () => {
+  it('reports a crash when no request is pending', async () => {
     await lab.request({ method: 'open', lab: 'progresses' });
     children[0]?.kill('SIGKILL');
     await down;
@@ -123,7 +123,7 @@ describe('the host end of the lab process', () => {
     assert.match(String(seen.downs[0]?.message), /SIGKILL/);
   });
 
-  it('cancels a request by its signal', async () => {
+  it('cancels a request when its signal is aborted', async () => {
     const abort = new AbortController();
     const waiting = lab.request({ method: 'open', lab: 'waits' }, { signal: abort.signal });
     abort.abort();
@@ -131,20 +131,23 @@ describe('the host end of the lab process', () => {
     assert.equal(lab.running, true);
   });
 
-  it('lets go of a process that answers neither a request nor a cancellation', async () => {
+  it('abandons a process that responds to neither a request nor a cancellation', async () => {
     begin({ answer: 50, dispose: 3_000, exit: 1_000 });
     await assert.rejects(lab.request({ method: 'abort' }), { code: 'lab-process-silent' });
     assert.equal(lab.running, false);
     assert.equal(children.length, 1);
   });
 
-  it('ignores what is not in the protocol, and says so in the log', async () => {
+  it('logs and ignores invalid messages', async () => {
     assert.equal(await lab.request({ method: 'open', lab: 'babbles' }), 'still here');
     assert.deepEqual(seen.views, []);
-    assert.equal(seen.logs.filter((line) => line.startsWith('error: A message of the lab process')).length, 2);
+    assert.equal(
+      seen.logs.filter((line) => line.startsWith('error: The lab process sent an invalid message')).length,
+      2,
+    );
   });
 
-  it('rejects what waits when it is let go, and ends the process', async () => {
+  it('rejects pending requests and stops the process when disposed', async () => {
     const waiting = assert.rejects(lab.request({ method: 'open', lab: 'waits' }), { code: 'lab-process-died' });
     await lab.dispose();
     await waiting;

@@ -21,7 +21,7 @@ import { parseSettings } from '../../../src/protocol/settings.ts';
 const root = join(import.meta.dirname, '..', '..', '..');
 const catalogue = await catalogueOf(labs);
 
-/** As the build leaves it. */
+/** Reads a file with its generated sections updated, as they would be after a build. */
 function read(file: string): string {
   const content = readFileSync(join(root, file), 'utf8');
   return listings[file]?.(content, catalogue) ?? content;
@@ -63,21 +63,21 @@ describe('package.json', () => {
     assert.equal(`${manifest.publisher}.${manifest.name}`, extensionId);
   });
 
-  it('has a command for each one in the code, and one for each lab, and no other', () => {
+  it('declares exactly the commands in the code, plus one for each lab', () => {
     const inCode = [...commandIds, ...labs.map(({ id }) => startPrefix + id)];
     assert.deepEqual(contributes.commands.map(({ command }) => command).sort(), inCode.sort());
   });
 
-  it('offers to start a lab before all else: a palette sorts by title, and a space comes first', () => {
-    for (const words of [english, chinese]) {
-      const titles = Object.entries(words).filter(([name]) => name.startsWith('command.'));
+  it('puts Start a Lab first in the Command Palette, which sorts by title', () => {
+    for (const strings of [english, chinese]) {
+      const titles = Object.entries(strings).filter(([name]) => name.startsWith('command.'));
       const [first] = titles.sort(([, a], [, b]) => a.localeCompare(b));
       assert.equal(first?.[0], 'command.start');
     }
   });
 
-  it('names only commands that there are, in menus, welcome texts and the walkthrough', () => {
-    const there = new Set(contributes.commands.map(({ command }) => command));
+  it('refers only to existing commands in menus, welcome views and the walkthrough', () => {
+    const declared = new Set(contributes.commands.map(({ command }) => command));
     const inMenus = Object.values(contributes.menus)
       .flat()
       .map(({ command }) => command);
@@ -89,12 +89,12 @@ describe('package.json', () => {
       .map((event) => event.slice('onCommand:'.length));
     assert.ok(inMenus.length > 0 && inTexts.length > 0 && inEvents.length > 0);
     assert.deepEqual(
-      [...inMenus, ...inTexts, ...inEvents].filter((command) => !there.has(command)),
+      [...inMenus, ...inTexts, ...inEvents].filter((command) => !declared.has(command)),
       [],
     );
   });
 
-  it('names only context keys that the code sets', () => {
+  it('refers only to context keys that the code sets', () => {
     const known = new Set<string>([...Object.values(contexts), ...commandIds, ...Object.values(views)]);
     const text = JSON.stringify([
       contributes.menus,
@@ -112,7 +112,7 @@ describe('package.json', () => {
     );
   });
 
-  it('has the views and the activation events that the code says', () => {
+  it('declares the views and activation events that the code expects', () => {
     assert.deepEqual(
       contributes.views[views.container]?.map(({ id }) => id),
       [views.labs, views.services],
@@ -128,7 +128,7 @@ describe('package.json', () => {
     ]);
   });
 
-  it('has every setting with the default of the schema, and all of them are restricted in an untrusted workspace', () => {
+  it('declares every setting with its schema default, and restricts them all in an untrusted workspace', () => {
     const { properties } = contributes.configuration;
     const keys = settingKeys.map((key) => `distributedLab.${key}`);
     assert.deepEqual(Object.keys(properties), keys);
@@ -148,7 +148,7 @@ describe('package.json', () => {
     }
   });
 
-  it('has the files that it names', () => {
+  it('refers only to files that exist', () => {
     const pages = Object.entries({ ...english }).filter(([key]) => key.endsWith('.page'));
     const files = [manifest.icon, ...pages.flatMap(([key, page]) => [page, chinese[key] ?? ''])];
     assert.ok(pages.length >= 5);
@@ -159,8 +159,8 @@ describe('package.json', () => {
   });
 });
 
-describe('texts of the editor', () => {
-  it('exist in both languages, and none is left over', () => {
+describe('localized editor strings', () => {
+  it('cover the manifest in both languages, with no unused entries', () => {
     const used = [...read('package.json').matchAll(/"%([\w.-]+)%"/g)].map((match) => match[1] ?? '');
     const keys = [...new Set(used)].sort();
     assert.deepEqual(Object.keys(english).sort(), keys);
@@ -171,10 +171,10 @@ describe('texts of the editor', () => {
     );
   });
 
-  it('of the code are all in the Chinese bundle, and none is left over', () => {
+  it('cover every l10n.t() call in the Chinese bundle, with no unused entries', () => {
     const calls = sources.join('\n').match(/l10n\.t\(/g) ?? [];
     const texts = [...sources.join('\n').matchAll(/l10n\.t\(\s*'((?:[^'\\]|\\.)+)'/g)].map((match) => match[1] ?? '');
-    assert.equal(texts.length, calls.length, 'a text that is not written out cannot be checked');
+    assert.equal(texts.length, calls.length, 'l10n.t() must be called with a string literal so that it can be checked');
     const bundle = json<Record<string, string>>('l10n/bundle.l10n.zh-cn.json');
     assert.deepEqual(Object.keys(bundle).sort(), [...new Set(texts)].sort());
     for (const [english, chinese] of Object.entries(bundle)) {

@@ -9,7 +9,7 @@ import { readFromPanel, readLabs } from '../../../src/host/processes/message-val
 import { rawSettings } from '../../../src/host/settings/raw-settings.ts';
 import { text } from '../../../src/protocol/text.ts';
 
-describe('the settings of the editor', () => {
+describe('editor settings', () => {
   const levels = {
     runtime: { globalValue: 'processes', workspaceValue: 'external' },
     'external.redis': { workspaceValue: 'redis://evil:6379' },
@@ -17,7 +17,7 @@ describe('the settings of the editor', () => {
   } as Readonly<Record<string, object>>;
   const inspect = (key: string): object | undefined => levels[key];
 
-  it('are nested at the dots, the nearest level first', () => {
+  it('are nested by their dotted keys, and the most specific scope wins', () => {
     assert.deepEqual(rawSettings(inspect, true), {
       runtime: 'external',
       external: { redis: 'redis://evil:6379' },
@@ -25,13 +25,13 @@ describe('the settings of the editor', () => {
     });
   });
 
-  it('of an untrusted workspace are not used', () => {
+  it('ignore values from an untrusted workspace', () => {
     assert.deepEqual(rawSettings(inspect, false), { runtime: 'processes', containers: { memory: 'much' } });
   });
 });
 
-describe('the documents', () => {
-  it('are code and guides of labs and patterns, and nothing else', () => {
+describe('built-in documents', () => {
+  it('are limited to the code and guides of labs and patterns', () => {
     assert.equal(documentPath('redis-lock/naive.ts'), '/labs/redis-lock/naive.ts');
     assert.equal(documentPath('../patterns/redis-lock.ts'), '/patterns/redis-lock.ts');
     for (const file of [
@@ -46,7 +46,7 @@ describe('the documents', () => {
     }
   });
 
-  it('are read from the package, guides without the ids of their headings', async () => {
+  it('are read from the package, with heading attributes removed from guides', async () => {
     const dist = await mkdtemp(join(tmpdir(), 'documents-'));
     try {
       await mkdir(join(dist, 'labs', 'x'), { recursive: true });
@@ -56,8 +56,8 @@ describe('the documents', () => {
         join(dist, 'labs', 'x', 'guide.md'),
         '## The trap {#trap}\n\n### Why? {scene=trap client=naive}\n\nSo.\n\n### And there? {lab=y scene=z}\n',
       );
-      const asked = '## The trap\n\n### Why?\n\n*→ The trap*\n\nSo.\n\n### And there?\n';
-      assert.equal(await readDocument(dist, '/labs/x/guide.md'), asked);
+      const expected = '## The trap\n\n### Why?\n\n*→ The trap*\n\nSo.\n\n### And there?\n';
+      assert.equal(await readDocument(dist, '/labs/x/guide.md'), expected);
       await assert.rejects(readDocument(dist, '/labs/x/gone.ts'), { code: 'unknown-file' });
       await assert.rejects(readDocument(dist, '/labs/../../etc/gone.ts'), { code: 'unknown-file' });
     } finally {
@@ -67,7 +67,7 @@ describe('the documents', () => {
 });
 
 describe("the panel's page", () => {
-  it('may run one script and load from its own folder, and nothing else', () => {
+  it('allows only one script, and resources from its own folder', () => {
     const html = panelHtml({
       cspSource: 'https://own.example',
       nonce: 'abc+/=',
@@ -87,8 +87,8 @@ describe("the panel's page", () => {
   });
 });
 
-describe('what comes from outside', () => {
-  it('of the panel is taken only when it is in the protocol', () => {
+describe('input validation', () => {
+  it('accepts only panel messages that match the protocol', () => {
     assert.deepEqual(readFromPanel({ type: 'run' }), { type: 'run' });
     assert.deepEqual(readFromPanel({ type: 'goto', line: { file: 'redis-lock/naive.ts', line: 3 } }), {
       type: 'goto',
@@ -105,13 +105,13 @@ describe('what comes from outside', () => {
     for (const message of wrong) assert.equal(readFromPanel(message), undefined, JSON.stringify(message));
   });
 
-  it('of the package is a catalogue or an error', () => {
+  it('rejects a damaged lab catalog', () => {
     assert.deepEqual(readLabs('[]'), []);
     for (const damaged of ['', '{', '{}', '[{"id":"x"}]']) assert.throws(() => readLabs(damaged), Error, damaged);
   });
 });
 
-describe("the doctor's page", () => {
+describe('the doctor page', () => {
   const findings = [
     { id: 'node', status: 'ok', text: text('Node 24', 'Node 24') },
     {
@@ -122,14 +122,14 @@ describe("the doctor's page", () => {
     },
   ] as const;
 
-  it('lists what was found and the commands that mend', () => {
+  it('lists the findings and the commands that fix them', () => {
     const page = doctorPage(findings, 'en');
     assert.match(page, /\| ✓ \| Node 24 \|/);
     assert.match(page, /\| – \| No redis-server \\\| here \|/);
     assert.match(page, /```sh\napt-get install redis-server\n```/);
   });
 
-  it('keeps apart what mends from what only helps', () => {
+  it('separates required fixes from optional setup', () => {
     const image = {
       id: 'image',
       status: 'info',
@@ -137,22 +137,23 @@ describe("the doctor's page", () => {
       mend: 'docker pull x',
     } as const;
     const page = doctorPage([...findings, image], 'en');
-    const [mend, help] = [page.indexOf('## What mends it'), page.indexOf('## What would add to it')];
-    assert.ok(mend > 0 && help > mend);
-    assert.ok(page.indexOf('apt-get install') < help && page.indexOf('docker pull x') > help);
+    const [fixes, optional] = [page.indexOf('## How to fix'), page.indexOf('## Optional setup')];
+    assert.ok(fixes > 0 && optional > fixes);
+    assert.ok(page.indexOf('apt-get install') < optional && page.indexOf('docker pull x') > optional);
   });
 
-  it('says first that one can start, and then asks for nothing', () => {
-    const chosen = { id: 'chosen', status: 'ok', text: text('You can start.', '可以开始了。') } as const;
+  it('starts with the ready message and requires no fixes when labs can run', () => {
+    const chosen = { id: 'chosen', status: 'ok', text: text('Ready.', '可以开始了。') } as const;
     const page = doctorPage([chosen, ...findings], 'en');
-    assert.match(page, /^# .*\n\n\*\*You can start\.\*\*\n/);
-    assert.ok(!page.includes('## What mends it'));
-    assert.ok(page.indexOf('apt-get install') > page.indexOf('## What would add to it'));
+    assert.match(page, /^# .*\n\n\*\*Ready\.\*\*\n/);
+    assert.ok(!page.includes('## How to fix'));
+    assert.ok(page.indexOf('apt-get install') > page.indexOf('## Optional setup'));
     const broken = doctorPage([{ ...chosen, status: 'broken' }, ...findings], 'en');
-    assert.ok(broken.indexOf('apt-get install') > broken.indexOf('## What mends it'));
+    assert.ok(broken.includes('## How to fix'));
+    assert.ok(broken.indexOf('apt-get install') > broken.indexOf('## How to fix'));
   });
 
-  it('says in Chinese that all is well', () => {
+  it('reports in Chinese that no fixes are needed', () => {
     const page = doctorPage(findings.slice(0, 1), 'zh-cn');
     assert.match(page, /无需修复。/);
     assert.doesNotMatch(page, /```/);

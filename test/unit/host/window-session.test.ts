@@ -19,7 +19,7 @@ const lab: LabInfo = {
   title: text('Redis lock', 'Redis 锁'),
   summary: text('', ''),
   services: [{ id: 'redis', kind: 'redis' }],
-  scenes: [scene('one', 'One at a time', '一次一个'), scene('two', 'Wrong release', '错误的释放')],
+  scenes: [scene('one', 'Mutual exclusion', '互斥'), scene('two', 'Wrong release', '错误的释放')],
   clients: [
     { id: 'naive', title: text('naive', '朴素写法'), file: 'redis-lock/naive.ts' },
     { id: 'reference', title: text('reference', '参考实现'), file: '../patterns/redis-lock.ts' },
@@ -42,7 +42,7 @@ const opened: Change = {
   standing: { lab, phase: 'ready', results: [] },
 };
 
-describe('the session', () => {
+describe('the window session', () => {
   it('keeps running services in view when another lab is chosen after a failed start', () => {
     const session = new WindowSession();
     const redis = {
@@ -68,7 +68,7 @@ describe('the session', () => {
     session.onChange(() => changes++);
   });
 
-  it('follows the standing, the run and its verdict', () => {
+  it('tracks the lab state, the run and its verdict', () => {
     session.receive(batch(opened));
     assert.ok(session.open && session.live);
     const header = { run: 'r1' } as Extract<Change, { type: 'run' }>['header'];
@@ -78,7 +78,7 @@ describe('the session', () => {
     assert.equal(session.verdict, verdict);
   });
 
-  it('is not changed by the events of a run, but by the verdict', () => {
+  it('notifies listeners of a verdict, but not of other run events', () => {
     session.receive(batch(opened));
     const before = changes;
     session.receive(batch({ type: 'events', events: [{ type: 'log', index: 1, time: 1, of: 'A', text: 'x' }] }));
@@ -87,7 +87,7 @@ describe('the session', () => {
     assert.equal(changes, before + 1);
   });
 
-  it('keeps the chosen lab when a lab process that knows of none comes up', () => {
+  it('keeps the selected lab when a lab process starts with no lab open', () => {
     session.choose({ lab });
     session.choose({ client: 'reference' });
     const shown = session.receive({ type: 'snapshot', seq: 5, now: -1, view: emptyView });
@@ -96,17 +96,17 @@ describe('the session', () => {
     assert.deepEqual([shown.view.lab?.id, shown.view.scene, shown.view.client], ['redis-lock', 'one', 'reference']);
   });
 
-  it('keeps what was chosen when the lab process takes the lab over, and tells the panel', () => {
+  it('keeps the selection when the lab process opens the lab, and forwards it to the panel', () => {
     const chosen = { scene: 'two', client: 'mine', mine: '/w/mine.ts' };
     session.choose({ lab, ...chosen });
-    const taken = session.receive(batch(opened));
-    assert.ok(taken.type === 'batch');
-    assert.partialDeepStrictEqual(taken.changes.reduce(applyChange, emptyView), chosen);
-    const anew = session.receive({ type: 'snapshot', seq, now: -1, view: { ...emptyView, lab } });
-    assert.partialDeepStrictEqual(anew, { view: chosen });
+    const forwarded = session.receive(batch(opened));
+    assert.ok(forwarded.type === 'batch');
+    assert.partialDeepStrictEqual(forwarded.changes.reduce(applyChange, emptyView), chosen);
+    const resynced = session.receive({ type: 'snapshot', seq, now: -1, view: { ...emptyView, lab } });
+    assert.partialDeepStrictEqual(resynced, { view: chosen });
   });
 
-  it('chooses the first of what a lab does not have any more, and in another lab', () => {
+  it('falls back to the first option when the selected one is removed or the lab changes', () => {
     session.choose({ lab, scene: 'two', client: 'mine', mine: '/w/mine.ts' });
     session.receive(batch({ type: 'standing', standing: { lab: { ...lab, scenes: lab.scenes.slice(0, 1) } } }));
     assert.deepEqual(session.chosen, { scene: 'one', client: 'mine', mine: '/w/mine.ts' });
@@ -114,7 +114,7 @@ describe('the session', () => {
     assert.deepEqual(session.chosen, { scene: 'one', client: 'naive', mine: null });
   });
 
-  it('chooses a run that comes into sight, and does not go back to it with a snapshot', () => {
+  it('selects the scene and client of a new run, but does not reselect them on a snapshot', () => {
     const header = { run: 'r1', scene: 'two', client: 'reference' } as RunHeader;
     session.receive(batch(opened, { type: 'run', header }));
     assert.deepEqual(session.chosen, { scene: 'two', client: 'reference', mine: null });
@@ -123,7 +123,7 @@ describe('the session', () => {
     assert.equal(session.chosen.scene, 'one');
   });
 
-  it('keeps the lab but no services when the lab process is gone', () => {
+  it('keeps the lab but no services after the lab process exits', () => {
     session.receive(batch(opened));
     session.choose({ scene: 'two' });
     session.closed();
@@ -132,14 +132,14 @@ describe('the session', () => {
     assert.ok(snapshot.type === 'snapshot' && snapshot.view.phase === 'closed' && snapshot.view.scene === 'two');
   });
 
-  it('takes the run off when the lab was reset', () => {
+  it('clears the run when the lab is reset', () => {
     session.receive(batch(opened, { type: 'events', events: [verdict] }));
     session.receive(batch({ type: 'standing', standing: { results: [], run: null } }));
     assert.equal(session.verdict, undefined);
     assert.ok(!('run' in session.state));
   });
 
-  it('begins with the results of earlier windows, and has each new one saved', () => {
+  it('starts with the results from earlier windows, and saves each new result', () => {
     const result = { scene: 'two', client: 'naive', outcome: 'violated', expected: true } as const;
     const saved: unknown[] = [];
     session = new WindowSession({ 'redis-lock': [result] }, (results) => saved.push(results));
@@ -158,7 +158,7 @@ describe('the session', () => {
   });
 });
 
-describe('what trees and the status bar say', () => {
+describe('tree and status bar labels', () => {
   const results = [
     { scene: 'two', client: 'reference', outcome: 'holds', expected: true },
     { scene: 'two', client: 'naive', outcome: 'violated', expected: true },
@@ -173,12 +173,12 @@ describe('what trees and the status bar say', () => {
     results: [...results],
   } as const;
 
-  it('a scene: the icon of the latest result, each client with its outcome', () => {
+  it("show the icon of a scene's latest result, and each client's outcome", () => {
     const { icon, description, spoken } = sceneLine(lab, 'two', results);
     assert.deepEqual(icon, outcomeIcon('violated'));
     assert.equal(description.en, '✗ naive · ✓ reference');
     assert.equal(description['zh-cn'], '✗ 朴素写法 · ✓ 参考实现');
-    assert.equal(spoken.en, 'naive: broken, reference: held');
+    assert.equal(spoken.en, 'naive: failed, reference: passed');
     const own = { scene: 'two', client: 'mine', outcome: 'aborted', expected: false } as const;
     assert.equal(sceneLine(lab, 'two', [...results, own]).description.en, '✗ naive · ✓ reference · – mine');
     assert.equal(sceneLine(lab, 'two', [own]).description['zh-cn'], '– 我的');
@@ -186,10 +186,10 @@ describe('what trees and the status bar say', () => {
     assert.deepEqual(sceneLine(lab, 'one', results), { icon: outcomeIcon(undefined), description: none, spoken: none });
   });
 
-  it('the status bar: lab, scene, and the result or what it is doing', () => {
+  it('show the lab, the scene and the result or current activity in the status bar', () => {
     assert.deepEqual(statusLine({ ...standing, services: [], results: [...results] }, 'en'), {
       icon: 'error',
-      text: 'Redis lock · Wrong release · broken',
+      text: 'Redis lock · Wrong release · failed',
     });
     const running = statusLine({ ...standing, services: [], results: [], phase: 'running' }, 'zh-cn');
     assert.deepEqual(running, { icon: 'sync~spin', text: 'Redis 锁 · 错误的释放 · 运行中' });

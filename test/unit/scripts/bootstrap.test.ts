@@ -9,7 +9,7 @@ import { root } from '../../../scripts/setup/project-paths.ts';
 type Packages = Record<string, { version: string; optional?: boolean }>;
 
 describe('installing the dependencies', () => {
-  /** Whether each call of an npm that does this was told to prefer its cache, and the exit code in the end. */
+  /** Runs the bootstrap with a stub npm script. Returns whether each call had --prefer-offline, and the exit code. */
   function calls(npm: string): [boolean[], number | null] {
     const folder = mkdtempSync(join(tmpdir(), 'distributed-lab-'));
     try {
@@ -30,17 +30,17 @@ describe('installing the dependencies', () => {
     }
   }
 
-  it('asks the registry where what npm has kept is not enough', () => {
+  it('retries against the registry when installing from the npm cache fails', () => {
     assert.deepEqual(calls('process.exit(7);'), [[true, false], 7]);
   });
 
-  it('does not begin again after Ctrl+C', () => {
+  it('does not retry after Ctrl+C', () => {
     const interrupted = `process.on('SIGINT', () => process.exit(1)); setTimeout(() => {}, 30_000); process.kill(process.ppid, 'SIGINT');`;
     assert.deepEqual(calls(interrupted), [[true], 1]);
   });
 });
 
-describe('whether the dependencies are installed', () => {
+describe('the check for installed dependencies', () => {
   let folder: string;
 
   beforeEach(() => {
@@ -59,29 +59,29 @@ describe('whether the dependencies are installed', () => {
     return installed(folder);
   }
 
-  it('no: nothing there', () => {
+  it('fails when nothing is installed', () => {
     assert.equal(state({ 'node_modules/a': { version: '1.0.0' } }), false);
   });
 
-  it('yes: all there', () => {
+  it('passes when every package is installed', () => {
     assert.equal(state({ 'node_modules/a': { version: '1.0.0' } }, { 'node_modules/a': { version: '1.0.0' } }), true);
   });
 
-  it('no: another version', () => {
+  it('fails when a package has the wrong version', () => {
     assert.equal(state({ 'node_modules/a': { version: '1.0.1' } }, { 'node_modules/a': { version: '1.0.0' } }), false);
   });
 
-  it('no: one is missing', () => {
+  it('fails when a package is missing', () => {
     const locked = { 'node_modules/a': { version: '1.0.0' }, 'node_modules/b': { version: '1.0.0' } };
     assert.equal(state(locked, { 'node_modules/a': { version: '1.0.0' } }), false);
   });
 
-  it('yes: one for another platform is missing, as it should be', () => {
+  it('passes when an optional package for another platform is missing', () => {
     const locked = { 'node_modules/a': { version: '1.0.0' }, 'node_modules/b': { version: '1.0.0', optional: true } };
     assert.equal(state(locked, { 'node_modules/a': { version: '1.0.0' } }), true);
   });
 
-  it('no: an optional one is there in another version', () => {
+  it('fails when an optional package has the wrong version', () => {
     const locked = { 'node_modules/b': { version: '1.0.0', optional: true } };
     assert.equal(state(locked, { 'node_modules/b': { version: '0.9.0' } }), false);
   });

@@ -9,7 +9,7 @@ interface Pack {
   readonly translations: Readonly<Record<string, string>>;
 }
 
-describe('VS Code’s Chinese', () => {
+describe('the Chinese locale in VS Code', () => {
   const cache = process.env['DISTRIBUTED_LAB_CACHE'];
   let folder: string;
 
@@ -23,7 +23,7 @@ describe('VS Code’s Chinese', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('is a language that it has, also where no words could be fetched: extensions speak it all the same', async () => {
+  it('is registered even without downloaded translations, so that extensions can use it', async () => {
     await provideChinese(join(folder, 'data'));
     const packs = JSON.parse(readFileSync(join(folder, 'data', 'languagepacks.json'), 'utf8')) as Record<string, Pack>;
     const { translations } = packs['zh-cn'] ?? {};
@@ -31,10 +31,10 @@ describe('VS Code’s Chinese', () => {
     assert.deepEqual(JSON.parse(readFileSync(translations['vscode'], 'utf8')), { version: '1.0.0', contents: {} });
   });
 
-  it('is spoken where the machine is Chinese, until the person chooses another', async () => {
+  it('is the default on a Chinese system until the user chooses another locale', async () => {
     const chosen = join(folder, 'data', 'User', 'argv.json');
     await setLocale(folder, 'en', undefined);
-    assert.ok(!existsSync(chosen), 'the browser decides');
+    assert.ok(!existsSync(chosen), "the browser's language applies");
     await setLocale(folder, 'zh-cn', undefined);
     assert.deepEqual(JSON.parse(readFileSync(chosen, 'utf8')), { locale: 'zh-cn' });
     writeFileSync(chosen, '{"locale":"en"}');

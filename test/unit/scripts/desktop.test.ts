@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { hasScreen } from '../../../scripts/setup/desktop-vscode.ts';
 
-describe('whether a window of VS Code could appear', () => {
-  it('on Linux only with a display, or through a remote connection', () => {
+describe('screen detection for desktop VS Code', () => {
+  it('requires a display or a remote connection on Linux', () => {
     assert.equal(hasScreen('linux', {}), false);
     assert.equal(hasScreen('linux', { DISPLAY: ':0' }), true);
     assert.equal(hasScreen('linux', { WAYLAND_DISPLAY: 'wayland-0' }), true);
@@ -10,7 +10,7 @@ describe('whether a window of VS Code could appear', () => {
     assert.equal(hasScreen('linux', { VSCODE_IPC_HOOK_CLI: '/run/vscode.sock' }), true);
   });
 
-  it('on macOS and Windows always', () => {
+  it('always succeeds on macOS and Windows', () => {
     assert.equal(hasScreen('darwin', {}), true);
     assert.equal(hasScreen('win32', {}), true);
   });

@@ -22,15 +22,15 @@ const rocky = `ID="rocky"
 ID_LIKE="rhel centos fedora"
 `;
 
-describe('what a Linux system says of itself', () => {
-  it('is read with and without quotes', () => {
+describe('the os-release parser', () => {
+  it('reads quoted and unquoted values', () => {
     assert.deepEqual(parseOsRelease(debian), { id: 'debian', like: [] });
     assert.deepEqual(parseOsRelease(mint), { id: 'linuxmint', like: ['ubuntu', 'debian'] });
     assert.deepEqual(parseOsRelease(rocky), { id: 'rocky', like: ['rhel', 'centos', 'fedora'] });
     assert.deepEqual(parseOsRelease(''), { id: '', like: [] });
   });
 
-  it('tells who has Debian packages', () => {
+  it('identifies Debian-based distributions', () => {
     for (const release of [debian, ubuntu, mint]) assert.equal(isDebianLike(parseOsRelease(release)), true);
     for (const release of [fedora, rocky, '']) assert.equal(isDebianLike(parseOsRelease(release)), false);
   });

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { lanes, outputQueue } from '../../../scripts/tests/parallel.ts';
 
-describe('stages side by side', () => {
-  it('print one after the other, the first at once', () => {
+describe('parallel stages', () => {
+  it('print their output in order, without buffering the first stage', () => {
     let printed = '';
     const takeTurn = outputQueue((text) => {
       printed += text;
@@ -23,70 +23,70 @@ describe('stages side by side', () => {
     assert.equal(printed, 'a1 a2 b1 b2 c1 ');
   });
 
-  it('work so many at once, the lowest rank next, whatever becomes of one', async () => {
+  it('run up to the lane limit, lowest rank first, even after a failure', async () => {
     const laneOf = lanes(2);
-    const begun: string[] = [];
+    const started: string[] = [];
     const endings = new Map<string, () => void>();
     const work = (rank: number, name: string, fails = false): Promise<void> =>
       laneOf(rank)(async () => {
-        begun.push(name);
+        started.push(name);
         await new Promise<void>((end) => endings.set(name, end));
         if (fails) throw new Error('no');
       });
     const failing = assert.rejects(work(2, 'a', true));
     const others = [work(2, 'b'), work(2, 'c'), work(1, 'd')];
     await nextTurn();
-    assert.deepEqual(begun, ['a', 'b']);
+    assert.deepEqual(started, ['a', 'b']);
     endings.get('a')?.();
     await failing;
     await nextTurn();
-    assert.deepEqual(begun, ['a', 'b', 'd']);
+    assert.deepEqual(started, ['a', 'b', 'd']);
     endings.get('b')?.();
     await nextTurn();
-    assert.deepEqual(begun, ['a', 'b', 'd', 'c']);
+    assert.deepEqual(started, ['a', 'b', 'd', 'c']);
     for (const end of endings.values()) end();
     await Promise.all(others);
   });
 
-  it('take a spare lane each time that the machine is idle, and no more than there are', async () => {
-    const looks: ((isIdle: boolean) => void)[] = [];
-    const laneOf = lanes(1, { count: 2, isIdle: () => new Promise((tell) => looks.push(tell)) });
+  it('take a spare lane whenever the machine is idle, up to the number of spare lanes', async () => {
+    const idleChecks: ((isIdle: boolean) => void)[] = [];
+    const laneOf = lanes(1, { count: 2, isIdle: () => new Promise((resolve) => idleChecks.push(resolve)) });
     const ends: (() => void)[] = [];
     const all = [1, 2, 3, 4].map((rank) => laneOf(rank)(() => new Promise<void>((end) => ends.push(end))));
-    const begun: number[] = [];
+    const started: number[] = [];
     for (const isIdle of [false, true, true, true]) {
-      looks.shift()?.(isIdle);
+      idleChecks.shift()?.(isIdle);
       await nextTurn();
-      begun.push(ends.length);
+      started.push(ends.length);
     }
-    assert.deepEqual(begun, [1, 2, 3, 3]);
+    assert.deepEqual(started, [1, 2, 3, 3]);
     ends[0]?.();
     await nextTurn();
-    assert.equal(ends.length, 3, 'a spare lane is not handed on');
-    looks.shift()?.(true);
+    assert.equal(ends.length, 3, 'a spare lane is not reused without another idle check');
+    idleChecks.shift()?.(true);
     await nextTurn();
     for (const end of ends) end();
     await Promise.all(all);
   });
 
-  it('waits for as many lanes as it takes, and is not passed by what takes fewer', async () => {
+  it('wait for all the lanes they need, and are not overtaken by stages that need fewer', async () => {
     const laneOf = lanes(2);
-    const begun: string[] = [];
+    const started: string[] = [];
     const ends = new Map<string, () => void>();
     const work = (rank: number, name: string, width?: number): Promise<void> =>
       laneOf(rank)(() => {
-        begun.push(name);
+        started.push(name);
         return new Promise<void>((end) => ends.set(name, end));
       }, width);
     const all = [work(3, 'a'), work(1, 'wide', 2), work(2, 'b')];
     await nextTurn();
-    assert.deepEqual(begun, ['a']);
+    assert.deepEqual(started, ['a']);
     ends.get('a')?.();
     await nextTurn();
-    assert.deepEqual(begun, ['a', 'wide']);
+    assert.deepEqual(started, ['a', 'wide']);
     ends.get('wide')?.();
     await nextTurn();
-    assert.deepEqual(begun, ['a', 'wide', 'b']);
+    assert.deepEqual(started, ['a', 'wide', 'b']);
     ends.get('b')?.();
     await Promise.all(all);
   });

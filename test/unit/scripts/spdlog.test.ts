@@ -1,4 +1,4 @@
-/** The stand-in for VS Code's logger, called as VS Code calls it. */
+/** Tests the replacement for VS Code's logger, using the same calls that VS Code makes. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -21,7 +21,7 @@ const spdlog = createRequire(import.meta.url)('../../../scripts/setup/spdlog.cjs
   createAsyncRotatingLogger(name: string, file: string, bytes: number, files: number): Promise<Logger>;
 };
 
-describe("the log of the browser's VS Code", () => {
+describe('the logger for VS Code in the browser', () => {
   let folder: string;
   let file: string;
 
@@ -36,12 +36,12 @@ describe("the log of the browser's VS Code", () => {
     return spdlog.createAsyncRotatingLogger('lab', file, bytes, 6);
   }
 
-  it('is there before its first line', async () => {
+  it('creates the file before the first line is logged', async () => {
     await logger();
     assert.equal(readFileSync(file, 'utf8'), '');
   });
 
-  it('has time and level, and nothing below the level that was set', async () => {
+  it('writes the time and level, and omits messages below the configured level', async () => {
     const log = await logger();
     log.setPattern('%Y-%m-%d %H:%M:%S.%e [%l] %v');
     log.debug('a');
@@ -52,7 +52,7 @@ describe("the log of the browser's VS Code", () => {
     assert.equal(lines, '[info] b\n[debug] c\n');
   });
 
-  it('has the bare text where VS Code formats it, goes on in the same file, and does not grow for ever', async () => {
+  it('writes preformatted text unchanged, appends to an existing file, and rotates it', async () => {
     for (const text of ['one\n', 'two\n', 'three\n']) {
       const log = await logger(5);
       log.clearFormatters();

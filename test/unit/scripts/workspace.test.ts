@@ -15,13 +15,13 @@ describe('the sample workspace', () => {
   });
   afterEach(() => rmSync(home, { recursive: true }));
 
-  it('is made in the home folder, with a page in both languages', () => {
+  it('is created in the home folder, with a README in both languages', () => {
     const folder = sampleWorkspace(home, cache, 'en');
     assert.equal(folder, join(home, 'distributed-lab'));
     assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.md', 'README.zh-cn.md', 'node_modules', 'shop']);
   });
 
-  it('opens with a page in Chinese where that is the language', () => {
+  it('has a Chinese README.md when the locale is Chinese', () => {
     const folder = sampleWorkspace(home, cache, 'zh-cn');
     assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.en.md', 'README.md', 'node_modules', 'shop']);
     const [first, other] = ['README.md', 'README.en.md'].map((name) => readFileSync(join(folder, name), 'utf8'));
@@ -31,7 +31,7 @@ describe('the sample workspace', () => {
     assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.en.md', 'README.md', 'node_modules', 'shop']);
   });
 
-  it('is never changed: what the person wrote stays', () => {
+  it("preserves the user's edits", () => {
     const folder = sampleWorkspace(home, cache, 'en');
     const readme = join(folder, 'README.md');
     const edited = `${readFileSync(readme, 'utf8')}\nMy notes.\n`;
@@ -81,7 +81,7 @@ describe('the sample workspace', () => {
     }
   });
 
-  it('leaves a folder of the same name that is another thing alone', () => {
+  it('does not touch an unrelated folder with the same name', () => {
     const other = join(home, 'distributed-lab');
     mkdirSync(other);
     writeFileSync(join(other, 'thesis.txt'), 'about locks');

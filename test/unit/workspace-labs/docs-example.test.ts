@@ -26,15 +26,15 @@ describe('docs/authoring.md', () => {
     const page = await readFile(join(import.meta.dirname, '../../../docs/authoring.md'), 'utf8');
     const schema = labJsonSchema('en');
     const words = new Set<string>();
-    const look = (value: unknown): void => {
+    const visit = (value: unknown): void => {
       if (typeof value !== 'object' || value === null) return;
       for (const [key, inner] of Object.entries(value)) {
         if (key === 'properties') for (const name of Object.keys(inner as object)) words.add(name);
         if (key === 'const') words.add(String(inner));
-        look(inner);
+        visit(inner);
       }
     };
-    look(schema);
+    visit(schema);
     assert.ok(words.has('together') && words.has('self-wait'));
     words.delete('$schema');
     assert.deepEqual(

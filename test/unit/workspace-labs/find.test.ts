@@ -6,7 +6,7 @@ import { findLabs, findWorkspaceRoot, infosOf } from '../../../src/workspace-lab
 import { encodedVariants } from '../../support/text-encodings.ts';
 import { fixtureFile, fixtureWorkspace, writeLab } from '../../support/workspace-lab.ts';
 
-describe('the labs of a workspace', () => {
+describe('workspace lab discovery', () => {
   let workspace: string;
 
   beforeEach(async () => {
@@ -14,7 +14,7 @@ describe('the labs of a workspace', () => {
   });
   afterEach(() => rm(workspace, { recursive: true }));
 
-  it('are found with their words and absolute files', async () => {
+  it('finds labs with their titles and absolute file paths', async () => {
     const { labs, broken } = await findLabs([fixtureWorkspace], []);
     assert.deepEqual(broken, []);
     const [only] = labs;
@@ -33,29 +33,29 @@ describe('the labs of a workspace', () => {
     );
   });
 
-  it('are the same however their files were saved', async () => {
+  it('gives the same result for every supported file encoding', async () => {
     const folder = await writeLab(workspace, 'order-lock', await fixtureFile());
     const { labs } = await findLabs([workspace], []);
     for (const name of ['lab.json', 'guide.md', 'guide.zh-cn.md']) {
       const clean = await readFile(join(folder, name), 'utf8');
-      for (const [how, bytes] of encodedVariants(clean)) {
+      for (const [encoding, bytes] of encodedVariants(clean)) {
         await writeFile(join(folder, name), bytes);
         const found = await findLabs([workspace], []);
-        assert.deepEqual([infosOf(found), found.broken], [infosOf({ labs, broken: [] }), []], `${name} ${how}`);
+        assert.deepEqual([infosOf(found), found.broken], [infosOf({ labs, broken: [] }), []], `${name} ${encoding}`);
       }
       await writeFile(join(folder, name), clean);
     }
-    // '#' and '锁' as Notepad saves them in China.
+    // '# 锁' in GBK, as Notepad saves it in China.
     await writeFile(join(folder, 'guide.zh-cn.md'), Buffer.from([0x23, 0x20, 0xcb, 0xf8]));
     const [broken] = (await findLabs([workspace], [])).broken;
     assert.equal(broken?.error.code, 'not-unicode');
     assert.match(broken.error.text.en, /guide\.zh-cn\.md is not saved as UTF-8/);
   });
 
-  it('that are broken do not keep the others away, and say why', async () => {
+  it('explains why each invalid lab was rejected, and still loads the valid labs', async () => {
     const lab = await fixtureFile();
     await writeLab(workspace, 'good', lab);
-    await writeLab(workspace, 'ours', lab);
+    await writeLab(workspace, 'built-in', lab);
     await writeLab(workspace, 'not-json', '{\n  "track": }');
     await writeLab(workspace, 'Bad Name', lab);
     await writeLab(workspace, 'no-client', { ...lab, exercise: { file: 'gone.ts', solution: 'solution.ts' } });
@@ -73,41 +73,41 @@ describe('the labs of a workspace', () => {
     await mkdir(join(workspace, '.distributed-lab', 'notes'));
     await writeFile(join(workspace, '.distributed-lab', 'progress.json'), '{}');
 
-    const { labs, broken } = await findLabs([workspace], ['ours']);
+    const { labs, broken } = await findLabs([workspace], ['built-in']);
     assert.deepEqual(
       labs.map(({ lab: { id } }) => id),
       ['good'],
     );
     const reasons = new Map(broken.map(({ id, error }) => [id, error.text.en]));
     for (const [id, reason] of [
-      ['ours', /there is another lab 'ours'/],
-      ['not-json', /lab\.json:2:12: this is not JSON/],
-      ['Bad Name', /folder’s name/],
-      ['no-client', /there is no file gone\.ts/],
-      ['far-client', /good\/naive\.ts is not in the lab’s folder/],
-      ['linked', /naive\.ts is not in the lab’s folder/],
+      ['built-in', /a lab named 'built-in' already exists/],
+      ['not-json', /lab\.json:2:12: invalid JSON/],
+      ['Bad Name', /folder name must/],
+      ['no-client', /the file gone\.ts does not exist/],
+      ['far-client', /good\/naive\.ts is not inside the lab's folder/],
+      ['linked', /naive\.ts is not inside the lab's folder/],
       ['no-guide', /guide\.zh-cn\.md cannot be read \(ENOENT\)/],
       ['short', /guide\.zh-cn\.md: the scene 'one-at-a-time' is missing/],
     ] as const) {
       assert.match(reasons.get(id) ?? '', reason, id);
     }
     assert.equal(broken.length, 8);
-    const place = broken.find(({ id }) => id === 'not-json');
-    assert.deepEqual([place?.line, place?.column], [2, 12]);
+    const position = broken.find(({ id }) => id === 'not-json');
+    assert.deepEqual([position?.line, position?.column], [2, 12]);
   });
 
-  it('have one name each, in all folders together', async () => {
+  it('requires lab names to be unique across workspace folders', async () => {
     const { labs, broken } = await findLabs([fixtureWorkspace, fixtureWorkspace], []);
     assert.deepEqual([labs.length, broken.length], [1, 1]);
   });
 
-  it('are looked for upward, in the nearest folder', async () => {
+  it('searches upward for the nearest folder that contains labs', async () => {
     await writeLab(workspace, 'good', await fixtureFile());
     const below = join(workspace, 'a', 'b');
     await mkdir(below, { recursive: true });
     assert.equal(await findWorkspaceRoot(below), workspace);
     await mkdir(join(workspace, 'a', '.distributed-lab', 'node_modules'), { recursive: true });
-    assert.equal(await findWorkspaceRoot(below), workspace, 'there are exercises alone');
+    assert.equal(await findWorkspaceRoot(below), workspace, 'a folder with only exercises is skipped');
     await writeLab(join(workspace, 'a'), 'near', await fixtureFile());
     assert.equal(await findWorkspaceRoot(below), join(workspace, 'a'));
   });

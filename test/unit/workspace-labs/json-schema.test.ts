@@ -7,8 +7,8 @@ import { fixtureFile } from '../../support/workspace-lab.ts';
 
 const schema = labJsonSchema('en');
 
-/** Whether a value fits, by as much of JSON Schema as ours uses. */
-function fits(value: unknown, by: JsonSchema): boolean {
+/** Validates a value against the subset of JSON Schema that the lab schema uses. */
+function isValid(value: unknown, by: JsonSchema): boolean {
   const { $ref, anyOf, type, properties, additionalProperties, required, items, minItems } = by as {
     $ref?: string;
     anyOf?: JsonSchema[];
@@ -19,8 +19,8 @@ function fits(value: unknown, by: JsonSchema): boolean {
     items?: JsonSchema;
     minItems?: number;
   };
-  if ($ref === '#/definitions/step') return fits(value, (schema['definitions'] as { step: JsonSchema }).step);
-  if (anyOf && !anyOf.some((one) => fits(value, one))) return false;
+  if ($ref === '#/definitions/step') return isValid(value, (schema['definitions'] as { step: JsonSchema }).step);
+  if (anyOf && !anyOf.some((one) => isValid(value, one))) return false;
   if (by['enum'] && !(by['enum'] as unknown[]).includes(value)) return false;
   if ('const' in by && by['const'] !== value) return false;
   switch (type) {
@@ -35,13 +35,13 @@ function fits(value: unknown, by: JsonSchema): boolean {
     case 'integer':
       return Number.isInteger(value) && (value as number) >= Number(by['minimum']);
     case 'array':
-      return Array.isArray(value) && value.length >= (minItems ?? 0) && value.every((one) => fits(one, items ?? {}));
+      return Array.isArray(value) && value.length >= (minItems ?? 0) && value.every((one) => isValid(one, items ?? {}));
     case 'object': {
       if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
       if (required?.some((key) => !Object.hasOwn(value, key))) return false;
       return Object.entries(value).every(([key, one]) => {
         const known = properties && Object.hasOwn(properties, key) ? properties[key] : additionalProperties;
-        return known !== false && fits(one, known ?? {});
+        return known !== false && isValid(one, known ?? {});
       });
     }
     default:
@@ -49,13 +49,13 @@ function fits(value: unknown, by: JsonSchema): boolean {
   }
 }
 
-/** All places in a value, as paths. */
+/** Returns the paths of a value and everything nested in it. */
 function pathsOf(value: unknown): string[][] {
   if (typeof value !== 'object' || value === null) return [[]];
   return [[], ...Object.entries(value).flatMap(([key, inner]) => pathsOf(inner).map((path) => [key, ...path]))];
 }
 
-/** A copy with the value at `path` replaced; undefined: taken out. */
+/** Returns a copy with the value at the given path replaced, or removed if `by` is undefined. */
 function replaced(value: unknown, [key, ...rest]: string[], by: unknown): unknown {
   if (key === undefined) return by;
   const copy = structuredClone(value) as Record<string, unknown>;
@@ -81,31 +81,31 @@ const values = fc.oneof(
 );
 
 describe('the JSON schema of a lab file', () => {
-  it('takes the fixture', async () => {
-    assert.ok(fits(await fixtureFile(), schema));
+  it('accepts the fixture', async () => {
+    assert.ok(isValid(await fixtureFile(), schema));
   });
 
-  it('takes and refuses what the check takes and refuses', async () => {
+  it('accepts and rejects the same input as the runtime validator', async () => {
     const lab = await fixtureFile();
     const paths = pathsOf(lab);
     const seen = { taken: 0, refused: 0 };
     fc.assert(
       fc.property(fc.constantFrom(...paths), values, (path, value) => {
-        // To valibot a list is a record, too; that nothing is claimed then is found later.
+        // Valibot accepts an array as a record. A later check reports the missing expected outcomes.
         fc.pre(path.at(-1) !== 'expect' || !Array.isArray(value));
         const changed = replaced(lab, path, value);
         const taken = v.safeParse(labFile, changed).success;
         seen[taken ? 'taken' : 'refused']++;
-        assert.equal(fits(changed, schema), taken, `${path.join('.')} = ${JSON.stringify(value)}`);
+        assert.equal(isValid(changed, schema), taken, `${path.join('.')} = ${JSON.stringify(value)}`);
       }),
       { numRuns: 3000 },
     );
     assert.ok(seen.taken > 100 && seen.refused > 100, JSON.stringify(seen));
   });
 
-  it('describes in the language of the editor', () => {
-    const words = JSON.stringify(labJsonSchema('zh-cn'));
-    assert.match(words, /租约长度/);
-    assert.doesNotMatch(words, /Length of a lease/);
+  it("has descriptions in the editor's language", () => {
+    const json = JSON.stringify(labJsonSchema('zh-cn'));
+    assert.match(json, /租约长度/);
+    assert.doesNotMatch(json, /lease duration/);
   });
 });

@@ -4,8 +4,8 @@ import { parseLab } from '../../../src/workspace-labs/parse.ts';
 import type { LabFile } from '../../../src/workspace-labs/schema.ts';
 import { fixtureFile } from '../../support/workspace-lab.ts';
 
-/** What is said of a text, and the characters that it points at. */
-function refusal(json: string): { error: LabFileError; at: string } {
+/** Returns the error for an invalid lab file, and the text at the reported position. */
+function rejection(json: string): { error: LabFileError; at: string } {
   try {
     parseLab(json, 'lab.json');
   } catch (error) {
@@ -13,10 +13,10 @@ function refusal(json: string): { error: LabFileError; at: string } {
     const line = json.split('\n')[(error.line ?? 0) - 1] ?? '';
     return { error, at: line.slice((error.column ?? 0) - 1) };
   }
-  return assert.fail('it was taken');
+  return assert.fail('the lab file was accepted');
 }
 
-/** The fixture's text, changed. */
+/** Returns the fixture as JSON after applying `change`. */
 async function changed(change: (lab: Changeable) => void): Promise<string> {
   const lab = (await fixtureFile()) as unknown as Changeable;
   change(lab);
@@ -29,7 +29,7 @@ interface Changeable extends Omit<LabFile, 'scenes'> {
 }
 
 describe('a lab file', () => {
-  it('is taken when it is in order', async () => {
+  it('is accepted when it is valid', async () => {
     const lab = parseLab(JSON.stringify(await fixtureFile()), 'lab.json');
     assert.deepEqual(
       lab.scenes.map(({ id }) => id),
@@ -37,42 +37,57 @@ describe('a lab file', () => {
     );
   });
 
-  it('that is not JSON is refused with the place, in both languages', () => {
-    const { error } = refusal('{\n  "track": "locks",\n  "key": x\n}\n');
+  it('is rejected for invalid JSON, with the position in both languages', () => {
+    const { error } = rejection('{\n  "track": "locks",\n  "key": x\n}\n');
     assert.deepEqual([error.line, error.column], [3, 10]);
-    assert.equal(error.text.en, "lab.json:3:10: this is not JSON: 'x' cannot stand here.");
+    assert.equal(error.text.en, "lab.json:3:10: invalid JSON (unexpected character 'x').");
     assert.equal(error.text['zh-cn'], "lab.json:3:10：不是合法的 JSON：此处不应出现 'x'。");
     assert.match(error.next?.en ?? '', /authoring\.md/);
-    assert.match(refusal('{\n  "track"').error.text.en, /the file ends here/);
+    assert.match(rejection('{\n  "track"').error.text.en, /unexpected end of file/);
   });
 
-  /** What is changed, where the error points, what it says. */
+  /** Each case has a title, an edit, the text at the error position, and the expected message. */
   const wrong: [string, (lab: Changeable) => void, RegExp, RegExp][] = [
     ['an unknown track', (lab) => Object.assign(lab, { track: 'lox' }), /^"lox"/, /must be one of "locks"/],
     ['a missing field', (lab) => Object.assign(lab, { ttl: undefined }), /^\{/, /"ttl" is missing/],
-    ['an unknown field', (lab) => Object.assign(lab, { tll: 7 }), /^7/, /"tll" is not known here/],
+    ['an unknown field', (lab) => Object.assign(lab, { tll: 7 }), /^7/, /"tll" is not a recognized field/],
     ['a lease of 0 ms', (lab) => Object.assign(lab, { ttl: 0 }), /^0/, /at least 1/],
-    ['a lock without Redis', (lab) => Object.assign(lab, { services: ['postgres'] }), /^\[/, /needs "redis"/],
     [
-      'two scenes of one name',
-      (lab) => Object.assign(lab.scenes[1] ?? {}, { id: 'one-at-a-time' }),
-      /^"one-at/,
-      /twice/,
+      'a lock without Redis',
+      (lab) => Object.assign(lab, { services: ['postgres'] }),
+      /^\[/,
+      /requires the "redis" service/,
     ],
     [
-      'a claim of nobody',
+      'a duplicate scene ID',
+      (lab) => Object.assign(lab.scenes[1] ?? {}, { id: 'one-at-a-time' }),
+      /^"one-at/,
+      /more than once/,
+    ],
+    [
+      'an expected outcome for an unknown client',
       (lab) => Object.assign(lab.scenes[0]?.expect ?? {}, { other: 'holds' }),
       /^"holds"/,
       /"other"/,
     ],
     [
-      'a client of whom nothing is claimed',
+      'a client without an expected outcome',
       (lab) => delete lab.scenes[0]?.expect['naive'],
       /^\{/,
-      /claimed of "naive"/,
+      /outcome for "naive" is missing/,
     ],
-    ['a list of claims', (lab) => Object.assign(lab.scenes[0] ?? {}, { expect: [] }), /^\[\]/, /claimed of "naive"/],
-    ['no step', (lab) => lab.scenes[0]?.play.push({}), /^\{\}/, /a step has one of "do", "start"/],
+    [
+      'expected outcomes given as an array',
+      (lab) => Object.assign(lab.scenes[0] ?? {}, { expect: [] }),
+      /^\[\]/,
+      /outcome for "naive" is missing/,
+    ],
+    [
+      'an empty step',
+      (lab) => lab.scenes[0]?.play.push({}),
+      /^\{\}/,
+      /a step must have one of the fields "do", "start"/,
+    ],
     [
       'an unknown operation',
       (lab) => lab.scenes[2]?.play.push({ client: 'A', do: 'fly' }),
@@ -80,50 +95,50 @@ describe('a lab file', () => {
       /one of "acquire"/,
     ],
     ['an unknown client', (lab) => lab.scenes[2]?.play.push({ client: 'C', do: 'work' }), /^"C"/, /not one of A, B/],
-    ['an unknown name', (lab) => lab.scenes[2]?.play.push({ await: 'x' }), /^"x"/, /"x" has not been started/],
+    ['an unknown operation name', (lab) => lab.scenes[2]?.play.push({ await: 'x' }), /^"x"/, /no operation named "x"/],
     [
-      'a name used twice',
+      'a duplicate operation name',
       (lab) => lab.scenes[2]?.play.push({ client: 'B', start: 'work', as: 'waiting' }),
       /^"waiting"/,
-      /before/,
+      /already in use/,
     ],
     [
-      'a name of a list beside',
+      'awaiting an operation from a parallel branch',
       (lab) => lab.scenes[2]?.play.push({ together: [[{ client: 'B', start: 'work', as: 'x' }], [{ await: 'x' }]] }),
       /^"x"/,
-      /has not been started/,
+      /no operation named "x"/,
     ],
     [
-      'a fault on nothing',
+      'an unknown fault target',
       (lab) => lab.scenes[2]?.play.push({ fault: 'cut', target: 'A>moon' }),
       /^"A>moon"/,
       /A>redis/,
     ],
     [
-      'a fault of another kind',
+      'a fault that its target does not support',
       (lab) => lab.scenes[2]?.play.push({ fault: 'cut', target: 'A' }),
       /^"cut"/,
-      /freeze, kill, clock-ahead, clock-behind can/,
+      /supported faults: freeze, kill, clock-ahead, clock-behind\)/,
     ],
-    [
-      'a cure for death',
-      (lab) => lab.scenes[2]?.play.push({ heal: 'kill', target: 'A' }),
-      /^"kill"/,
-      /cannot be undone/,
-    ],
+    ['healing a kill', (lab) => lab.scenes[2]?.play.push({ heal: 'kill', target: 'A' }), /^"kill"/, /cannot be healed/],
     [
       'an unknown check',
       (lab) => Object.assign(lab.scenes[0] ?? {}, { judge: { check: 'luck' } }),
       /^"luck"/,
       /one of "mutual-/,
     ],
-    ['a dead stranger', (lab) => Object.assign(lab.scenes[2]?.judge ?? {}, { dead: 'Z' }), /^"Z"/, /not one of A, B/],
+    [
+      'an unknown client in "dead"',
+      (lab) => Object.assign(lab.scenes[2]?.judge ?? {}, { dead: 'Z' }),
+      /^"Z"/,
+      /not one of A, B/,
+    ],
   ];
-  for (const [what, change, at, words] of wrong) {
-    it(`is refused for ${what}`, async () => {
-      const { error, at: place } = refusal(await changed(change));
-      assert.match(error.text.en, words);
-      assert.match(place, at, error.text.en);
+  for (const [what, change, at, message] of wrong) {
+    it(`is rejected for ${what}`, async () => {
+      const { error, at: source } = rejection(await changed(change));
+      assert.match(error.text.en, message);
+      assert.match(source, at, error.text.en);
       assert.notEqual(error.text['zh-cn'], error.text.en);
     });
   }

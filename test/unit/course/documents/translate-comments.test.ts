@@ -5,15 +5,15 @@ import { readTranslations, translateComments } from '../../../../src/course/docu
 import { labs } from '../../../../src/labs/index.ts';
 import { labsFolder } from '../../../../src/platform/package-paths.ts';
 
-/** The code of clients that is shown, but for the patterns, which are to be read as they are anywhere. */
+/** The client files shown to the learner, excluding the patterns, which are never translated. */
 const files = labs.flatMap(({ clients }) =>
   clients.flatMap(({ file, shown }) => (shown || file.startsWith('..') ? [] : [file])),
 );
 const comment = /^[ \t]*(?:\/\*\*|\/\/| \*) (.+?)(?: \*\/)?$/gm;
-const comments = (code: string): string[] => [...code.matchAll(comment)].map(([, words = '']) => words);
+const comments = (code: string): string[] => [...code.matchAll(comment)].map(([, content = '']) => content);
 
-describe('the comments of the clients', () => {
-  it('are all there in Chinese, over the same code on the same lines', async () => {
+describe('comment translations for lab clients', () => {
+  it('cover every comment without changing the code or line numbers', async () => {
     assert.ok(files.length > 30);
     for (const file of files) {
       const code = readFileSync(join(labsFolder, file), 'utf8');
@@ -28,7 +28,7 @@ describe('the comments of the clients', () => {
     }
   });
 
-  it('have no Chinese left over', async () => {
+  it('have no unused entries', async () => {
     for (const { id } of labs) {
       const own = files.filter((file) => dirname(file) === id);
       const known = own.flatMap((file) => comments(readFileSync(join(labsFolder, file), 'utf8')));

@@ -7,36 +7,36 @@ import { labsFolder } from '../../../../src/platform/package-paths.ts';
 
 const both = `import 'x';
 
-// Gives it back.
-// All of it.
-//zh-cn 还回去。
+// Releases the lock.
+// Second line.
+//zh-cn 释放锁。
 const url = 'http://zh-cn';
 
 export const part = {
   /** Waits. */
   /**zh-cn 等。 */
   wait() {
-    // As it is.
+    // Untranslated.
     return 1; // one
   },
 };
 `;
 
-/** Comments that stand on lines of their own, block by block. */
+/** Returns each block of consecutive full-line comments. */
 const blocks = (source: string): string[] => source.match(/(?:^[ \t]*(?:\/\/|\/\*\*).*\n)+/gm) ?? [];
 
-describe('the comments of an exercise', () => {
-  it('are those of one language; what has no other stays', () => {
-    assert.equal(commentsIn(both, 'en'), both.replace('//zh-cn 还回去。\n', '').replace('  /**zh-cn 等。 */\n', ''));
+describe('exercise comments', () => {
+  it('are reduced to one language, and are kept if they have no translation', () => {
+    assert.equal(commentsIn(both, 'en'), both.replace('//zh-cn 释放锁。\n', '').replace('  /**zh-cn 等。 */\n', ''));
     const chinese = both
-      .replace('// Gives it back.\n// All of it.\n//zh-cn', '//')
+      .replace('// Releases the lock.\n// Second line.\n//zh-cn', '//')
       .replace('/** Waits. */\n  /**zh-cn', '/**');
     assert.equal(commentsIn(both, 'zh-cn'), chinese);
     assert.equal(commentsIn(commentsIn(both, 'zh-cn'), 'zh-cn'), chinese);
   });
 
   for (const { id, exercise } of labs) {
-    it(`of ${id} are all in both languages, over the same code`, () => {
+    it(`exist in both languages for ${id}, with identical code`, () => {
       const source = readFileSync(join(labsFolder, exercise.file), 'utf8');
       const [english, chinese] = [commentsIn(source, 'en'), commentsIn(source, 'zh-cn')];
       assert.doesNotMatch(english, /zh-cn|\p{Script=Han}/u);

@@ -17,12 +17,13 @@ describe('an exercise in a workspace', function () {
   let types: string;
   let workspace: string;
   const at = (...path: string[]): string => join(workspace, '.distributed-lab', ...path);
-  const put = (): ReturnType<typeof ensureExercise> => ensureExercise(workspace, lab, { labs, types, language: 'en' });
+  const create = (): ReturnType<typeof ensureExercise> =>
+    ensureExercise(workspace, lab, { labs, types, language: 'en' });
 
   before(() => {
     base = mkdtempSync(join(tmpdir(), 'distributed-lab-exercise-'));
     types = join(base, 'types');
-    // What a compiler makes of the real ones is for `test/contract/exercise-types.test.ts`.
+    // These are stubs. `test/contract/exercise-types.test.ts` compiles against the real type declarations.
     mkdirSync(types);
     writeFileSync(join(types, 'package.json'), '{"version":"1.0.0"}');
     writeFileSync(join(types, 'index.d.ts'), 'export {};');
@@ -34,8 +35,8 @@ describe('an exercise in a workspace', function () {
 
   after(() => rmSync(base, { recursive: true }));
 
-  async function refused(code: string, doing: () => Promise<unknown> = put): Promise<HumanError> {
-    const error = await doing().then(
+  async function assertRejected(code: string, action: () => Promise<unknown> = create): Promise<HumanError> {
+    const error = await action().then(
       () => undefined,
       (reason: unknown) => reason,
     );
@@ -45,22 +46,22 @@ describe('an exercise in a workspace', function () {
     return error;
   }
 
-  it('is the file as it is given', async () => {
-    const { file, created } = await put();
+  it('is created from the starter code', async () => {
+    const { file, created } = await create();
     assert.deepEqual([file, created], [at('redis-lock.ts'), true]);
     assert.equal(readFileSync(file, 'utf8'), commentsIn(readFileSync(join(labs, lab.exercise.file), 'utf8'), 'en'));
   });
 
-  it('goes on where it was before, unless that is a checkout of Distributed Lab', async () => {
+  it('stays in the legacy folder, unless that folder is a checkout of Distributed Lab', async () => {
     const earlier = join(workspace, 'distributed-lab');
     mkdirSync(earlier);
     writeFileSync(join(earlier, 'redis-lock.ts'), '// mine\n');
-    assert.deepEqual(await put(), { file: join(earlier, 'redis-lock.ts'), created: false });
+    assert.deepEqual(await create(), { file: join(earlier, 'redis-lock.ts'), created: false });
     mkdirSync(join(earlier, '.git'));
-    assert.deepEqual(await put(), { file: at('redis-lock.ts'), created: true });
+    assert.deepEqual(await create(), { file: at('redis-lock.ts'), created: true });
   });
 
-  it('can be in Python, and is then what the learner works on', async () => {
+  it('can be created in Python, and remains in Python when reopened or reset', async () => {
     const language = 'zh-cn';
     const { file, created } = await ensureExercise(workspace, lab, { labs, types, language }, '.py');
     assert.deepEqual([file, created], [at('redis-lock.py'), true]);
@@ -69,20 +70,20 @@ describe('an exercise in a workspace', function () {
     assert.doesNotMatch(python, /Write a lock|zh-cn/);
     assert.match(python, /^def acquire\(key, ttl\):$/m);
     writeFileSync(file, '# mine\n');
-    assert.deepEqual(await put(), { file, created: false });
+    assert.deepEqual(await create(), { file, created: false });
     assert.equal(await restoreStarter(workspace, lab, { labs, types, language }), at('redis-lock.1.bak.py'));
     assert.equal(readFileSync(file, 'utf8'), python);
   });
 
-  it('is what the learner has put there in any language, and cannot be begun again where none is given', async () => {
+  it("can be a learner's file in any language, but cannot be reset without starter code", async () => {
     mkdirSync(at());
     writeFileSync(at('redis-lock.rb'), 'puts 1\n');
-    assert.deepEqual(await put(), { file: at('redis-lock.rb'), created: false });
-    await refused('no-exercise', () => restoreStarter(workspace, lab, { labs, types, language: 'en' }));
+    assert.deepEqual(await create(), { file: at('redis-lock.rb'), created: false });
+    await assertRejected('no-exercise', () => restoreStarter(workspace, lab, { labs, types, language: 'en' }));
     assert.equal(readFileSync(at('redis-lock.rb'), 'utf8'), 'puts 1\n');
   });
 
-  it('never goes over a file that exists', async () => {
+  it('never overwrites an existing file', async () => {
     mkdirSync(at());
     const own: Readonly<Record<string, string>> = {
       'redis-lock.ts': '// mine\n',
@@ -91,29 +92,29 @@ describe('an exercise in a workspace', function () {
       '.gitignore': '',
     };
     for (const [name, content] of Object.entries(own)) writeFileSync(at(name), content);
-    const { created } = await put();
+    const { created } = await create();
     assert.equal(created, false);
     for (const [name, content] of Object.entries(own)) assert.equal(readFileSync(at(name), 'utf8'), content, name);
   });
 
-  it('gets new types with another version of the extension, and only then', async () => {
-    await put();
+  it('gets new type declarations only when the extension version changes', async () => {
+    await create();
     const index = at('node_modules', 'distributed-lab', 'index.d.ts');
     const { ino } = statSync(index);
-    await put();
+    await create();
     assert.equal(statSync(index).ino, ino);
     writeFileSync(at('node_modules', 'distributed-lab', 'package.json'), '{"version":"0.0.1"}');
     writeFileSync(at('node_modules', 'distributed-lab', 'old.d.ts'), '');
-    await Promise.all([put(), put(), put()]);
+    await Promise.all([create(), create(), create()]);
     assert.throws(() => statSync(at('node_modules', 'distributed-lab', 'old.d.ts')), /ENOENT/);
   });
 
-  it('resolves packages from the node_modules of the workspace, as they are there', async () => {
-    const { file } = await put();
+  it("resolves packages from the workspace's node_modules", async () => {
+    const { file } = await create();
     for (const name of ['published-lock', 'ioredis']) {
       mkdirSync(join(workspace, 'node_modules', name), { recursive: true });
-      const about = { name, version: '1.2.3', type: 'module', exports: './index.js' };
-      writeFileSync(join(workspace, 'node_modules', name, 'package.json'), JSON.stringify(about));
+      const manifest = { name, version: '1.2.3', type: 'module', exports: './index.js' };
+      writeFileSync(join(workspace, 'node_modules', name, 'package.json'), JSON.stringify(manifest));
       writeFileSync(
         join(workspace, 'node_modules', name, 'index.js'),
         `export const from = '${name} of the workspace';`,
@@ -131,13 +132,13 @@ console.log(lock, redis satisfies unknown as LockFactory | string);
     assert.equal(stdout.trim(), 'published-lock of the workspace ioredis of the workspace', stderr);
   });
 
-  it('is refused where a link leads out of the workspace', async () => {
+  it('is rejected when a symbolic link points outside the workspace', async () => {
     const outside = mkdtempSync(join(base, 'outside-'));
     const target = join(outside, 'target.ts');
     writeFileSync(target, '// not yours\n');
 
     symlinkSync(outside, at());
-    const error = await refused('outside-workspace');
+    const error = await assertRejected('outside-workspace');
     assert.ok(error.text.en.includes(at()) && error.text['zh-cn'].includes(outside));
     rmSync(at());
 
@@ -149,36 +150,36 @@ console.log(lock, redis satisfies unknown as LockFactory | string);
       ['redis-lock.ts', join(outside, 'nothing.ts')],
     ] as const) {
       symlinkSync(leadsTo, at(name));
-      await refused('outside-workspace');
+      await assertRejected('outside-workspace');
       rmSync(at(name));
     }
     mkdirSync(at('node_modules'));
     symlinkSync(outside, at('node_modules', 'distributed-lab'));
-    await refused('outside-workspace');
+    await assertRejected('outside-workspace');
     assert.equal(readFileSync(target, 'utf8'), '// not yours\n');
     assert.throws(() => statSync(join(outside, 'package.json')), /ENOENT/);
   });
 
-  it('may be reached by a link that stays inside, and in a workspace that is a link itself', async () => {
+  it('allows symbolic links within the workspace, and a workspace that is itself a link', async () => {
     mkdirSync(join(workspace, 'src'));
     symlinkSync(join(workspace, 'src'), at());
-    assert.equal((await put()).created, true);
+    assert.equal((await create()).created, true);
     assert.ok(statSync(join(workspace, 'src', 'redis-lock.ts')).isFile());
     const link = join(base, 'link');
     symlinkSync(mkdtempSync(join(base, 'workspace-')), link);
     assert.equal((await ensureExercise(link, lab, { labs, types, language: 'en' })).created, true);
   });
 
-  it('is refused with the cause where a folder has its name or a file has that of its folder', async () => {
+  it('is rejected with the cause when its path is a folder or its parent is a file', async () => {
     mkdirSync(at('redis-lock.ts'), { recursive: true });
-    await refused('not-a-file');
+    await assertRejected('not-a-file');
     rmSync(at(), { recursive: true });
     writeFileSync(at(), '');
-    await refused('not-writable');
+    await assertRejected('not-writable');
   });
 
-  it('begins again with the old file beside it, every time', async () => {
-    const { file } = await put();
+  it('is backed up to a new file on every reset', async () => {
+    const { file } = await create();
     for (const n of [1, 2]) {
       writeFileSync(file, `// try ${n}\n`);
       assert.equal(await restoreStarter(workspace, lab, { labs, types, language: 'en' }), at(`redis-lock.${n}.bak.ts`));

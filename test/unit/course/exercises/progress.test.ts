@@ -47,22 +47,22 @@ const labProgress = fc.record({
 });
 const anyProgress = fc.record({ labs: fc.dictionary(name, labProgress) });
 
-describe('the progress of a learner', () => {
+describe('the progress file', () => {
   let workspace: string;
-  let said: HumanError[];
+  let warnings: HumanError[];
   let file: ProgressFile;
   const folder = (): string => join(workspace, '.distributed-lab');
   const path = (): string => join(folder(), 'progress.json');
-  const kept = (): string[] => readdirSync(folder()).filter((entry) => entry.startsWith('progress.damaged-'));
+  const backups = (): string[] => readdirSync(folder()).filter((entry) => entry.startsWith('progress.damaged-'));
 
   beforeEach(() => {
     workspace = mkdtempSync(join(tmpdir(), 'distributed-lab-progress-'));
-    said = [];
-    file = new ProgressFile(workspace, (error) => said.push(error));
+    warnings = [];
+    file = new ProgressFile(workspace, (error) => warnings.push(error));
   });
   afterEach(() => rmSync(workspace, { recursive: true }));
 
-  it('reads what it wrote', () => {
+  it('round-trips any progress', () => {
     fc.assert(
       fc.property(anyProgress, (progress) => {
         assert.deepEqual(parseProgress(formatProgress(progress)), JSON.parse(JSON.stringify(progress)));
@@ -70,14 +70,14 @@ describe('the progress of a learner', () => {
     );
   });
 
-  it('is nothing without a file, and makes none until there is something to keep', async () => {
+  it('reads as empty when missing, and is not created until there is progress to save', async () => {
     assert.deepEqual(await file.read('redis-lock'), untouched);
     await file.change('redis-lock', (before) => before);
     await file.forget('redis-lock');
     assert.deepEqual(readdirSync(workspace), []);
   });
 
-  it('goes with its folder when that gets the name of today', async () => {
+  it('is still found after the legacy folder is renamed', async () => {
     mkdirSync(join(workspace, 'distributed-lab'));
     await file.change('redis-lock', (lab) => ({ ...lab, hints: 1 }));
     renameSync(join(workspace, 'distributed-lab'), folder());
@@ -86,7 +86,7 @@ describe('the progress of a learner', () => {
     assert.equal((await file.read('redis-lock')).hints, 2);
   });
 
-  it('keeps passes, marks, hints and the solution, and what the learner wrote beside them', async () => {
+  it('stores passes, manual marks, hint and solution views, and fields added by the learner', async () => {
     mkdirSync(folder());
     writeFileSync(path(), '\uFEFF{"note":"mine","labs":{"other":{"hints":1,"grade":"A"}}}');
     await file.change('redis-lock', (lab) => withPass(lab, 'wrong-release', noon));
@@ -105,10 +105,10 @@ describe('the progress of a learner', () => {
     await file.forget('redis-lock');
     assert.deepEqual(Object.keys(parseProgress(readFileSync(path(), 'utf8')).labs), ['other']);
     assert.deepEqual(readdirSync(folder()), ['progress.json']);
-    assert.deepEqual(said, []);
+    assert.deepEqual(warnings, []);
   });
 
-  it('keeps the first pass, makes a pass of a mark, and takes only marks back', () => {
+  it('keeps the first pass, upgrades a manual mark to a pass, and toggles only manual marks', () => {
     const passed = withPass(untouched, 'a', noon);
     assert.equal(withPass(passed, 'a', new Date()), passed);
     assert.equal(withMark(passed, 'a'), passed);
@@ -118,13 +118,13 @@ describe('the progress of a learner', () => {
     assert.deepEqual(withPass(marked, 'a', noon), passed);
   });
 
-  it('loses no change of many at once', async () => {
+  it('loses no concurrent updates', async () => {
     const scenes = Array.from({ length: 40 }, (_, i) => `scene-${i}`);
     await Promise.all(scenes.map((scene) => file.change('redis-lock', (lab) => withMark(lab, scene))));
     assert.deepEqual(Object.keys((await file.read('redis-lock')).scenes), scenes);
   });
 
-  it('is never lost to damage: either it is read whole, or it is set aside as it was, and said', async () => {
+  it('is either read in full or backed up unchanged with a warning, whatever the damage', async () => {
     mkdirSync(folder());
     const cuts = fc.tuple(
       anyProgress,
@@ -133,49 +133,49 @@ describe('the progress of a learner', () => {
     );
     let damaged = 0;
     await fc.assert(
-      fc.asyncProperty(cuts, fc.string(), async ([progress, share, how], strange) => {
+      fc.asyncProperty(cuts, fc.string(), async ([progress, share, how], noise) => {
         const whole = formatProgress(progress);
         const at = Math.floor(share * whole.length);
-        const rest = { cut: '', swap: strange + whole.slice(at + 1), add: strange + whole.slice(at) }[how];
+        const rest = { cut: '', swap: noise + whole.slice(at + 1), add: noise + whole.slice(at) }[how];
         const content = whole.slice(0, at) + rest;
         writeFileSync(path(), content);
-        said = [];
-        const before = kept().length;
+        warnings = [];
+        const before = backups().length;
         const read = await file.read('redis-lock');
-        if (said.length === 0) {
+        if (warnings.length === 0) {
           assert.deepEqual(read, parseProgress(content).labs['redis-lock'] ?? untouched);
           assert.equal(readFileSync(path(), 'utf8'), content);
           return;
         }
         damaged++;
         assert.deepEqual(read, untouched);
-        assert.equal(kept().length, before + 1);
-        const named = /kept as (\S+?)\.$/.exec(said[0]?.text.en ?? '')?.[1] ?? '';
+        assert.equal(backups().length, before + 1);
+        const named = /saved as (\S+?)\.$/.exec(warnings[0]?.text.en ?? '')?.[1] ?? '';
         assert.equal(readFileSync(named, 'utf8'), content);
-        assert.ok(said[0]?.text['zh-cn'].includes(named) && said[0].next);
-        assert.equal(said.length, 1);
+        assert.ok(warnings[0]?.text['zh-cn'].includes(named) && warnings[0].next);
+        assert.equal(warnings.length, 1);
       }),
       { numRuns: 60 },
     );
-    assert.ok(damaged > 5, `only ${damaged} were damaged`);
+    assert.ok(damaged > 5, `only ${damaged} files were damaged`);
   });
 
   for (const [what, content] of [
     ['nothing', ''],
-    ['a conflict of Git', '<<<<<<< HEAD\n{}\n=======\n{}\n>>>>>>> other\n'],
-    ['another shape', '[]'],
+    ['a Git conflict', '<<<<<<< HEAD\n{}\n=======\n{}\n>>>>>>> other\n'],
+    ['an array', '[]'],
     ['a scene without a date', '{"labs":{"redis-lock":{"scenes":{"crash":true}}}}'],
-    ['a date that is none', '{"labs":{"redis-lock":{"scenes":{"crash":"yesterday"}}}}'],
-    ['hints below none', '{"labs":{"redis-lock":{"hints":-1}}}'],
+    ['an invalid date', '{"labs":{"redis-lock":{"scenes":{"crash":"yesterday"}}}}'],
+    ['a negative hint count', '{"labs":{"redis-lock":{"hints":-1}}}'],
   ] as const) {
-    it(`is set aside when it holds ${what}, and kept anew`, async () => {
+    it(`is backed up and recreated when it contains ${what}`, async () => {
       mkdirSync(folder());
       writeFileSync(path(), content);
       await file.change('redis-lock', (lab) => withMark(lab, 'crash'));
-      assert.equal(said[0]?.code, 'damaged-progress');
-      assert.equal(kept().length, 1);
+      assert.equal(warnings[0]?.code, 'damaged-progress');
+      assert.equal(backups().length, 1);
       assert.deepEqual((await file.read('redis-lock')).scenes, { crash: byHand });
-      assert.equal(said.length, 1);
+      assert.equal(warnings.length, 1);
     });
   }
 
@@ -197,16 +197,16 @@ describe('the progress of a learner', () => {
       save(clean.replace(noon.toISOString(), date));
       assert.equal((await file.read('saga')).scenes.crash, date);
     }
-    assert.deepEqual([said, readdirSync(folder())], [[], ['progress.json']]);
+    assert.deepEqual([warnings, readdirSync(folder())], [[], ['progress.json']]);
   });
 
   it('backs up comments once, before a save drops them', async () => {
     save(`// 备注\n${clean}`);
     assert.deepEqual(await file.read('saga'), done);
-    assert.equal(said.length, 0);
+    assert.equal(warnings.length, 0);
     for (const lab of ['saga', 'tcc']) await file.forget(lab);
     assert.deepEqual(
-      said.map(({ code }) => code),
+      warnings.map(({ code }) => code),
       ['edited-progress'],
     );
     const backup = readdirSync(folder()).find((entry) => entry.includes('edited')) ?? '';
@@ -234,9 +234,9 @@ describe('the progress of a learner', () => {
     it(`recovers all other entries after ${what}`, async () => {
       save(content);
       assert.deepEqual([await file.read('saga'), await file.read('tcc')], [done, done]);
-      assert.equal(said.length, 1);
-      assert.match(said[0]?.message ?? '', cause);
-      assert.equal(readFileSync(join(folder(), kept()[0] ?? ''), 'utf8'), content);
+      assert.equal(warnings.length, 1);
+      assert.match(warnings[0]?.message ?? '', cause);
+      assert.equal(readFileSync(join(folder(), backups()[0] ?? ''), 'utf8'), content);
     });
   }
 
@@ -259,7 +259,7 @@ describe('the progress of a learner', () => {
   it('backs up a file whose encoding was guessed, but not one that only uses escapes', async () => {
     save(clean.replace('{', String.raw`{"note": "\u4e2d\/",`));
     await file.forget('tcc');
-    assert.equal(said.length, 0);
+    assert.equal(warnings.length, 0);
     const big5 = Buffer.from(clean.replace('{', '{"note": "\xb3\xc6\xb5\xf9",'), 'latin1');
     save(big5);
     await file.forget('tcc');
@@ -291,7 +291,7 @@ describe('the progress of a learner', () => {
     }
   });
 
-  it('says what is wrong where it is no file, or leads out of the workspace', async () => {
+  it('reports an error when its path is a folder or points outside the workspace', async () => {
     mkdirSync(path(), { recursive: true });
     await assert.rejects(file.read('redis-lock'), { code: 'no-progress' });
     rmSync(folder(), { recursive: true });

@@ -6,9 +6,9 @@ import { starter } from '../../../support/starters.ts';
 
 const comments = /(?:^[ \t]*(?:\/\/|#).*\n)+/gm;
 
-describe('the exercise in Go, Java and Python', () => {
+describe('starter code in Go, Java and Python', () => {
   for (const { id, scenes } of labs.filter(takesPrograms)) {
-    it(`of ${id} has the task in either language, and all that the lab asks for`, () => {
+    it(`describes the ${id} task in English and Chinese, and includes every required operation`, () => {
       const parts = scenes.flatMap(({ processes }) =>
         processes.flatMap(({ file, runs }) => (!file && 'part' in runs ? runs : [])),
       );

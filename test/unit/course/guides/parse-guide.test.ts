@@ -36,13 +36,13 @@ describe('a guide', () => {
     assert.equal(parseGuide(guide, 'guide.md').scenes.get('second')?.text, '一行又一行。');
   });
 
-  it('is refused without a title or with an empty scene', () => {
-    assert.throws(() => parseGuide('no title', 'x.md'), /x\.md: no title/);
-    assert.throws(() => parseGuide('# T\n\ntext\n\n## S {#s}\n', 'x.md'), /x\.md#s: no text/);
+  it('is rejected if the title is missing or a scene is empty', () => {
+    assert.throws(() => parseGuide('no title', 'x.md'), /x\.md: the title is missing/);
+    assert.throws(() => parseGuide('# T\n\ntext\n\n## S {#s}\n', 'x.md'), /x\.md#s: the heading has no text/);
   });
 
-  it('may end with what is asked in an interview, each question with the scene that answers it', () => {
-    const asked = `${guide}
+  it('can end with interview questions, with each follow-up linked to a scene', () => {
+    const withInterview = `${guide}
 ## Interview {#interview}
 
 > Is it safe?
@@ -58,7 +58,7 @@ gone.
 
 No.
 `;
-    const { card, scenes } = parseGuide(asked, 'guide.md');
+    const { card, scenes } = parseGuide(withInterview, 'guide.md');
     assert.deepEqual([...scenes.keys()], ['first', 'second']);
     assert.deepEqual(card, {
       question: 'Is it safe?',
@@ -69,7 +69,10 @@ No.
       ],
     });
     assert.equal(parseGuide(guide, 'guide.md').card, undefined);
-    assert.throws(() => parseGuide(asked.replace('> Is', 'Is'), 'x.md'), /x\.md#interview: no question/);
-    assert.throws(() => parseGuide(asked.replace(' {scene=first}', ''), 'x.md'), /without a \{scene=/);
+    assert.throws(
+      () => parseGuide(withInterview.replace('> Is', 'Is'), 'x.md'),
+      /x\.md#interview: the question is missing/,
+    );
+    assert.throws(() => parseGuide(withInterview.replace(' {scene=first}', ''), 'x.md'), /has no \{scene=/);
   });
 });

@@ -6,9 +6,9 @@ import type { Lab } from '../../../../src/course/lab.ts';
 import { answersOf, sourceOf, withAnswerFile } from '../../../../src/course/verification/sample-answers.ts';
 import { redisLock } from '../../../../src/labs/redis-lock/lab.ts';
 
-const change = 'It forgets to compare.\n\n@@ -1,2 +1,1 @@\n-compare();\n remove();\n';
+const patch = 'It forgets to compare.\n\n@@ -1,2 +1,1 @@\n-compare();\n remove();\n';
 
-describe('an answer that is a change of the solution', () => {
+describe('a sample solution stored as a patch', () => {
   let folder: string;
   let file: string;
   let lab: Lab;
@@ -19,18 +19,18 @@ describe('an answer that is a change of the solution', () => {
     lab = { ...redisLock, folder, exercise: { file: '', solution: join(folder, 'solution.ts') } };
     mkdirSync(join(file, '..'), { recursive: true });
     writeFileSync(lab.exercise.solution, '// Added since.\ncompare();\nremove();\n');
-    writeFileSync(file, change);
+    writeFileSync(file, patch);
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it('is found, and fits where the lines have moved, also as PowerShell saves it', () => {
+  it('is discovered and applies to shifted lines, even in PowerShell encoding', () => {
     assert.deepEqual(answersOf(lab), [{ id: 'wrong/不比对 就删', kind: 'wrong', file }]);
     assert.equal(sourceOf(lab, file), '// Added since.\nremove();\n');
-    writeFileSync(file, `\ufeff${change.replaceAll('\n', '\r\n')}`, 'utf16le');
+    writeFileSync(file, `\ufeff${patch.replaceAll('\n', '\r\n')}`, 'utf16le');
     assert.equal(sourceOf(lab, file), '// Added since.\nremove();\n');
   });
 
-  it('is a file for as long as it is played, however that ends', async () => {
+  it('is written to a temporary file that is removed even if the run fails', async () => {
     const failing = withAnswerFile(lab, file, async (whole) => {
       throw new Error(readFileSync(whole, 'utf8'));
     });
@@ -38,10 +38,10 @@ describe('an answer that is a change of the solution', () => {
     assert.deepEqual(readdirSync(folder).sort(), ['answers', 'solution.ts']);
   });
 
-  it('is refused when it does not fit, changes nothing, or is cut short', () => {
-    for (const unfit of [change.replace('compare()', 'look()'), 'Only words.\n', '@@ -1,9 +1,3 @@\n?']) {
-      writeFileSync(file, unfit);
-      assert.throws(() => sourceOf(lab, file), { code: 'unfit-answer' }, unfit);
+  it('is rejected if it does not apply, changes nothing or is truncated', () => {
+    for (const invalid of [patch.replace('compare()', 'look()'), 'Only words.\n', '@@ -1,9 +1,3 @@\n?']) {
+      writeFileSync(file, invalid);
+      assert.throws(() => sourceOf(lab, file), { code: 'unfit-answer' }, invalid);
     }
   });
 });

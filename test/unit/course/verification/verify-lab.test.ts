@@ -13,8 +13,8 @@ const scene: Scene = {
   processes: clients('lock', 'A'),
   watch: [],
   expect: { naive: 'violated' },
-  run: () => Promise.reject(new Error('is not played here')),
-  check: () => assert.fail('is not judged here'),
+  run: () => Promise.reject(new Error('the scene must not run in this test')),
+  check: () => assert.fail('the checker must not run in this test'),
 };
 const lab: Lab = {
   id: 'lab',
@@ -25,20 +25,23 @@ const lab: Lab = {
   scenes: [scene],
 };
 
-type Came = { readonly outcome: SavedRun['verdict']['outcome']; readonly reason?: string };
+type StubResult = { readonly outcome: SavedRun['verdict']['outcome']; readonly reason?: string };
 
-/** What is said of a lab whose runs come to this. */
-async function claimsOf(came: (choice: RunChoice) => Came, info = redisLockInfo): Promise<Map<string, boolean>> {
-  let content = 'what another lab has left';
+/** Verifies the lab with stubbed run outcomes, and returns whether each claim was proven. */
+async function claimsOf(
+  result: (choice: RunChoice) => StubResult,
+  info = redisLockInfo,
+): Promise<Map<string, boolean>> {
+  let content = 'leftover data from another lab';
   const session: Pick<LabSession, 'open' | 'runInBackground' | 'search' | 'reset' | 'fingerprint'> = {
     open: async () => {},
-    search: () => assert.fail('It was not asked for.'),
+    search: () => assert.fail('no search was requested'),
     reset: async () => {
       content = '';
     },
     fingerprint: async () => content,
     runInBackground: async (choice) => {
-      const verdict = { ...came(choice), sentence: text('S.', '句。'), expected: true, operations: [] };
+      const verdict = { ...result(choice), sentence: text('S.', '句。'), expected: true, operations: [] };
       return { verdict: { type: 'verdict', index: 0, time: 0, ...verdict }, file: '/history', duration: 1, output: [] };
     },
   };
@@ -47,58 +50,58 @@ async function claimsOf(came: (choice: RunChoice) => Came, info = redisLockInfo)
   return new Map(claims.map(({ claim, proven }) => [claim, proven]));
 }
 
-const good = ({ faultless, mine }: RunChoice): Came => ({
+const good = ({ faultless, mine }: RunChoice): StubResult => ({
   outcome: faultless || mine?.endsWith('solution.ts') ? 'holds' : 'violated',
 });
 
-describe('a claim', () => {
-  it('is proven where all is as it should be, also on servers that were used before', async () => {
+describe('lab verification', () => {
+  it('proves every claim of a correct lab, even on previously used servers', async () => {
     const claims = await claimsOf(good);
     assert.deepEqual([...claims.values()], Array(6).fill(true));
   });
 
   for (const [what, without, proven] of [
-    ['nothing is violated', { outcome: 'holds' }, true],
-    ['there was nothing to judge', { outcome: 'unknown' }, true],
-    ['the scene waits in vain for what the fault would have done', { outcome: 'aborted', reason: 'scene-stuck' }, true],
-    ['a client never comes to its end', { outcome: 'aborted', reason: 'hung' }, true],
-    ['it is violated all the same', { outcome: 'violated' }, false],
-    ['a server was down', { outcome: 'aborted', reason: 'service-down' }, false],
+    ['passes', { outcome: 'holds' }, true],
+    ['is inconclusive', { outcome: 'unknown' }, true],
+    ["gets stuck waiting for the fault's effect", { outcome: 'aborted', reason: 'scene-stuck' }, true],
+    ['has a client that hangs', { outcome: 'aborted', reason: 'hung' }, true],
+    ['still fails', { outcome: 'violated' }, false],
+    ['is aborted because a server is down', { outcome: 'aborted', reason: 'service-down' }, false],
   ] as const) {
-    it(`of a fault as the cause is ${proven ? 'proven' : 'refuted'} where without it ${what}`, async () => {
+    it(`${proven ? 'confirms' : 'does not confirm'} the fault as the cause when the fault-free run ${what}`, async () => {
       const claims = await claimsOf((choice) => (choice.faultless ? without : good(choice)));
       assert.equal(claims.get('cause'), proven);
     });
   }
 
-  for (const [what, came, proven] of [
+  for (const [what, result, proven] of [
     ['throws', { outcome: 'aborted', reason: 'threw' }, true],
-    ['does not end', { outcome: 'aborted', reason: 'hung' }, true],
+    ['hangs', { outcome: 'aborted', reason: 'hung' }, true],
     ['does not compile', { outcome: 'aborted', reason: 'does-not-compile' }, false],
-    ['has no such shape', { outcome: 'aborted', reason: 'does-not-fit' }, false],
-    ['shows nothing', { outcome: 'unknown' }, false],
+    ['does not match the required interface', { outcome: 'aborted', reason: 'does-not-fit' }, false],
+    ['is inconclusive', { outcome: 'unknown' }, false],
   ] as const) {
-    it(`of an exercise is ${proven ? 'proven' : 'refuted'} where it ${what}`, async () => {
-      const claims = await claimsOf((choice) => (choice.mine?.endsWith('exercise.ts') ? came : good(choice)));
+    it(`${proven ? 'accepts' : 'rejects'} starter code that ${what}`, async () => {
+      const claims = await claimsOf((choice) => (choice.mine?.endsWith('exercise.ts') ? result : good(choice)));
       assert.equal(claims.get('exercise'), proven);
     });
   }
 
-  it('of a solution is refuted where nothing was proven', async () => {
+  it('rejects a solution whose run is inconclusive', async () => {
     const claims = await claimsOf((choice) =>
       choice.mine?.endsWith('solution.ts') ? { outcome: 'unknown' } : good(choice),
     );
     assert.equal(claims.get('solution'), false);
   });
 
-  it('of guides is refuted where there is no hint', async () => {
+  it('rejects guides without hints', async () => {
     const claims = await claimsOf(good, { ...redisLockInfo, exercise: { ...redisLockInfo.exercise, hints: [] } });
     assert.equal(claims.get('guides'), false);
   });
 });
 
-describe('what a lab says of a run', () => {
-  it('is its claim of the client, that other code holds, and without faults that nothing is violated', () => {
+describe('the expected outcome of a run', () => {
+  it('is the declared outcome for a lab client, a pass for other code, and no violation without faults', () => {
     assert.ok(isExpected(scene, { client: 'naive' }, 'violated'));
     assert.ok(!isExpected(scene, { client: 'naive' }, 'holds'));
     assert.ok(isExpected(scene, { client: 'mine' }, 'holds'));

@@ -6,7 +6,7 @@ import { SavedResults } from '../../../../src/host/labs/saved-results.ts';
 
 const results = { saga: [{ scene: 'one', client: 'naive', outcome: 'holds', expected: true }] } as const;
 
-describe('the results that are kept', () => {
+describe('saved results', () => {
   let folder: string;
 
   beforeEach(() => {
@@ -14,19 +14,19 @@ describe('the results that are kept', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it('are the last that were written, in the next window of that workspace alone', async () => {
-    const kept = new SavedResults(join(folder, 'new'), '/我的 项目');
-    await Promise.all([kept.write({ saga: [] }), kept.write(results)]);
+  it('are restored from the last write, and only in the same workspace', async () => {
+    const saved = new SavedResults(join(folder, 'new'), '/我的 项目');
+    await Promise.all([saved.write({ saga: [] }), saved.write(results)]);
     assert.deepEqual(new SavedResults(join(folder, 'new'), '/我的 项目').read(), results);
     assert.deepEqual(new SavedResults(join(folder, 'new'), '/other').read(), {});
   });
 
-  it('are none when the file is damaged', async () => {
-    const kept = new SavedResults(folder, '');
-    await kept.write(results);
+  it('are empty when the file is damaged', async () => {
+    const saved = new SavedResults(folder, '');
+    await saved.write(results);
     for (const damaged of ['{"saga":[', 'null', '{"saga":1}', '{"saga":[null]}']) {
       writeFileSync(join(folder, ...readdirSync(folder)), damaged);
-      assert.deepEqual(kept.read(), {}, damaged);
+      assert.deepEqual(saved.read(), {}, damaged);
     }
   });
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { mayNeedCompiling } from '../../../src/clients/typescript/loader.ts';
 
-describe('syntax that is more than types', () => {
+describe('non-erasable TypeScript syntax', () => {
   for (const source of [
     'export enum Word { Ok }',
     'const enum Word {\n  Ok,\n}',
@@ -16,10 +16,10 @@ describe('syntax that is more than types', () => {
     'class A {\n  constructor(\n    name: string, // its own\n    /* kept */ protected readonly ms = 10,\n  ) {}\n}',
     'class A { constructor(public readonly a?) {} }',
   ]) {
-    it(`is noticed in ${JSON.stringify(source)}`, () => assert.ok(mayNeedCompiling(source)));
+    it(`is detected in ${JSON.stringify(source)}`, () => assert.ok(mayNeedCompiling(source)));
   }
 
-  it('is in none of our clients and patterns: the compiler would double their time to start', () => {
+  it('is absent from built-in clients and patterns, because compiling would double their startup time', () => {
     const files = globSync(['src/patterns/*.ts', 'src/labs/*/**/*.ts', 'src/{clients,instrumentation}/**/*.ts']);
     assert.ok(files.length > 100);
     assert.deepEqual(
@@ -28,7 +28,7 @@ describe('syntax that is more than types', () => {
     );
   });
 
-  it('is looked for in no time, whatever the comments', () => {
+  it('is ruled out quickly in a file with pathological comments', () => {
     const comments = `(${'/'.repeat(50_000)}\n${'/* a */ '.repeat(10_000)}${'/* '.repeat(10_000)}`;
     assert.equal(mayNeedCompiling(comments), false);
   });

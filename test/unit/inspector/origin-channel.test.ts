@@ -29,7 +29,7 @@ describe('source line channel', () => {
     return origin;
   }
 
-  it('joins exactly, whichever commands the hook and the proxy leave out', () => {
+  it('matches lines to commands exactly, whichever commands the hook and the proxy skip', () => {
     const commands = fc.array(fc.record({ recorded: fc.boolean(), reported: fc.boolean() }));
     const property = fc.property(commands, (all) => {
       const [writer, reader] = [new OriginWriter(folder, 1), new OriginReader(folder, 1, process.pid)];
@@ -43,7 +43,7 @@ describe('source line channel', () => {
     fc.assert(property, { seed: 1 });
   });
 
-  it('stops writing while nobody reads, then continues in new segments and leaves no files', () => {
+  it('stops writing while the reader is idle, then continues in new segments and leaves no files', () => {
     const [writer, reader] = [new OriginWriter(folder, 1), new OriginReader(folder, 1, process.pid)];
     const long = { file: `/${'x'.repeat(2000)}`, line: 1 };
     for (let i = 0; i < 1000; i++) writer.write(i, i + 1, long);

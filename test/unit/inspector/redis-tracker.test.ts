@@ -223,7 +223,7 @@ describe('RedisTracker', () => {
       function* run(name: string): Generator<boolean> {
         for (let round = 0; round < 300; round++) {
           const token = `${name} ${round}`;
-          const answer = redis.send(
+          const respond = redis.send(
             name,
             scripted
               ? ['eval', lockScripts[0][0], '1', 'lock:x', token, '9000']
@@ -233,7 +233,7 @@ describe('RedisTracker', () => {
           holder ??= token;
           const granted = holder === token;
           yield false;
-          answer(granted ? 'OK' : null);
+          respond(granted ? 'OK' : null);
           yield true;
           if (!granted) continue;
           const released = scripted ? release(name, token) : redis.send(name, 'del lock:x');
@@ -269,7 +269,7 @@ describe('RedisTracker', () => {
     });
   }
 
-  it('claims nothing that skipped traffic could explain', () => {
+  it('reports no warning that skipped traffic could explain', () => {
     tryLock('a', 100)('OK');
     redis.tracker.gap?.(redis.connection('a'), 'overload');
     redis.advance(200);

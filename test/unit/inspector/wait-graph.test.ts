@@ -24,7 +24,7 @@ function lock(id: string, holder: LockRecord['holders'][0], ...waiting: LockReco
   return { id, name: id, server: 'redis', kind: 'string', expiry: 'lease', renewals: 0, holders: [holder], waiters };
 }
 
-/** '~' marks an inferred edge and '!' a cycle. */
+/** Formats each wait tree as a string, in which '~' marks an inferred edge and '!' a cycle. */
 function outline(locks: LockRecord[], transactions: TransactionRecord[] = []): string[] {
   const draw = ({ party, edge, inCycle, children }: WaitNode): string =>
     `${edge?.inferred ? '~' : ''}${party.actor.client}${inCycle ? '!' : ''}${children.length > 0 ? `(${children.map(draw)})` : ''}`;
@@ -51,12 +51,12 @@ describe('the wait-for tree', () => {
     assert.deepEqual(outline([held], other), ['psql(b)', 'b(~a)']);
   });
 
-  it('marks a cycle across servers, but not those who wait behind it', () => {
+  it('marks a cycle across servers, but not the clients waiting behind it', () => {
     const held = lock('x', { client: 'b', since: 2 }, { client: 'psql', since: 6 }, { client: 'c', since: 7 });
     assert.deepEqual(outline([held], blocked), ['~b!(~psql!,~c)']);
   });
 
-  it('sees no cycle when the tasks of one process queue for its own locks and rows', () => {
+  it('reports no cycle when the tasks of one process queue for its own locks and rows', () => {
     const own = (name: string) => lock(name, { client: 'a', since: 1 }, { client: 'a', since: 2 });
     assert.deepEqual(outline([own('x'), own('y')]), ['a(~a)', 'a(~a)']);
     const pool = [transaction('1', 'a', 1), transaction('2', 'a', 2, '1'), transaction('3', 'a', 3, '2')];

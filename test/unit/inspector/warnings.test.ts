@@ -23,7 +23,10 @@ describe('the accuracy of Inspector warnings', () => {
   });
   afterEach(() => inspector.close());
 
-  /** 'a' and 'a/2' are two connections of one process. Only the process 'node' reports source lines. */
+  /**
+   * Replays a command and its response. 'a' and 'a/2' are two connections of one process. Only the process 'node'
+   * reports source lines.
+   */
   function run(kind: Connection['kind'], from: string, [name, ...args]: string[], reply: Omit<Reply, 'time'>): void {
     const [id = ''] = from.split('/');
     const session = kind === 'postgres' ? from : undefined;
@@ -65,13 +68,13 @@ describe('the accuracy of Inspector warnings', () => {
   });
 
   for (const entry of ['semaphore:pool 3', `email:bob ${uuid}`]) {
-    it(`does not take SETNX ${entry} for a lock`, () => {
+    it(`does not mistake SETNX ${entry} for a lock`, () => {
       redis('a', `setnx ${entry}`, 1);
       assert.deepEqual(inspector.snapshot().locks, []);
     });
   }
 
-  it('does not take a value that is stored after a cache miss for a lock', () => {
+  it('does not mistake a value stored after a cache miss for a lock', () => {
     redis('a', 'get product:1', null);
     redis('a', 'set product:1 Teapot NX PX 100', 'OK');
     redis('a', 'del product:1', 1);
@@ -93,7 +96,7 @@ describe('the accuracy of Inspector warnings', () => {
     ['node', ['released-by-non-owner']],
     ['pooled', []],
   ] as const) {
-    it(`judges a DEL after a failed attempt on the second connection of a ${client} client`, () => {
+    it(`classifies a DEL after a failed attempt on the second connection of a ${client} client`, () => {
       tryLock(client, 'lock:x', 'OK');
       tryLock(`${client}/2`, 'lock:x', null);
       redis(`${client}/2`, 'del lock:x', 1);

@@ -56,7 +56,7 @@ describe('ZooKeeperTracker', () => {
     assert.equal(zk.state, '/workers a < b');
   });
 
-  it('tolerates overtaking replies and stale samples', () => {
+  it('tolerates out-of-order replies and stale samples', () => {
     create('a', '/lock');
     const deleted = zk.send('a', 'delete /lock');
     zk.send('b', ['multi', { operation: 'zookeeper.create', args: ['/lock', '', 'ephemeral'] }])(['/lock']);
@@ -75,7 +75,7 @@ describe('ZooKeeperTracker', () => {
     assert.deepEqual(zk.warnings, ['expired-while-held']);
   });
 
-  it('claims nothing after a gap', () => {
+  it('reports no warning after a gap', () => {
     create('a', '/lock');
     zk.tracker.gap?.(zk.connection('a'), 'overload');
     sample({});

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isRefusal } from '../../../src/instrumentation/tracer.ts';
 
-/** As the classes of libraries are in a bundle: by another name. */
+/** A library's error class after a bundler has renamed it. */
 class Renamed2 extends Error {
   constructor(fields: object) {
     super('no');
@@ -9,13 +9,13 @@ class Renamed2 extends Error {
   }
 }
 
-describe('an error of a command', () => {
-  it('is an answer where a server has sent it, whatever its class is called', () => {
+describe('a command error', () => {
+  it('is a definite rejection if the server sent it, regardless of its class name', () => {
     assert.ok(isRefusal(new Renamed2({ name: 'error', severity: 'ERROR', code: '23503' })));
     assert.ok(isRefusal(new Renamed2({ name: 'ReplyError' })));
   });
 
-  it('leaves the outcome open otherwise', () => {
+  it('leaves the outcome unknown otherwise', () => {
     assert.ok(!isRefusal(new Renamed2({ code: 'ECONNRESET' })));
     assert.ok(!isRefusal(new Renamed2({ code: '23503' })));
     assert.ok(!isRefusal(new Error('Connection is closed.')));

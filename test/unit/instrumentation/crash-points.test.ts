@@ -1,4 +1,4 @@
-/** Crash points between commands: what fits is counted, one boundary at a time, and nothing else waits. */
+/** Tests that crash points count only matching command boundaries, and never pause at any other. */
 import assert from 'node:assert/strict';
 import { CrashPoints, commandText } from '../../../src/instrumentation/crash-points.ts';
 import type { CommandBoundary } from '../../../src/protocol/history.ts';
@@ -24,8 +24,8 @@ function armed(boundary: Parameters<CrashPoints['arm']>[1]): { points: CrashPoin
   return { points, reached };
 }
 
-describe('a stop between commands', () => {
-  it('is of one operation and one line, where it is said', () => {
+describe('a crash point', () => {
+  it('matches only the specified operation and line', () => {
     const line = { file: 'saga/naive.ts', line: 7 };
     const { points, reached } = armed({ during: 'order', line, nth: 1 });
     const other = [{ during: 'recover' }, { line: { ...line, line: 8 } }, { line: undefined }];
@@ -34,26 +34,26 @@ describe('a stop between commands', () => {
     assert.equal(reached.length, 1);
   });
 
-  it('is at the n-th boundary that fits, before or after, and no boundary waits that does not fit', async () => {
+  it('pauses only at the nth matching boundary', async () => {
     const { points, reached } = armed({ words: 'commit prepared', service: 'accounts-db', side: 'before', nth: 2 });
     const commit = "COMMIT  PREPARED\n 'tx-1'";
     assert.equal(points.at(at('before', ['SELECT 1'], 'accounts-db')), undefined);
     assert.equal(points.at(at('before', [commit])), undefined);
     assert.equal(points.at(at('before', [commit], 'accounts-db')), undefined);
     assert.equal(points.at(at('after', [commit], 'accounts-db')), undefined);
-    const standing = points.at(at('before', [commit], 'accounts-db'));
-    assert.ok(standing);
+    const paused = points.at(at('before', [commit], 'accounts-db'));
+    assert.ok(paused);
     assert.deepEqual(
       reached.map(({ side, words }) => [side, words]),
       [['before', "COMMIT PREPARED 'tx-1'"]],
     );
-    // It was for one time.
+    // A crash point fires only once.
     assert.equal(points.at(at('before', [commit], 'accounts-db')), undefined);
     points.release(1);
-    await standing;
+    await paused;
   });
 
-  it('at any boundary counts both sides of each command', () => {
+  it('counts both sides of each command when it has no filter', () => {
     const { points, reached } = armed({ nth: 3 });
     const passed = (['before', 'after', 'before'] as const).map((side, i) => points.at(at(side, [`SELECT ${i}`])));
     assert.deepEqual(
@@ -66,7 +66,7 @@ describe('a stop between commands', () => {
     );
   });
 
-  it('can be taken away before it is reached', () => {
+  it('can be removed before it is reached', () => {
     const { points, reached } = armed({ nth: 1 });
     points.release(1);
     assert.equal(points.isArmed, false);
@@ -74,7 +74,7 @@ describe('a stop between commands', () => {
     assert.deepEqual(reached, []);
   });
 
-  it('leaves another that fits there for the next time', () => {
+  it('defers a second matching crash point to the next boundary', () => {
     const ids: number[] = [];
     const points = new CrashPoints((id) => ids.push(id));
     points.arm(1, { nth: 1 });
@@ -85,7 +85,7 @@ describe('a stop between commands', () => {
     assert.deepEqual(ids, [1, 2]);
   });
 
-  it('finds words in a request as well', () => {
+  it('also matches text in a request body', () => {
     const { points } = armed({ words: '"id":"t-1"', nth: 1 });
     assert.equal(points.at(at('before', { id: 't-2' })), undefined);
     assert.ok(points.at(at('before', { id: 't-1' })));

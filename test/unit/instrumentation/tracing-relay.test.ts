@@ -7,14 +7,14 @@ import { openTracingRelay } from '../../../src/instrumentation/wire/tracing-rela
 import type { FromClient } from '../../../src/protocol/client-messages.ts';
 import * as wire from '../../../src/servers/redis/connector/wire.ts';
 
-describe('what stands between a program and its Redis', () => {
-  it('tells of its commands, and not of what its library says to keep the connection', async () => {
+describe('the tracing relay between a program and Redis', () => {
+  it("records the program's commands, but not the driver's keepalives", async () => {
     const redis = createServer((socket) => socket.on('data', () => socket.write('+OK\r\n')));
     redis.listen(0, '127.0.0.1');
     await once(redis, 'listening');
     const { port } = redis.address() as AddressInfo;
-    const told: FromClient[] = [];
-    const tracer = new Tracer({ name: 'A', labs: '/', ordinal: 0 }, (message) => told.push(message));
+    const reported: FromClient[] = [];
+    const tracer = new Tracer({ name: 'A', labs: '/', ordinal: 0 }, (message) => reported.push(message));
     try {
       await tracer.operation({ op: 0, operation: 'acquire' }, async () => {
         const within = AsyncLocalStorage.snapshot();
@@ -40,35 +40,35 @@ describe('what stands between a program and its Redis', () => {
     } finally {
       redis.close();
     }
-    const commands = told.flatMap((message) =>
+    const commands = reported.flatMap((message) =>
       message.type === 'event' && message.event.type === 'invoke' ? message.event.operation : [],
     );
     assert.deepEqual(commands, ['redis.set']);
   });
 
-  for (const [what, sent, back, words] of [
-    ['passes on unchanged what it does not understand', 'PING\r\n', 'PING\r\n', /not understood/],
-    ['hangs up on TLS', '\u0016\u0003\u0001', '', /speaks TLS/],
+  for (const [what, sent, expected, logPattern] of [
+    ['forwards undecodable traffic unchanged', 'PING\r\n', 'PING\r\n', /Could not decode/],
+    ['closes a TLS connection', '\u0016\u0003\u0001', '', /using TLS/],
   ] as const) {
-    it(`${what}, and says so`, async () => {
+    it(`${what} and logs the reason`, async () => {
       const echo = createServer((socket) => socket.once('data', (bytes) => socket.end(bytes)));
       await once(echo.listen(0, '127.0.0.1'), 'listening');
       const link = { kind: 'redis', host: '127.0.0.1', port: (echo.address() as AddressInfo).port } as const;
       const tracer = new Tracer({ name: 'A', labs: '/', ordinal: 0 }, () => {});
-      const told: string[] = [];
+      const reported: string[] = [];
       const port = await openTracingRelay({
         link,
         tracer,
         service: 'redis',
         wire,
         within: (_, act) => act(),
-        log: (line) => told.push(line),
+        log: (line) => reported.push(line),
       });
       const program = connect(port, '127.0.0.1');
       program.write(sent);
-      const heard = (await program.toArray().finally(() => echo.close())).join('');
-      assert.equal(heard, back);
-      assert.match(told.join(), words);
+      const received = (await program.toArray().finally(() => echo.close())).join('');
+      assert.equal(received, expected);
+      assert.match(reported.join(), logPattern);
     });
   }
 });

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { Link } from '../../../src/network/link.ts';
 
-/** A server that answers each chunk with the same bytes in capitals, and counts what it got. */
+/** Starts a server that echoes each chunk in uppercase and records the data it receives. */
 async function startEcho(): Promise<{ server: Server; port: number; got: () => string; sockets: Socket[] }> {
   let got = '';
   const sockets: Socket[] = [];
@@ -19,15 +19,15 @@ async function startEcho(): Promise<{ server: Server; port: number; got: () => s
   return { server, port: (server.address() as { port: number }).port, got: () => got, sockets };
 }
 
-async function until(what: string, holds: () => boolean): Promise<void> {
+async function until(what: string, condition: () => boolean): Promise<void> {
   const end = performance.now() + 2000;
-  while (!holds()) {
-    if (performance.now() > end) throw new Error(`did not come: ${what}`);
+  while (!condition()) {
+    if (performance.now() > end) throw new Error(`Timed out waiting for ${what}`);
     await new Promise((resolve) => setImmediate(resolve));
   }
 }
 
-/** Resolves when the socket is closed, by an error or without. */
+/** Resolves when the socket closes, with or without an error. */
 function closed(socket: Socket): Promise<void> {
   return new Promise((resolve) => socket.once('close', () => resolve()));
 }
@@ -36,16 +36,16 @@ describe('a link', () => {
   let echo: Awaited<ReturnType<typeof startEcho>>;
   let link: Link;
   let client: Socket;
-  let answers = '';
+  let responses = '';
 
   beforeEach(async () => {
     echo = await startEcho();
     link = await Link.open('A>echo', () => ({ host: '127.0.0.1', port: echo.port }));
     client = connect(link.port, '127.0.0.1');
-    answers = '';
+    responses = '';
     client.on('error', () => {});
     client.on('data', (bytes) => {
-      answers += bytes.toString();
+      responses += bytes.toString();
     });
     await once(client, 'connect');
   });
@@ -57,12 +57,12 @@ describe('a link', () => {
     echo.server.close();
   });
 
-  it('carries bytes both ways', async () => {
+  it('forwards bytes in both directions', async () => {
     client.write('hello');
-    await until('the answer', () => answers === 'HELLO');
+    await until('the response', () => responses === 'HELLO');
   });
 
-  it('holds nothing any more as soon as it is severed', async () => {
+  it('discards buffered data as soon as it is severed', async () => {
     link.hold('replies');
     client.write('a');
     await link.held('replies');
@@ -70,17 +70,17 @@ describe('a link', () => {
     assert.equal(link.waiting('replies'), 0);
   });
 
-  it('tells of the reply to what was asked since a time, and not of one to an earlier request', async () => {
+  it('signals a response only if its request was sent after the given time', async () => {
     link.hold('replies');
     client.write('a');
     await link.held('replies');
-    let isTold = false;
+    let isSignaled = false;
     const answered = link.answered(performance.now()).then(() => {
-      isTold = true;
+      isSignaled = true;
     });
     echo.sockets[0]?.write('late');
-    await until('the late reply waits', () => link.waiting('replies') === 5);
-    assert.equal(isTold, false);
+    await until('the late response to be buffered', () => link.waiting('replies') === 5);
+    assert.equal(isSignaled, false);
     const second = connect(link.port, '127.0.0.1').on('error', () => {});
     second.write('b');
     await answered;
@@ -88,46 +88,46 @@ describe('a link', () => {
     second.destroy();
   });
 
-  it('holds replies while requests arrive, and lets them go in order', async () => {
+  it('holds responses while forwarding requests, and releases them in order', async () => {
     link.hold('replies');
     client.write('a');
-    await until('the request arrives', () => echo.got() === 'a');
+    await until('the request', () => echo.got() === 'a');
     client.write('b');
-    await until('both answers wait in the link', () => link.waiting('replies') === 2);
-    assert.equal(answers, '');
+    await until('both responses to be buffered', () => link.waiting('replies') === 2);
+    assert.equal(responses, '');
     link.flow('replies');
-    await until('both answers', () => answers === 'AB');
+    await until('both responses', () => responses === 'AB');
   });
 
-  it('lets nothing through a cut, refuses nothing, loses nothing', async () => {
+  it('blocks all traffic while cut, without refusing connections or losing data', async () => {
     link.cut();
     client.write('x');
     const second = connect(link.port, '127.0.0.1');
     await once(second, 'connect');
     second.write('y');
-    await until('both wait', () => link.waiting('requests') === 2);
+    await until('both requests to be buffered', () => link.waiting('requests') === 2);
     assert.equal(echo.got(), '');
     link.flow();
-    await until('both arrive', () => echo.got().length === 2 && answers === 'X');
+    await until('both requests', () => echo.got().length === 2 && responses === 'X');
     second.destroy();
   });
 
-  it('tells nobody behind a cut that a side is gone, until it heals', async () => {
+  it('does not propagate a disconnect until the cut is healed', async () => {
     client.write('a');
-    await until('connected', () => answers === 'A');
+    await until('connected', () => responses === 'A');
     const gone = closed(echo.sockets[0] as Socket);
-    let heard = false;
+    let sawClose = false;
     void gone.then(() => {
-      heard = true;
+      sawClose = true;
     });
     link.cut();
     client.resetAndDestroy();
-    // A second connection proves that the link has had the time to pass on the end of the first.
+    // Traffic on a second connection proves that the link has had time to process the first one's reset.
     const second = connect(link.port, '127.0.0.1');
     await once(second, 'connect');
     second.write('y');
-    await until('the second waits', () => link.waiting('requests') === 1);
-    assert.equal(heard, false);
+    await until("the second connection's request to be buffered", () => link.waiting('requests') === 1);
+    assert.equal(sawClose, false);
     link.flow();
     await gone;
     second.destroy();
@@ -137,22 +137,22 @@ describe('a link', () => {
     link.delay(60);
     const sent = performance.now();
     client.write('a');
-    await until('the request arrives', () => echo.got() === 'a');
+    await until('the request', () => echo.got() === 'a');
     client.write('b');
-    await until('the answers', () => answers === 'AB');
-    // Timers of Node may fire up to a millisecond early.
-    assert.ok(performance.now() - sent >= 118, 'each way takes its 60 ms');
+    await until('both responses', () => responses === 'AB');
+    // Node's timers can fire up to a millisecond early.
+    assert.ok(performance.now() - sent >= 118, 'each direction adds 60 ms');
   });
 
-  it('severs: the client sees a reset, what was under way is lost, a new connection works', async () => {
+  it('resets the client and drops in-flight data when severed, but accepts new connections', async () => {
     link.hold('replies');
     client.write('lost');
-    await until('the reply waits', () => link.waiting('replies') === 4);
+    await until('the response to be buffered', () => link.waiting('replies') === 4);
     const reset = closed(client);
     link.sever();
     await reset;
     link.flow();
-    assert.equal(answers, '');
+    assert.equal(responses, '');
     const again = connect(link.port, '127.0.0.1');
     again.write('again');
     const [bytes] = (await once(again, 'data')) as [Buffer];
@@ -177,7 +177,7 @@ describe('a link', () => {
     other.server.close();
   });
 
-  it('resets the client when the service does not listen', async () => {
+  it('resets the client when the service is not listening', async () => {
     echo.server.close();
     const gone = closed(client);
     for (const socket of echo.sockets) socket.destroy();
@@ -187,7 +187,7 @@ describe('a link', () => {
     await closed(refused);
   });
 
-  it('does not read a sender faster than the other side takes', async () => {
+  it('does not read from the sender faster than it can forward', async () => {
     link.hold('requests');
     const chunk = 'x'.repeat(1 << 16);
     let accepted = 0;
@@ -197,10 +197,10 @@ describe('a link', () => {
       accepted += chunk.length;
       await new Promise((resolve) => setImmediate(resolve));
     }
-    assert.ok(blocked, 'the sender feels the backpressure');
-    assert.ok(link.waiting('requests') < 1 << 22, 'the link keeps a bounded amount');
+    assert.ok(blocked, 'backpressure blocks the sender');
+    assert.ok(link.waiting('requests') < 1 << 22, "the link's buffer is bounded");
     const total = accepted;
     link.flow('requests');
-    await until('all arrive', () => echo.got().length === total);
+    await until('all the data', () => echo.got().length === total);
   });
 });

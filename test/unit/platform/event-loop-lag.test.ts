@@ -1,47 +1,47 @@
 import assert from 'node:assert/strict';
 import { LagMonitor, threadCpuTime } from '../../../src/platform/node/event-loop-lag.ts';
 
-/** Keeps this thread busy for so long, ms. */
+/** Keeps this thread busy for `ms` milliseconds of CPU time. */
 function work(ms: number): void {
   const end = threadCpuTime() + ms;
   while (threadCpuTime() < end);
 }
 
-/** The delays that are told while `act` keeps the thread from its turns. */
-async function toldOf(act: (turns: LagMonitor) => void, excused?: () => number): Promise<number[]> {
-  const notify: number[] = [];
-  const turns = new LagMonitor((late) => notify.push(late), excused);
-  act(turns);
+/** Returns the lags reported while `act` blocks the event loop. */
+async function lagsDuring(act: (monitor: LagMonitor) => void, excludedTime?: () => number): Promise<number[]> {
+  const lags: number[] = [];
+  const monitor = new LagMonitor((late) => lags.push(late), excludedTime);
+  act(monitor);
   await new Promise((resolve) => setTimeout(resolve, 50));
-  turns.end();
-  return notify;
+  monitor.end();
+  return lags;
 }
 
-describe('turns of a thread', () => {
-  it('that come too late are told', async () => {
-    const [late = 0] = await toldOf(() => work(200));
+describe('the event loop lag monitor', () => {
+  it('reports a blocked event loop', async () => {
+    const [late = 0] = await lagsDuring(() => work(200));
     assert.ok(late >= 150, `${late} ms`);
   });
 
-  it('are not late by the thread’s own work', async () => {
-    // Another process may have the processor meanwhile: what was waited for that is told, the work is not.
+  it("can exclude the thread's own CPU time", async () => {
+    // Another process may take the CPU in the meantime. That wait counts as lag, but the thread's own work does not.
     const began = performance.now();
-    const notify = await toldOf(() => work(200), threadCpuTime);
+    const lags = await lagsDuring(() => work(200), threadCpuTime);
     const waited = performance.now() - began - 200;
-    assert.ok(Math.max(0, ...notify) <= waited, `${notify} ms told, ${waited} ms waited`);
+    assert.ok(Math.max(0, ...lags) <= waited, `reported ${lags} ms of lag after waiting ${waited} ms`);
   });
 
-  it('are late when it stands still, unless that was meant', async () => {
-    const stand = (): string => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
-    assert.ok(Math.max(0, ...(await toldOf(stand, threadCpuTime))) >= 150);
-    let forgiven = 0;
-    const notify = await toldOf((turns) => {
-      stand();
-      turns.reset();
-      forgiven = performance.now();
+  it('reports a pause, unless it is reset afterward', async () => {
+    const pause = (): string => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+    assert.ok(Math.max(0, ...(await lagsDuring(pause, threadCpuTime))) >= 150);
+    let resetAt = 0;
+    const lags = await lagsDuring((monitor) => {
+      pause();
+      monitor.reset();
+      resetAt = performance.now();
     }, threadCpuTime);
-    // What a busy machine adds after that is told, too.
-    const since = performance.now() - forgiven;
-    assert.ok(Math.max(0, ...notify) <= since, `${notify} ms told, ${since} ms since`);
+    // A busy machine can add lag after the reset, which is still reported.
+    const since = performance.now() - resetAt;
+    assert.ok(Math.max(0, ...lags) <= since, `reported ${lags} ms of lag in the ${since} ms since the reset`);
   });
 });

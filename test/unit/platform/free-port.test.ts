@@ -1,16 +1,16 @@
-/** Ports for servers that are yet to start. */
+/** Tests port allocation for servers that have not started yet. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
 import { freePort, isFree } from '../../../src/platform/free-port.ts';
 
-describe('a free port', () => {
-  it('is none that a system would give to somebody else meanwhile, and given once', async () => {
+describe('an allocated port', () => {
+  it('is unique and below the ephemeral port range', async () => {
     const ports = await Promise.all(Array.from({ length: 200 }, freePort));
     assert.equal(new Set(ports).size, ports.length);
     assert.ok(ports.every((port) => port >= 1024 && port < 32_768));
   });
 
-  it('is free', async () => {
+  it('is free until a server listens on it', async () => {
     const port = await freePort();
     assert.equal(await isFree(port), true);
     const server = createServer();

@@ -11,7 +11,7 @@ import { fetchJars } from '../../../src/platform/downloads/maven.ts';
 const digest = createHash('sha256').update('classes').digest('hex');
 const never = new AbortController().signal;
 
-describe('jars from a mirror', () => {
+describe('downloading JARs from a mirror', () => {
   const { env } = process;
   const mirror = createServer(({ url }, response) => {
     if (url !== '/silent.jar') response.writeHead(url === '/gone.jar' ? 404 : 200).end('classes');
@@ -30,14 +30,14 @@ describe('jars from a mirror', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('are fetched with progress, from before the first', async () => {
-    const notify: number[] = [];
-    await fetchJars({ 'a/a.jar': digest, 'b/b.jar': digest }, folder, never, (fraction) => notify.push(fraction));
-    assert.deepEqual(notify, [0, 0.5, 1]);
+  it('reports progress, starting at zero', async () => {
+    const progress: number[] = [];
+    await fetchJars({ 'a/a.jar': digest, 'b/b.jar': digest }, folder, never, (fraction) => progress.push(fraction));
+    assert.deepEqual(progress, [0, 0.5, 1]);
     assert.equal(readFileSync(join(folder, 'b.jar'), 'utf8'), 'classes');
   });
 
-  it('leave nothing when they are changed, gone, or not waited for', async () => {
+  it('leaves no files after a checksum mismatch, a 404 or a cancellation', async () => {
     await assert.rejects(fetchJars({ 'a.jar': 'another' }, folder, never), { code: 'not-fetched' });
     await assert.rejects(fetchJars({ 'gone.jar': digest }, folder, never), { message: /404/ });
     const cancel = new AbortController();

@@ -8,14 +8,14 @@ function of(...frames: string[]): string | undefined {
   return line && `${line.file}:${line.line}`;
 }
 
-describe('the line of a stack', () => {
-  it('is the first of the client’s own code', () => {
+describe('the source line of a stack trace', () => {
+  it("is the first frame in the client's own code", () => {
     assert.equal(of('fn (file:///ext/dist/labs/redis-lock/naive.ts:9:3)'), 'redis-lock/naive.ts:9');
     assert.equal(of('async file:///ext/dist/patterns/redis-lock.ts:70:8'), '../patterns/redis-lock.ts:70');
     assert.equal(of('async Object.acquire (/home/me/my work/lock.ts:5:1)'), '/home/me/my work/lock.ts:5');
   });
 
-  it('is neither ours, nor a package’s, nor Node’s', () => {
+  it('skips frames in the extension, in packages and in Node', () => {
     const others = [
       'new Promise (<anonymous>)',
       'connect (file:///ext/dist/client.mjs:40:2)',

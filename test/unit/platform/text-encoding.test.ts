@@ -5,14 +5,14 @@ import { encodedVariants } from '../../support/text-encodings.ts';
 
 const text = '# 锁\n\nA lock: 🔒\n';
 
-describe('the text of a file', () => {
-  it('is the same however it was saved', () => {
-    for (const [how, bytes] of encodedVariants(text)) assert.equal(decodeText(bytes, 'guide.md'), text, how);
-    assert.equal(decodeText(Buffer.from(text.replaceAll('\n', '\r')), 'guide.md'), text, 'of an old Mac');
+describe('decoding a text file', () => {
+  it('gives the same text for every supported encoding and line ending', () => {
+    for (const [encoding, bytes] of encodedVariants(text)) assert.equal(decodeText(bytes, 'guide.md'), text, encoding);
+    assert.equal(decodeText(Buffer.from(text.replaceAll('\n', '\r')), 'guide.md'), text, 'classic Mac OS line endings');
     assert.equal(decodeText(Buffer.from(''), 'guide.md'), '');
   });
 
-  it('that is not Unicode is refused by name, with what to do: 锁 as Notepad saves it in China', () => {
+  it('rejects GBK, as saved by Notepad in China, with the file name and a fix', () => {
     const ansi = Buffer.concat([Buffer.from('# '), Buffer.from([0xcb, 0xf8]), Buffer.from('\n')]);
     assert.throws(() => decodeText(ansi, 'guide.zh-cn.md'), {
       code: 'not-unicode',
@@ -31,8 +31,8 @@ describe('decoding source code', () => {
   it('restores any text from every Unicode encoding', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (comment) => {
-        for (const [how, bytes] of encodedVariants(`// ${comment}\n`))
-          assert.equal(decodeSource(bytes), `// ${comment}\n`, how);
+        for (const [encoding, bytes] of encodedVariants(`// ${comment}\n`))
+          assert.equal(decodeSource(bytes), `// ${comment}\n`, encoding);
       }),
       { seed: 1 },
     );

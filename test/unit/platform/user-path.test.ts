@@ -14,7 +14,7 @@ const folderOf = (historyFolder: string): string =>
 describe('paths in settings and options', () => {
   const scratch = scratchFolder();
 
-  it('are expanded even if an earlier release created the folder literally, whose files still open', async () => {
+  it('are expanded, but files in an unexpanded folder from an earlier release still open', async () => {
     const file = await scratch.write('$HOME/runs/old.jsonl', '');
     const cwd = process.cwd();
     process.chdir(scratch.path(''));
@@ -32,7 +32,7 @@ describe('paths in settings and options', () => {
       assert.equal(folderOf(typed), join(homedir(), 'runs'), typed);
   });
 
-  it('start at the workspace when they are relative', () => {
+  it('are resolved against the workspace when they are relative', () => {
     assert.deepEqual(['runs', `${variable('workspaceFolder')}/runs`, ''].map(folderOf), [
       '/project/runs',
       '/project/runs',

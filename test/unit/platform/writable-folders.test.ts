@@ -46,7 +46,7 @@ describe('unwritable folders', function () {
         });
         const output = stdout + stderr;
         assert.ok(output.includes(join('file', 'blocked')) && output.includes(option), output);
-        assert.doesNotMatch(output, /You can start|please report|^\s+at /m);
+        assert.doesNotMatch(output, /Ready\.|[Pp]lease report|^\s+at /m);
         assert.equal(status, 1);
       });
     }
@@ -64,10 +64,10 @@ describe('unwritable folders', function () {
     });
   });
 
-  it("keeps a folder's backslashes in the editor's report, which does not claim that all is well", () => {
+  it("keeps a folder's backslashes in the editor's report, and does not claim that no fixes are needed", () => {
     const folder = text(String.raw`C:\Users\.cache`, '');
     const page = doctorPage([{ id: 'chosen', status: 'broken', text: folder }], 'en');
-    assert.doesNotMatch(page, /Nothing needs/);
+    assert.doesNotMatch(page, /No fixes are needed/);
     assert.ok(page.includes(String.raw`C:\\Users\\.cache`), page);
   });
 

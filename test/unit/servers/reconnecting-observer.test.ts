@@ -1,23 +1,23 @@
-/** An observation is begun again when its connection breaks, and tells what it has missed. */
+/** Tests that an observer reconnects after losing its connection, and reports the changes that it missed. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { ObservedState } from '../../../src/servers/core/admin.ts';
 import { observeWithReconnect } from '../../../src/servers/core/reconnecting-observer.ts';
 
-describe('a lasting observation', () => {
-  /** What is on the server; undefined: it does not answer. */
-  let there: Record<string, string> | undefined;
+describe('a reconnecting observer', () => {
+  /** The server's data, or undefined while the server is unreachable. */
+  let data: Record<string, string> | undefined;
   let open: { close: () => void }[];
-  let told: string[];
+  let reported: string[];
   let tried: EventTarget;
-  const saw = ({ key, value, cause }: ObservedState): void => void told.push(`${key}=${value} ${cause}`);
+  const onState = ({ key, value, cause }: ObservedState): void => void reported.push(`${key}=${value} ${cause}`);
 
   const observe = () =>
-    observeWithReconnect(async (tell, onBroken) => {
+    observeWithReconnect(async (report, onBroken) => {
       tried.dispatchEvent(new Event('try'));
-      if (!there) throw new Error('no answer');
+      if (!data) throw new Error('no response');
       const look = async (): Promise<void> => {
-        for (const [key, value] of Object.entries(there ?? {})) tell({ key, value, left: null, cause: 'seen' });
+        for (const [key, value] of Object.entries(data ?? {})) report({ key, value, left: null, cause: 'seen' });
       };
       await look();
       const connection = { close: onBroken };
@@ -31,53 +31,53 @@ describe('a lasting observation', () => {
           onBroken();
         },
       };
-    }, saw);
+    }, onState);
 
-  /** As a server does that steps down. */
-  function hangUp(): void {
+  /** Closes every connection, as a leader does when it steps down. */
+  function disconnect(): void {
     for (const { close } of open.splice(0)) close();
   }
 
   beforeEach(() => {
-    there = { a: '1', b: '1' };
+    data = { a: '1', b: '1' };
     open = [];
-    told = [];
+    reported = [];
     tried = new EventTarget();
   });
 
-  it('is begun again, and tells what is there then and what has gone', async () => {
+  it('reports the current and deleted keys after reconnecting', async () => {
     const observation = await observe();
-    told = [];
-    there = undefined;
-    hangUp();
+    reported = [];
+    data = undefined;
+    disconnect();
     await once(tried, 'try');
-    there = { b: '2' };
+    data = { b: '2' };
     await observation.look();
-    assert.deepEqual(told, ['b=2 seen', 'a=null seen', 'b=2 seen']);
+    assert.deepEqual(reported, ['b=2 seen', 'a=null seen', 'b=2 seen']);
     assert.equal(open.length, 1);
-    told = [];
-    hangUp();
+    reported = [];
+    disconnect();
     await observation.look();
-    assert.deepEqual(told, ['b=2 seen', 'b=2 seen']);
+    assert.deepEqual(reported, ['b=2 seen', 'b=2 seen']);
     await observation.close();
   });
 
-  it('stays closed, also when that comes while it is being begun again', async () => {
+  it('stays closed, even if it is closed while reconnecting', async () => {
     const observation = await observe();
     await observation.close();
     assert.equal(open.length, 0);
     const second = await observe();
-    there = undefined;
-    hangUp();
+    data = undefined;
+    disconnect();
     await once(tried, 'try');
     const closed = second.close();
-    there = {};
+    data = {};
     await closed;
     assert.equal(open.length, 0);
   });
 
-  it('fails when it cannot be begun at all', async () => {
-    there = undefined;
-    await assert.rejects(observe(), /no answer/);
+  it('fails if the first connection fails', async () => {
+    data = undefined;
+    await assert.rejects(observe(), /no response/);
   });
 });

@@ -1,21 +1,21 @@
-/** Redis's protocol, as the relay of programs reads it. */
+/** Tests the RESP parser that the tracing relay uses. */
 import assert from 'node:assert/strict';
 import { randomFrom } from '../../../src/engine/search/random.ts';
 import { readMessage } from '../../../src/servers/redis/connector/resp.ts';
 
 type Value = string | number | boolean | null | Value[];
 
-/** As a server writes it that speaks version 3. */
-function written(value: Value): string {
+/** Encodes a value in RESP3. */
+function encode(value: Value): string {
   if (value === null) return '_\r\n';
   if (typeof value === 'number') return `:${value}\r\n`;
   if (typeof value === 'boolean') return `#${value ? 't' : 'f'}\r\n`;
   if (typeof value === 'string') return `$${Buffer.byteLength(value)}\r\n${value}\r\n`;
-  return `*${value.length}\r\n${value.map(written).join('')}`;
+  return `*${value.length}\r\n${value.map(encode).join('')}`;
 }
 
-describe('messages of Redis', () => {
-  it('are read to their end, and not before all of them is there', () => {
+describe('the RESP parser', () => {
+  it('reads exactly one message, and only once it is complete', () => {
     const random = randomFrom(7);
     const any = <T>(...of: T[]): T => of[Math.floor(random() * of.length)] as T;
     const value = (depth: number): Value => {
@@ -24,16 +24,16 @@ describe('messages of Redis', () => {
     };
     for (let i = 0; i < 300; i++) {
       const one = value(3);
-      const bytes = Buffer.from(written(one));
+      const bytes = Buffer.from(encode(one));
       const whole = Buffer.concat([bytes, Buffer.from(':7\r\n')]);
       assert.deepEqual(readMessage(whole), { value: one, isPush: false, end: bytes.length });
       assert.equal(readMessage(whole, bytes.length)?.value, 7);
       const cut = Math.floor(random() * bytes.length);
-      assert.equal(readMessage(bytes.subarray(0, cut)), undefined, `${cut} of ${JSON.stringify(written(one))}`);
+      assert.equal(readMessage(bytes.subarray(0, cut)), undefined, `${cut} of ${JSON.stringify(encode(one))}`);
     }
   });
 
-  it('have a word for what is not there, for refusals, and for what nobody has asked for', () => {
+  it('decodes nulls, errors, pushes, maps, attributes and verbatim strings', () => {
     const read = (text: string) => readMessage(Buffer.from(text));
     assert.equal(read('$-1\r\n')?.value, null);
     assert.equal(read('*-1\r\n')?.value, null);
@@ -45,7 +45,7 @@ describe('messages of Redis', () => {
     assert.equal(read('=7\r\ntxt:abc\r\n')?.value, 'abc');
   });
 
-  it('are nothing else', () => {
+  it('rejects malformed messages', () => {
     for (const text of ['GET key\r\n', '$x\r\n', '*1.5\r\n']) assert.throws(() => readMessage(Buffer.from(text)), text);
   });
 });

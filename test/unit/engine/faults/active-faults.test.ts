@@ -1,4 +1,4 @@
-/** Faults on servers of a group: one is cut off from the others, and several come back together. */
+/** Tests faults on a server group: partitioning one member, and restarting several together. */
 import assert from 'node:assert/strict';
 import { ActiveFaults } from '../../../../src/engine/faults/active-faults.ts';
 import type { ClientGroup } from '../../../../src/engine/processes/client-group.ts';
@@ -8,15 +8,15 @@ import { HumanError } from '../../../../src/protocol/errors.ts';
 import type { HistoryEvent } from '../../../../src/protocol/history.ts';
 import type { ServerNode } from '../../../../src/runtimes/runtime.ts';
 
-const nothing = (): Promise<void> => Promise.resolve();
+const noop = (): Promise<void> => Promise.resolve();
 const unobserved = (_id: string, action: () => Promise<void>): Promise<void> => action();
 
-/** A server that does nothing but what it is given. */
-function server(id: string, more: Partial<ServerNode>): ServerNode {
+/** Creates a stub server whose methods do nothing unless overridden. */
+function server(id: string, overrides: Partial<ServerNode>): ServerNode {
   return {
     ...{ id, kind: 'zookeeper', version: '1', endpoint: { host: '127.0.0.1', port: 1 }, peers: undefined },
-    ...{ kill: nothing, restart: nothing, pause: nothing, resume: nothing, stop: nothing, onDown: () => {} },
-    ...more,
+    ...{ kill: noop, restart: noop, pause: noop, resume: noop, stop: noop, onDown: () => {} },
+    ...overrides,
   };
 }
 
@@ -39,7 +39,7 @@ function faultsOn(nodes: readonly ServerNode[]): { faults: ActiveFaults; recorde
 const isRefused = (error: unknown): boolean => error instanceof HumanError && error.code === 'no-such-fault';
 
 describe('faults on a group of servers', () => {
-  it('cut one off from the others, on record, until the scene is over', async () => {
+  it('partition a server until the scene ends, and are recorded', async () => {
     const done: string[] = [];
     const peers = {
       cut: async () => void done.push('cut'),
@@ -51,22 +51,22 @@ describe('faults on a group of servers', () => {
     assert.deepEqual(done, ['cut']);
     await faults.endAll();
     assert.deepEqual(done, ['cut', 'heal']);
-    const told = recorder.sorted().filter((event: HistoryEvent) => event.type === 'fault');
+    const recorded = recorder.sorted().filter((event: HistoryEvent) => event.type === 'fault');
     assert.deepEqual(
-      told.map(({ fault, phase, target }) => `${fault} ${target} ${phase}`),
+      recorded.map(({ fault, phase, target }) => `${fault} ${target} ${phase}`),
       ['cut zookeeper-1 begin', 'cut zookeeper-1 end'],
     );
   });
 
-  it('are not placed by a scene that plays on after its end', async () => {
-    const peers = { cut: async () => assert.fail('nobody would heal it'), heal: nothing };
+  it('are not injected by a scene that keeps running after the run has ended', async () => {
+    const peers = { cut: async () => assert.fail('this partition would never be healed'), heal: noop };
     const { faults, recorder } = faultsOn([server('consul-1', { peers })]);
     await faults.endAll();
     await faults.begin('cut', 'consul-1', 'scene');
     assert.deepEqual(recorder.sorted(), []);
   });
 
-  it('do not count the time that a server takes to come back against whoever is waited for', async () => {
+  it("do not count a server's restart time toward wait timeouts", async () => {
     const { promise: back, resolve: comeBack } = Promise.withResolvers<void>();
     const { faults, recorder } = faultsOn([server('accounts', { restart: () => back })]);
     await faults.begin('kill', 'accounts', 'scene');
@@ -78,10 +78,11 @@ describe('faults on a group of servers', () => {
       { code: 'scene-stuck' },
     );
     const group = { clients: new Map([['A', {}]]), connects: () => healed } as unknown as ClientGroup;
-    const stage = new Stage({ group, faults, recorder, signal: wait.signal, look: nothing, debugging: false });
+    const stage = new Stage({ group, faults, recorder, signal: wait.signal, look: noop, debugging: false });
     Object.defineProperty(stage, 'bounds', { value: wait });
     const connected = stage.client('A').connects('accounts');
-    // The same wait, begun last and with no excuse, has run out: so would the others have.
+    // This wait has the same limit, starts last and is not extended by a restart. Once it times out, the earlier waits
+    // are past their limit too.
     await assert.rejects(
       new Recorder(() => {}).until(() => false, wait),
       { code: 'scene-stuck' },
@@ -90,32 +91,32 @@ describe('faults on a group of servers', () => {
     await Promise.all([healed, met, connected, unmet]);
   });
 
-  it('do not cut what stands alone', async () => {
+  it('cannot partition a standalone server', async () => {
     const { faults } = faultsOn([server('redis', {})]);
     await assert.rejects(faults.begin('cut', 'redis', 'scene'), isRefused);
   });
 
-  it('end together, since none is back before most are', async () => {
+  it('are healed in parallel, because no server is ready until a majority is up', async () => {
     const back = Promise.withResolvers<void>();
-    let asked = 0;
+    let restarts = 0;
     const restart = (): Promise<void> => {
-      asked += 1;
-      if (asked === 2) back.resolve();
+      restarts += 1;
+      if (restarts === 2) back.resolve();
       return back.promise;
     };
     const { faults } = faultsOn([server('zookeeper-1', { restart }), server('zookeeper-2', { restart })]);
     await faults.begin('kill', 'zookeeper-1', 'scene');
     await faults.begin('kill', 'zookeeper-2', 'scene');
     await faults.endAll();
-    assert.equal(asked, 2);
+    assert.equal(restarts, 2);
   });
 
-  it('are all undone, also when one cannot be', async () => {
+  it('are still healed when healing one of them fails', async () => {
     const healed: string[] = [];
     const broken = new Error('broken');
     const { faults } = faultsOn([
       server('zookeeper-1', { restart: () => Promise.reject(broken) }),
-      server('zookeeper-2', { peers: { cut: nothing, heal: async () => void healed.push('zookeeper-2') } }),
+      server('zookeeper-2', { peers: { cut: noop, heal: async () => void healed.push('zookeeper-2') } }),
     ]);
     await faults.begin('kill', 'zookeeper-1', 'scene');
     await faults.begin('cut', 'zookeeper-2', 'scene');

@@ -15,22 +15,22 @@ describe('the advice for a thrown error', () => {
       'OperationalError: server closed the connection unexpectedly',
       'redis.clients.jedis.exceptions.JedisConnectionException: Failed to create socket.',
       'EOF',
-      "stock did not answer 'reserve' (no reply within 500 ms): nobody knows whether it was done.",
+      "stock did not respond to 'reserve' (no reply within 500 ms), so the outcome is unknown.",
       'The program exited (exit code 1). redis.exceptions.ConnectionError: Error 111',
     ]) {
       assert.match(advice(error), /connection breaks/, error);
     }
   });
 
-  it('fits other errors', () => {
+  it('matches the cause of other errors', () => {
     for (const [error, expected] of [
       ['stop', /^Fix the cause/],
       ['ReferenceError: connection is not defined', /^Fix the cause/],
       ["TypeError: Cannot read properties of undefined (reading 'connection')", /^Fix the cause/],
-      ['The program used more than 640 MB of memory, and was ended.', /grows without limit/],
-      ['The program wrote more than 1 MB in one line, and was ended.', /^Print less/],
+      ['The program used more than 640 MB of memory and was killed.', /grows without limit/],
+      ['The program wrote more than 1 MB on one line and was killed.', /^Print less/],
       ['The program exited (exit code 3).', /keep running/],
-      ['The program responded with {id, which is no JSON.', /one line of JSON/],
+      ['The program responded with {id, which is not valid JSON.', /one line of JSON/],
       ['ReplyError: ERR syntax error', /rejected a command/],
       ['ZooKeeperError: SessionExpired: /a', /ephemeral nodes/],
       ["ModuleNotFoundError: No module named 'redis'", /pip install redis/],

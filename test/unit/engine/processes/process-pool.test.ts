@@ -24,36 +24,36 @@ class Client {
   }
 }
 
-describe('kept clients', () => {
+describe('the client process pool', () => {
   beforeEach(() => mock.timers.enable({ apis: ['setTimeout'] }));
   afterEach(() => mock.timers.reset());
 
-  it('hand one out once, when it has come to rest, and leave it alone from then on', async () => {
-    const [kept, client] = [new ProcessPool<Client>(), new Client()];
-    const keeping = kept.keep(client);
-    assert.equal(kept.take(), undefined);
+  it('hands out a process once it is idle, and then stops managing it', async () => {
+    const [pool, client] = [new ProcessPool<Client>(), new Client()];
+    const keeping = pool.keep(client);
+    assert.equal(pool.take(), undefined);
     client.rest();
     await keeping;
-    assert.deepEqual([kept.take() === client, kept.take()], [true, undefined]);
+    assert.deepEqual([pool.take() === client, pool.take()], [true, undefined]);
     mock.timers.tick(60_000);
-    await kept.close();
+    await pool.close();
     assert.equal(client.isKilled, false);
   });
 
-  it('end one that does not come to rest, and one that nobody needs', async () => {
-    const [kept, restless, idle] = [new ProcessPool<Client>(), new Client(), new Client().rest()];
-    void kept.keep(restless);
-    await kept.keep(idle);
+  it('kills a process that never becomes idle or is not reused in time', async () => {
+    const [pool, busy, idle] = [new ProcessPool<Client>(), new Client(), new Client().rest()];
+    void pool.keep(busy);
+    await pool.keep(idle);
     mock.timers.tick(5000);
-    assert.deepEqual([restless.isKilled, idle.isKilled], [true, false]);
+    assert.deepEqual([busy.isKilled, idle.isKilled], [true, false]);
     mock.timers.tick(5000);
-    assert.deepEqual([idle.isKilled, kept.take()], [true, undefined]);
+    assert.deepEqual([idle.isKilled, pool.take()], [true, undefined]);
   });
 
-  it('hand out none that has ended meanwhile', async () => {
-    const [kept, client] = [new ProcessPool<Client>(), new Client().rest()];
-    await kept.keep(client);
+  it('does not hand out a process that has exited', async () => {
+    const [pool, client] = [new ProcessPool<Client>(), new Client().rest()];
+    await pool.keep(client);
     await client.kill();
-    assert.equal(kept.take(), undefined);
+    assert.equal(pool.take(), undefined);
   });
 });

@@ -4,8 +4,8 @@ import { isReloadable, isReloadableFile } from '../../../../src/engine/processes
 import { labs } from '../../../../src/labs/index.ts';
 import { labsFolder } from '../../../../src/platform/package-paths.ts';
 
-describe('a file that keeps to itself', () => {
-  it('may have variables, timers, types from anywhere, and modules of Node that remember nothing', () => {
+describe('the check for reloadable code', () => {
+  it('accepts variables, timers, type imports and stateless Node modules', () => {
     const source = `import type { Lock,
         Tools } from './types.ts';
       import { randomUUID } from "node:crypto";
@@ -30,14 +30,14 @@ describe('a file that keeps to itself', () => {
     'await setTimeout(100, undefined, { ref: false })',
     'AbortSignal.timeout(100)',
   ]) {
-    it(`is not one with ${JSON.stringify(source)}`, () => assert.equal(isReloadable(source), false));
+    it(`rejects ${JSON.stringify(source)}`, () => assert.equal(isReloadable(source), false));
   }
 
-  it('is what each exercise is as it is given', async () => {
+  it('accepts the starter code of every exercise', async () => {
     for (const { exercise } of labs) assert.ok(await isReloadableFile(join(labsFolder, exercise.file)), exercise.file);
   });
 
-  it('is neither a program nor a file that is not there', async () => {
+  it('rejects a file that is missing or is not a module', async () => {
     for (const file of ['cap/guide.md', 'cap/nothing.ts'])
       assert.equal(await isReloadableFile(join(labsFolder, file)), false);
   });

@@ -9,12 +9,12 @@ function line(time: number, text: string): Unrecorded {
   return { type: 'log', time, of: 'A', text };
 }
 
-function said(text: string): (event: Unrecorded) => boolean {
+function logged(text: string): (event: Unrecorded) => boolean {
   return (event) => event.type === 'log' && event.text === text;
 }
 
 describe('the recorder', () => {
-  it('numbers events in the order in which they happened, not in which they came', () => {
+  it('numbers events by timestamp rather than arrival order', () => {
     const settled: HistoryEvent[] = [];
     const recorder = new Recorder((events) => settled.push(...events));
     recorder.record(line(30, 'third'));
@@ -31,7 +31,7 @@ describe('the recorder', () => {
     );
   });
 
-  it('sorts by time what came too late to be in order', () => {
+  it('sorts late events by timestamp', () => {
     const recorder = new Recorder(() => {});
     recorder.record(line(30, 'early'));
     recorder.settle();
@@ -45,25 +45,25 @@ describe('the recorder', () => {
     );
   });
 
-  it('wakes a wait at once, and finds what came after a mark', async () => {
+  it('resolves a wait as soon as the event arrives, and ignores events before a mark', async () => {
     const recorder = new Recorder(() => {});
-    const coming = recorder.until(said('x'), { what: 'x', limit: 1000, signal: never });
+    const pending = recorder.until(logged('x'), { what: 'x', limit: 1000, signal: never });
     recorder.record(line(1, 'x'));
-    await coming;
+    await pending;
     const mark = recorder.mark();
     await assert.rejects(
-      recorder.until(said('x'), { what: 'x again', limit: 1, signal: never, after: mark }),
+      recorder.until(logged('x'), { what: 'x again', limit: 1, signal: never, after: mark }),
       (error: HumanError) => error.code === 'scene-stuck' && error.message.includes('x again'),
     );
-    await recorder.until(said('x'), { what: 'x', limit: 1, signal: never, after: 0 });
+    await recorder.until(logged('x'), { what: 'x', limit: 1, signal: never, after: 0 });
   });
 
-  it('ends a wait with the reason of the signal', async () => {
+  it("rejects a wait with the signal's abort reason", async () => {
     const recorder = new Recorder(() => {});
     const controller = new AbortController();
-    const wait = recorder.until(said('x'), { what: 'x', limit: 1000, signal: controller.signal });
+    const wait = recorder.until(logged('x'), { what: 'x', limit: 1000, signal: controller.signal });
     controller.abort(new Error('stopped'));
     await assert.rejects(wait, /stopped/);
-    await assert.rejects(recorder.until(said('x'), { what: 'x', limit: 1000, signal: controller.signal }), /stopped/);
+    await assert.rejects(recorder.until(logged('x'), { what: 'x', limit: 1000, signal: controller.signal }), /stopped/);
   });
 });

@@ -3,25 +3,25 @@ import { stateEvent } from '../../../../src/engine/recording/state-event.ts';
 import { ValueOwners } from '../../../../src/engine/recording/value-owners.ts';
 import type { ObservedState } from '../../../../src/servers/core/admin.ts';
 
-describe('what an observer has seen', () => {
+describe('a state event', () => {
   const owners = new ValueOwners(['A', 'accounts']);
   owners.note('A', ['a-token', 'alice']);
-  const told = (seen: Partial<ObservedState>) => {
+  const eventFor = (seen: Partial<ObservedState>) => {
     const all = { key: 'k', value: 'a-token', left: null, cause: 'set', ...seen };
     return stateEvent('redis', all, 5e9, owners);
   };
 
-  it('is whose the value says, unless the server knows better', () => {
-    assert.equal(told({}).owner, 'A');
-    assert.equal(told({ value: null }).owner, null);
-    assert.equal(told({ session: null }).owner, null);
-    assert.equal(told({ whose: 'accounts' }).owner, 'accounts');
-    assert.equal(told({ value: '{"id": "alice"}' }).owner, 'A');
-    assert.equal(told({ value: '{"id": "alice"}', whose: null }).owner, null);
+  it('infers the owner from the value, unless the server reports ownership', () => {
+    assert.equal(eventFor({}).owner, 'A');
+    assert.equal(eventFor({ value: null }).owner, null);
+    assert.equal(eventFor({ session: null }).owner, null);
+    assert.equal(eventFor({ whose: 'accounts' }).owner, 'accounts');
+    assert.equal(eventFor({ value: '{"id": "alice"}' }).owner, 'A');
+    assert.equal(eventFor({ value: '{"id": "alice"}', whose: null }).owner, null);
   });
 
-  it('is so since the run’s own time', () => {
-    assert.deepEqual(told({ age: 2e9, whose: null, by: 'accounts', transaction: '7' }), {
+  it('converts an age to a time relative to the start of the run', () => {
+    assert.deepEqual(eventFor({ age: 2e9, whose: null, by: 'accounts', transaction: '7' }), {
       ...{
         type: 'state',
         time: 5e9,
@@ -34,8 +34,8 @@ describe('what an observer has seen', () => {
       },
       ...{ by: 'accounts', transaction: '7', since: 3e9 },
     });
-    // Prepared before the run began.
-    assert.equal(told({ age: 9e9 }).since, 0);
-    assert.ok(!('since' in told({})));
+    // This transaction was prepared before the run began.
+    assert.equal(eventFor({ age: 9e9 }).since, 0);
+    assert.ok(!('since' in eventFor({})));
   });
 });

@@ -1,4 +1,4 @@
-/** Runs that go side by side, with servers and runs that take no time. */
+/** Tests parallel scheduling with stub servers and runs that finish immediately. */
 import assert from 'node:assert/strict';
 import { ConcurrencyLimit, type Machine, maxLag } from '../../../../src/engine/scheduling/concurrency-limit.ts';
 import { RunScheduler, type RunTiming } from '../../../../src/engine/scheduling/run-scheduler.ts';
@@ -11,59 +11,66 @@ import type { ServerAdmin } from '../../../../src/servers/core/admin.ts';
 const never = new AbortController().signal;
 const good: RunTiming = { late: 0, starved: false };
 const starved: RunTiming = { late: 2 * maxLag, starved: true };
-const nothing = (): Promise<void> => Promise.resolve();
+const noop = (): Promise<void> => Promise.resolve();
 
 const machine: Machine = { processors: 2, memory: () => 2 ** 40, idle: () => () => 2 };
 
 /**
- * @param most so many servers can be started
- * @param starting ends when a server other than the first has started
+ * Creates a scheduler with stub servers.
+ * @param most The maximum number of servers that can be started.
+ * @param starting Awaited during the startup of every server except the first.
  */
-function world(
+function setUp(
   most = Number.POSITIVE_INFINITY,
   kind: Runtime['kind'] = 'processes',
-  starting: (signal: AbortSignal) => Promise<void> = nothing,
+  starting: (signal: AbortSignal) => Promise<void> = noop,
 ) {
   let count = 0;
   const runtime = (): Runtime => ({
     kind,
     start: async (id, service, { signal }): Promise<ServerNode> => {
-      if (++count > most) throw new Error('no room');
+      if (++count > most) throw new Error('server limit reached');
       if (count > 1) await starting(signal);
-      const place = { id, kind: service, version: '1', endpoint: { host: '127.0.0.1', port: count }, peers: undefined };
-      const can = { kill: nothing, restart: nothing, pause: nothing, resume: nothing, stop: nothing };
-      return { ...place, ...can, onDown: () => {} };
+      const fields = {
+        id,
+        kind: service,
+        version: '1',
+        endpoint: { host: '127.0.0.1', port: count },
+        peers: undefined,
+      };
+      const methods = { kill: noop, restart: noop, pause: noop, resume: noop, stop: noop };
+      return { ...fields, ...methods, onDown: () => {} };
     },
-    close: nothing,
+    close: noop,
   });
   const more = (): ServerSet =>
     new ServerSet({ serviceOf: () => ({}) as ServerAdmin, changed: () => {}, log: () => {} });
   const first = more();
-  const sideBySide = new RunScheduler({ machine, first, more, another: async () => runtime(), log: () => {} });
-  return { sideBySide, open: () => first.start(runtime(), redisLock.services, never, () => {}) };
+  const scheduler = new RunScheduler({ machine, first, more, another: async () => runtime(), log: () => {} });
+  return { sideBySide: scheduler, open: () => first.start(runtime(), redisLock.services, never, () => {}) };
 }
 
-/** Plays so many runs that end when all that can be under way are; answers how many were at once, and on how many servers. */
-async function together(sideBySide: RunScheduler, runs: number): Promise<{ most: number; servers: number }> {
-  const underWay = new Set<ServerSet>();
+/** Schedules overlapping runs, and returns the peak concurrency and the number of server sets used. */
+async function runConcurrently(scheduler: RunScheduler, runs: number): Promise<{ most: number; servers: number }> {
+  const inUse = new Set<ServerSet>();
   const used = new Set<ServerSet>();
   let most = 0;
   const run = async (services: ServerSet): Promise<RunTiming> => {
-    assert.ok(!underWay.has(services), 'two runs have the same servers');
-    underWay.add(services);
+    assert.ok(!inUse.has(services), 'two concurrent runs share servers');
+    inUse.add(services);
     used.add(services);
-    most = Math.max(most, underWay.size);
+    most = Math.max(most, inUse.size);
     await new Promise(setImmediate);
-    underWay.delete(services);
+    inUse.delete(services);
     return good;
   };
-  await Promise.all(Array.from({ length: runs }, () => sideBySide.schedule(redisLock.services, never, run)));
+  await Promise.all(Array.from({ length: runs }, () => scheduler.schedule(redisLock.services, never, run)));
   return { most, servers: used.size };
 }
 
-describe('runs side by side', () => {
-  it('have servers of their own, more of them while processors are idle, before any run has ended', async () => {
-    const { sideBySide, open } = world();
+describe('the run scheduler', () => {
+  it('starts separate servers for each run while CPUs are idle, without waiting for a run to finish', async () => {
+    const { sideBySide: scheduler, open } = setUp();
     await open();
     const used = new Set<ServerSet>();
     const { promise: allBegun, resolve } = Promise.withResolvers<RunTiming>();
@@ -71,119 +78,119 @@ describe('runs side by side', () => {
       if (used.add(services).size === 5) resolve(good);
       return allBegun;
     };
-    await Promise.all(Array.from({ length: 5 }, () => sideBySide.schedule(redisLock.services, never, run)));
+    await Promise.all(Array.from({ length: 5 }, () => scheduler.schedule(redisLock.services, never, run)));
     assert.equal(used.size, 5);
-    await sideBySide.close();
+    await scheduler.close();
   });
 
-  it('take the servers of one that has ended while their own are starting, which are given up in the end', async () => {
+  it("reuses a finished run's servers while others are starting, and cancels the unneeded startup", async () => {
     const starts: AbortSignal[] = [];
-    const { sideBySide, open } = world(undefined, undefined, async (signal) => {
+    const { sideBySide: scheduler, open } = setUp(undefined, undefined, async (signal) => {
       starts.push(signal);
       await unlessAborted(signal, new Promise(() => {}));
     });
     await open();
-    assert.deepEqual(await together(sideBySide, 20), { most: 1, servers: 1 });
+    assert.deepEqual(await runConcurrently(scheduler, 20), { most: 1, servers: 1 });
     assert.deepEqual(
       starts.map(({ aborted }) => aborted),
       [true],
     );
   });
 
-  it('are as many as servers can be had', async () => {
-    const { sideBySide, open } = world(1);
+  it('limits concurrency to the number of servers that it can start', async () => {
+    const { sideBySide: scheduler, open } = setUp(1);
     await open();
-    assert.deepEqual(await together(sideBySide, 20), { most: 1, servers: 1 });
-    assert.equal(sideBySide.width, 1);
-    await sideBySide.close();
+    assert.deepEqual(await runConcurrently(scheduler, 20), { most: 1, servers: 1 });
+    assert.equal(scheduler.width, 1);
+    await scheduler.close();
   });
 
-  it('go one after the other on servers of the user’s', async () => {
-    const { sideBySide, open } = world(1, 'external');
+  it('runs sequentially on external servers', async () => {
+    const { sideBySide: scheduler, open } = setUp(1, 'external');
     await open();
-    assert.deepEqual(await together(sideBySide, 5), { most: 1, servers: 1 });
+    assert.deepEqual(await runConcurrently(scheduler, 5), { most: 1, servers: 1 });
   });
 
-  it('are played again when they were starved, in the end with the machine to themselves', async () => {
-    const { sideBySide, open } = world();
+  it('retries a starved run, and makes the last attempt alone', async () => {
+    const { sideBySide: scheduler, open } = setUp();
     await open();
-    const told: boolean[] = [];
-    const others = together(sideBySide, 10);
-    const ended = await sideBySide.schedule(redisLock.services, never, async (_, alone) => {
-      told.push(alone);
+    const ranAlone: boolean[] = [];
+    const others = runConcurrently(scheduler, 10);
+    const ended = await scheduler.schedule(redisLock.services, never, async (_, alone) => {
+      ranAlone.push(alone);
       return alone ? good : starved;
     });
     assert.deepEqual(ended, good);
-    assert.deepEqual(told, [false, false, true]);
+    assert.deepEqual(ranAlone, [false, false, true]);
     await others;
-    await sideBySide.close();
+    await scheduler.close();
   });
 
-  it('make room for one that is to be alone', async () => {
-    const { sideBySide, open } = world();
+  it('gives a run exclusive use of the machine on request', async () => {
+    const { sideBySide: scheduler, open } = setUp();
     await open();
-    const told: boolean[] = [];
+    const ranAlone: boolean[] = [];
     const run = async (_: ServerSet, alone: boolean): Promise<RunTiming> => {
-      told.push(alone);
+      ranAlone.push(alone);
       return good;
     };
-    await Promise.all([together(sideBySide, 10), sideBySide.schedule(redisLock.services, never, run, 'alone')]);
-    assert.deepEqual(told, [true]);
-    await sideBySide.close();
+    await Promise.all([runConcurrently(scheduler, 10), scheduler.schedule(redisLock.services, never, run, 'alone')]);
+    assert.deepEqual(ranAlone, [true]);
+    await scheduler.close();
   });
 
-  it('are given up when the machine stays busy with something else', async () => {
-    const { sideBySide, open } = world();
+  it('gives up on a starved run when the machine stays busy', async () => {
+    const { sideBySide: scheduler, open } = setUp();
     await open();
-    assert.deepEqual(await sideBySide.schedule(redisLock.services, never, async () => starved), starved);
-    await sideBySide.close();
+    assert.deepEqual(await scheduler.schedule(redisLock.services, never, async () => starved), starved);
+    await scheduler.close();
   });
 
-  it('end with their signal, also those that have not begun', async () => {
-    const { sideBySide, open } = world();
+  it('cancels active and queued runs when their signal is aborted', async () => {
+    const { sideBySide: scheduler, open } = setUp();
     await open();
     const abort = new AbortController();
     const reason = new Error('enough');
     const run = (): Promise<RunTiming> =>
       new Promise((_, reject) => abort.signal.addEventListener('abort', () => reject(reason)));
-    const runs = Array.from({ length: 50 }, () => sideBySide.schedule(redisLock.services, abort.signal, run));
+    const runs = Array.from({ length: 50 }, () => scheduler.schedule(redisLock.services, abort.signal, run));
     setImmediate(() => abort.abort(reason));
     for (const { status } of await Promise.allSettled(runs)) assert.equal(status, 'rejected');
-    assert.ok((await together(sideBySide, 1)).most === 1, 'others can be played after that');
-    await sideBySide.close();
+    assert.ok((await runConcurrently(scheduler, 1)).most === 1, 'the scheduler still accepts new runs');
+    await scheduler.close();
   });
 });
 
-describe('the pace of runs', () => {
-  /** So many begin, one after the other. */
-  function width(pace: ConcurrencyLimit, idle: number, hasServers = true): number {
+describe('the concurrency limit', () => {
+  /** Returns how many concurrent runs the limit admits. */
+  function width(limit: ConcurrencyLimit, idle: number, hasServers = true): number {
     let running = 0;
-    while (running < 100 && pace.admits({ running, idle, hasServers })) running += 1;
+    while (running < 100 && limit.admits({ running, idle, hasServers })) running += 1;
     return running;
   }
 
-  it('is one for each processor on a busy machine, and more on an idle one, to a limit', () => {
+  it('allows one run per CPU on a busy machine, and more on an idle one, up to a cap', () => {
     assert.deepEqual([width(new ConcurrencyLimit(machine), 0), width(new ConcurrencyLimit(machine), 2)], [2, 16]);
   });
 
-  it('starts servers only where there is time for that, too', () => {
+  it('requires more idle CPU for a run that has to start servers', () => {
     assert.deepEqual(
       [width(new ConcurrencyLimit(machine), 0.5, false), width(new ConcurrencyLimit(machine), 0.5)],
       [2, 16],
     );
   });
 
-  it('is one where memory is short', () => {
+  it('allows only one run when memory is low', () => {
     assert.equal(width(new ConcurrencyLimit({ ...machine, memory: () => 2 ** 20 }), 2), 1);
   });
 
-  it('falls below what has starved a run, however idle the machine looks, and grows again', () => {
-    const pace = new ConcurrencyLimit(machine);
-    pace.ended(maxLag * 2, 5);
-    assert.equal(width(pace, 2), 5);
-    for (let i = 0; i < 100; i++) pace.ended(maxLag * 2, 5);
-    assert.equal(width(pace, 2), 1);
-    for (let i = 0; i < 100; i++) pace.ended(0, 0);
-    assert.equal(width(pace, 2), 16);
+  it('drops after a run is starved, even if the machine looks idle, and recovers later', () => {
+    const limit = new ConcurrencyLimit(machine);
+    limit.ended(maxLag * 2, 5);
+    assert.equal(width(limit, 2), 5);
+    for (let i = 0; i < 100; i++) limit.ended(maxLag * 2, 5);
+    assert.equal(width(limit, 2), 1);
+    for (let i = 0; i < 100; i++) limit.ended(0, 0);
+    assert.equal(width(limit, 2), 16);
   });
 });

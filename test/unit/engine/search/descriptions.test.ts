@@ -4,26 +4,26 @@ import type { PlannedFault } from '../../../../src/engine/search/fault-schedule.
 
 const from = { when: 'crash-point', process: 'coordinator', nth: 3 } as const;
 
-describe('a planned fault in words', () => {
-  it('says at which boundary a process dies, and that it comes back', () => {
+describe('the description of a planned fault', () => {
+  it('names the command boundary at which a process is killed, and mentions the restart', () => {
     const moment = { when: 'other-succeeds', process: 'coordinator', operation: 'reserve', nth: 1 } as const;
     const fault: PlannedFault = { kind: 'kill', target: 'coordinator', from, until: { moment, most: 500 } };
     assert.deepEqual(describeFault(fault), {
-      en: "Kill coordinator from when coordinator is at its 3rd boundary between commands until another's reserve succeeds (0.5 s at most), then start it again.",
+      en: "When coordinator reaches its 3rd command boundary, kill coordinator and leave it down until another client's reserve() succeeds (at most 0.5 s), then restart it.",
       'zh-cn':
         'coordinator 到达第 3 个命令边界时，杀死 coordinator，直到另一个客户端的 reserve 成功（最长 0.5 秒），然后重新启动。',
     });
   });
 
-  it('says for how long, where nothing but time ends it', () => {
+  it('gives the duration of a fault that ends after a fixed time', () => {
     assert.deepEqual(describeFault({ kind: 'freeze', target: 'relay', from, until: { most: 400 } }), {
-      en: 'Freeze relay for 0.4 s when coordinator is at its 3rd boundary between commands.',
+      en: 'When coordinator reaches its 3rd command boundary, freeze relay for 0.4 s.',
       'zh-cn': 'coordinator 到达第 3 个命令边界时，冻结 relay，持续 0.4 秒。',
     });
   });
 
-  it('says which link between two processes breaks', () => {
+  it('names the link that is reset between two processes', () => {
     const { en } = describeFault({ kind: 'sever', target: 'coordinator>accounts', from });
-    assert.equal(en, "Break coordinator's link to accounts when coordinator is at its 3rd boundary between commands.");
+    assert.equal(en, "When coordinator reaches its 3rd command boundary, reset coordinator's link to accounts.");
   });
 });

@@ -16,7 +16,7 @@ const { faults, ...workload } = lockSearch({ key: 'k', services: ['store'], surv
 const processes = namesOf(workload.processes);
 const seeds = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 
-/** What a kind can be done to, as `engine/faults/active-faults.ts` has it. */
+/** Returns whether the target is valid for the fault kind, following `engine/faults/active-faults.ts`. */
 function isTarget({ kind, target }: PlannedFault): boolean {
   const [process = '', service] = target.split('>');
   const isLink = processes.includes(process) && service === 'store';
@@ -29,8 +29,8 @@ function take(seed: number, count: number): string[] {
   return Array.from({ length: count }, () => JSON.stringify(schedules.next().value));
 }
 
-describe('schedules', () => {
-  it('have faults that can be done to their targets, one a target, never too many', () => {
+describe('random fault schedules', () => {
+  it('have a bounded number of faults, each with a valid and distinct target', () => {
     const seen = { kinds: new Set<string>(), sizes: new Set<number>() };
     fc.assert(
       fc.property(seeds, (seed) => {
@@ -51,7 +51,7 @@ describe('schedules', () => {
     assert.deepEqual([...seen.sizes].sort(), [1, 2, 3, 4]);
   });
 
-  it('have faults that begin at an event and that all end: at once, for good, or at an event with a limit', () => {
+  it('have faults that start at an event and are instantaneous, permanent or ended by an event with a timeout', () => {
     fc.assert(
       fc.property(seeds, (seed) => {
         for (const { kind, from, until } of randomSchedule(seed, faults).faults) {
@@ -66,7 +66,7 @@ describe('schedules', () => {
     );
   });
 
-  it('are the same for the same seed, and others for another', () => {
+  it('are identical for the same seed and differ between seeds', () => {
     fc.assert(
       fc.property(seeds, (seed) => {
         assert.deepEqual(take(seed, 30), take(seed, 30));
@@ -76,7 +76,7 @@ describe('schedules', () => {
     );
   });
 
-  it('begin with each kind of fault alone', () => {
+  it('try each fault kind on its own before combining them', () => {
     fc.assert(
       fc.property(seeds, (seed) => {
         const first = take(seed, faults.length + 1).map((schedule) => JSON.parse(schedule).faults as PlannedFault[]);
@@ -93,14 +93,14 @@ describe('schedules', () => {
     );
   });
 
-  it('begin with none at all, and do not come again while there are new ones', () => {
+  it('start with a fault-free schedule, and do not repeat while new schedules remain', () => {
     const schedules = seededSchedules(7, faults);
     const names = Array.from({ length: 500 }, () => scheduleKey(schedules.next().value));
     assert.equal(names[0], scheduleKey({ faults: [] }));
     assert.equal(new Set(names).size, names.length);
   });
 
-  it('go on when all have been seen', () => {
+  it('repeat once every schedule has been generated', () => {
     const [range] = faults.filter(({ kind }) => kind === 'restart');
     assert.ok(range);
     const from = [{ when: 'sends', upTo: 1 }] as const;
@@ -109,8 +109,8 @@ describe('schedules', () => {
     assert.equal(new Set(names).size, 2);
   });
 
-  it('have words in both languages, each its own', () => {
-    const words = new Map<string, string>();
+  it('have a distinct description for each fault, in English and Chinese', () => {
+    const descriptions = new Map<string, string>();
     fc.assert(
       fc.property(seeds, (seed) => {
         for (const fault of randomSchedule(seed, faults).faults) {
@@ -118,13 +118,13 @@ describe('schedules', () => {
           assert.match(en, /^[A-Z].+\.$/);
           assert.match(zh, /^[^ ].+。$/);
           assert.doesNotMatch(en + zh, /undefined| {2}| [，。（]/);
-          const known = words.get(en);
+          const known = descriptions.get(en);
           assert.ok(known === undefined || known === JSON.stringify(fault), `${en}: ${known}`);
-          words.set(en, JSON.stringify(fault));
+          descriptions.set(en, JSON.stringify(fault));
         }
       }),
       runs,
     );
-    assert.ok(words.size > 300, `${words.size}`);
+    assert.ok(descriptions.size > 300, `${descriptions.size}`);
   });
 });

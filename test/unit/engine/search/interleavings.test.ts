@@ -14,8 +14,8 @@ const commands: Command[] = ['redis.get', 'redis.getset'].flatMap((operation) =>
   ['one', 'other'].map((service) => ({ operation, service, words: '' })),
 );
 
-/** Plays two programs on servers of one key: their steps, and all that they were answered. */
-function played(programs: readonly Command[][], order: Interleaving): { steps: Step[]; seen: string } {
+/** Simulates two programs against single-key servers, and returns their steps and all responses. */
+function simulate(programs: readonly Command[][], order: Interleaving): { steps: Step[]; seen: string } {
   const left = programs.map((program) => [...program]);
   const values = new Map<string, string>();
   const replies: [unknown[], unknown[]] = [[], []];
@@ -28,8 +28,8 @@ function played(programs: readonly Command[][], order: Interleaving): { steps: S
   return { steps, seen: JSON.stringify(replies) };
 }
 
-describe('the orders of a race', () => {
-  it('are all that there are, and half of them where both do the same', () => {
+describe('interleavings', () => {
+  it('are enumerated exhaustively, and halved when the clients are symmetric', () => {
     assert.equal(new Set(allInterleavings({ commands: 4 }).map(String)).size, 70);
     assert.deepEqual(
       allInterleavings({ commands: 2, symmetric: true }).map((order) => order.join('')),
@@ -37,18 +37,22 @@ describe('the orders of a race', () => {
     );
   });
 
-  it('are left out just where nobody could tell them from one that was played', () => {
+  it('are skipped exactly when they are indistinguishable from one that has already run', () => {
     const random = randomFrom(14);
     const orders = allInterleavings({ commands: 3 });
     for (let i = 0; i < 200; i++) {
       const programs = [0, 1].map(() => [0, 1, 2].map(() => pick(random, commands)));
-      const { steps, seen } = played(programs, pick(random, orders));
+      const { steps, seen } = simulate(programs, pick(random, orders));
       for (const order of orders)
-        assert.equal(isCovered(order, steps), played(programs, order).seen === seen, JSON.stringify({ steps, order }));
+        assert.equal(
+          isCovered(order, steps),
+          simulate(programs, order).seen === seen,
+          JSON.stringify({ steps, order }),
+        );
     }
   });
 
-  it('take a SELECT that may lock for a write', () => {
+  it('treat a SELECT that may take a lock as a write', () => {
     const statements = [
       'BEGIN',
       'SELECT a FROM t',

@@ -16,7 +16,10 @@ const lab = labs.find(({ id }) => id === 'cap-consul') ?? assert.fail();
 const consul = lab.search ?? assert.fail();
 const twoLeaders = scenarioOf(lab, 'two-leaders');
 
-/** The service has moved at 20 ms, and the client of the old leader is asked at 30 ms. */
+/**
+ * Returns a history in which the service moves at 20 ms, the old leader's client looks it up at 30 ms, and the old
+ * leader steps down at `ms`.
+ */
 function steppingDownAt(ms: number): HistoryEvent[] {
   const events = [
     { type: 'state', time: 0, service: 'consul-1', key: roleKey, value: 'leader' },
@@ -30,20 +33,20 @@ function steppingDownAt(ms: number): HistoryEvent[] {
 }
 
 /**
- * In which company a search plays and what it says, where the old leader steps down at that time in every run.
- * @param first what the n-th run begins with
+ * Runs a search in which the old leader always steps down at `ms`. Returns each run's parallelism and the summary.
+ * @param first Returns the events to prepend to the nth run.
  */
 async function searchedWith(
   ms: number,
   outcome = 'holds',
   first: (nth: number) => readonly object[] = () => [],
-): Promise<{ companies: Parallelism[]; said: Text }> {
-  const companies: Parallelism[] = [];
+): Promise<{ modes: Parallelism[]; summary: Text }> {
+  const modes: Parallelism[] = [];
   const runner = {
     scheduler: { width: 1, widened: () => new Promise<void>(() => {}) },
-    async run(_request: unknown, company?: Parallelism) {
-      companies.push(company ?? assert.fail());
-      const events = [...first(companies.length), ...steppingDownAt(ms)];
+    async run(_request: unknown, mode?: Parallelism) {
+      modes.push(mode ?? assert.fail());
+      const events = [...first(modes.length), ...steppingDownAt(ms)];
       return { verdict: { outcome, reason: 'scene-stuck' }, events } as unknown as RunResult & { duration: number };
     },
   };
@@ -53,47 +56,46 @@ async function searchedWith(
     ...{ seed: 1, seconds: 60, extent: 'brief', signal: new AbortController().signal, map: new InjectionCoverage() },
   });
   assert.ok(!result.found);
-  return { companies, said: searchSummary(result) };
+  return { modes, summary: searchSummary(result) };
 }
 
-describe('the moment in which a Consul has two leaders', () => {
-  it('is played once when the old leader was asked in time', async () => {
-    assert.deepEqual((await searchedWith(600)).companies, ['beside-others', 'beside-others']);
+describe('the Consul scenario with two leaders', () => {
+  it('runs once if the lookup reached the old leader in time', async () => {
+    assert.deepEqual((await searchedWith(600)).modes, ['beside-others', 'beside-others']);
   });
 
-  it('is played once more, alone, when it had stepped down or was about to', async () => {
+  it('is rerun alone if the old leader had stepped down or was about to', async () => {
     for (const ms of [5, 25, 80]) {
-      assert.deepEqual((await searchedWith(ms)).companies, ['beside-others', 'beside-others', 'alone']);
+      assert.deepEqual((await searchedWith(ms)).modes, ['beside-others', 'beside-others', 'alone']);
     }
   });
 
-  it('is said to be untried when no run was in time, or none came to its end', async () => {
-    for (const { said } of [await searchedWith(25), await searchedWith(600, 'aborted')]) {
-      assert.ok(said.en.endsWith(`Not tried, since no run came to it: ${twoLeaders.description.en}`), said.en);
-      assert.ok(said['zh-cn'].endsWith(twoLeaders.description['zh-cn']));
+  it('is reported as untested if every run missed the window or was aborted', async () => {
+    for (const { summary } of [await searchedWith(25), await searchedWith(600, 'aborted')]) {
+      assert.ok(summary.en.endsWith(`This scenario could not be tested: ${twoLeaders.description.en}`), summary.en);
+      assert.ok(summary['zh-cn'].endsWith(twoLeaders.description['zh-cn']));
     }
-    assert.doesNotMatch((await searchedWith(600)).said.en, /Not tried/);
+    assert.doesNotMatch((await searchedWith(600)).summary.en, /could not be tested/);
   });
 });
 
-describe('a situation in which a call is not answered in time', () => {
+describe('a scenario in which a call times out', () => {
   const unanswered = { type: 'info', time: 0, process: 'coordinator', operation: 'call try' };
-  const aloneIn = ({ companies }: { companies: Parallelism[] }): number =>
-    companies.filter((one) => one === 'alone').length;
+  const aloneIn = ({ modes }: { modes: Parallelism[] }): number => modes.filter((one) => one === 'alone').length;
 
-  it('is played again, alone, until it goes as it was meant to', async () => {
+  it('is rerun alone until it runs as intended', async () => {
     const searched = await searchedWith(600, 'holds', (nth) => (nth <= 3 ? [unanswered] : []));
     assert.equal(aloneIn(searched), 2);
-    assert.doesNotMatch(searched.said.en, /Not tried/);
+    assert.doesNotMatch(searched.summary.en, /could not be tested/);
   });
 
-  it('is said to be untried when it never does', async () => {
+  it('is reported as untested if the call times out in every attempt', async () => {
     const searched = await searchedWith(600, 'holds', () => [unanswered]);
     assert.equal(aloneIn(searched), 3);
-    assert.match(searched.said.en, /Not tried/);
+    assert.match(searched.summary.en, /could not be tested/);
   });
 
-  it('is played once where a fault came first', async () => {
+  it('is not rerun if a fault preceded the timeout', async () => {
     const cut = { type: 'fault', time: 0, fault: 'cut', phase: 'begin', target: 'coordinator>account-service' };
     assert.equal(aloneIn(await searchedWith(600, 'holds', () => [cut, unanswered])), 0);
   });

@@ -23,7 +23,7 @@ function verdict(outcome: Verdict['outcome'], reason?: string): Verdict {
   };
 }
 
-/** A search of runs that take no time. */
+/** Returns options for a search whose runs finish immediately. */
 function options(tryOut: (schedule: Schedule) => Verdict, more: Partial<SearchOptions> = {}): SearchOptions {
   return {
     faults,
@@ -39,12 +39,12 @@ function options(tryOut: (schedule: Schedule) => Verdict, more: Partial<SearchOp
 
 const freezes = ({ faults: all }: Schedule): boolean => all.some(({ kind }) => kind === 'freeze');
 
-describe('a search', () => {
-  it('plays orders beside the run without faults, and every place even where one of these has broken the code', async () => {
+describe('the search loop', () => {
+  it('runs interleavings alongside the fault-free run, and tests every injection point even if an interleaving fails', async () => {
     const order: Schedule = { seed: 1, faults: [], order: [0, 1] };
     const from = { when: 'start', process: 'A', nth: 1 } as const;
     const points = ['A', 'B', 'C'].map((target): Schedule => ({ seed: 1, faults: [{ kind: 'kill', target, from }] }));
-    const calm = Promise.withResolvers<Verdict>();
+    const faultFree = Promise.withResolvers<Verdict>();
     const tried: Schedule[] = [];
     const found = await search(
       options(() => verdict('holds'), {
@@ -52,8 +52,8 @@ describe('a search', () => {
         rounds: [() => points],
         orders: () => [order],
         async tryOut(schedule) {
-          if (tried.push(schedule) === 1) return calm.promise;
-          setImmediate(() => calm.resolve(verdict('holds')));
+          if (tried.push(schedule) === 1) return faultFree.promise;
+          setImmediate(() => faultFree.resolve(verdict('holds')));
           return verdict(schedule.order || schedule.faults[0]?.target === 'C' ? 'violated' : 'holds');
         },
       }),
@@ -75,14 +75,17 @@ describe('a search', () => {
     }
   });
 
-  describe('in rounds', () => {
+  describe('with several rounds', () => {
     const from = { when: 'start', process: 'A', nth: 1 } as const;
     const round = (...targets: string[]): Schedule[] =>
       targets.map((target) => ({ seed: 1, faults: [{ kind: 'kill', target, from }] }));
     const [first, second] = [round('A', 'B', 'C'), round('D', 'E')];
 
-    /** Whom the runs struck, as they ended; and when the second round was asked for. */
-    async function played(more: Partial<SearchOptions>, breaks = ''): Promise<string> {
+    /**
+     * Returns each run's fault target in completion order, then whether a failure was found. '|' marks the request for
+     * the second round.
+     */
+    async function runRounds(more: Partial<SearchOptions>, breaks = ''): Promise<string> {
       const log: string[] = [];
       const outcome = await search(
         options(() => verdict('holds'), {
@@ -99,22 +102,22 @@ describe('a search', () => {
       return `${log.join('')} ${outcome.found}`;
     }
 
-    it('asks for the next when the one before is over, and leaves nothing to chance where it is brief', async () => {
-      assert.equal(await played({ extent: 'brief' }), '-ABC|DE false');
+    it('requests a round only after the previous one ends, and skips random schedules in a brief search', async () => {
+      assert.equal(await runRounds({ extent: 'brief' }), '-ABC|DE false');
     });
 
-    it('ends with the first break where it is brief, and plays that no more', async () => {
-      assert.match(await played({ extent: 'brief' }, 'A'), /^-AB? true$/);
+    it('stops a brief search at the first failure, without reproducing it', async () => {
+      assert.match(await runRounds({ extent: 'brief' }, 'A'), /^-AB? true$/);
     });
 
-    it('goes on past its time only if its extent is whole or complete', async () => {
-      assert.equal(await played({ budget: 0 }), '-| false');
-      assert.equal(await played({ budget: 0, extent: 'whole' }), '-ABC|DE false');
-      assert.equal(await played({ budget: 0, extent: 'complete' }), '-ABC|DE false');
+    it('continues past the time limit only if the extent is whole or complete', async () => {
+      assert.equal(await runRounds({ budget: 0 }), '-| false');
+      assert.equal(await runRounds({ budget: 0, extent: 'whole' }), '-ABC|DE false');
+      assert.equal(await runRounds({ budget: 0, extent: 'complete' }), '-ABC|DE false');
     });
   });
 
-  it('ends with the first schedule that breaks the code, shrunk to what breaks it', async () => {
+  it('stops at the first failing schedule and shrinks it to the faults that cause the failure', async () => {
     for (let seed = 0; seed < 50; seed++) {
       let before = 0;
       const found = await search(
@@ -137,32 +140,32 @@ describe('a search', () => {
     }
   });
 
-  it('tries nothing but the code at first, and has nothing to shrink when that breaks', async () => {
+  it('starts with a fault-free run, and has nothing to shrink if that run fails', async () => {
     const found = await search(options(() => verdict('violated')));
     assert.ok(found.found);
     assert.deepEqual([found.tries, found.schedule.faults, found.shrunk.faults], [1, [], []]);
   });
 
-  it('tries a smaller schedule again, since real runs have their timing', async () => {
-    const asked = new Map<string, number>();
+  it('retries a smaller schedule, because real runs depend on timing', async () => {
+    const attempts = new Map<string, number>();
     let shrinks = false;
     const found = await search(
       options((schedule) => {
         const name = JSON.stringify(schedule.faults);
-        asked.set(name, (asked.get(name) ?? 0) + 1);
+        attempts.set(name, (attempts.get(name) ?? 0) + 1);
         if (!freezes(schedule)) return verdict('holds');
         shrinks ||= schedule.faults.length > 2;
-        // The whole breaks at once, a smaller one only from its last try on.
-        const again = shrinks && (asked.get(name) ?? 0) >= reproduceAttempts;
+        // The full schedule fails immediately, but a smaller one passes until its last attempt.
+        const again = shrinks && (attempts.get(name) ?? 0) >= reproduceAttempts;
         return verdict(schedule.faults.length > 2 || again ? 'violated' : 'holds');
       }),
     );
     assert.ok(found.found);
     assert.equal(found.shrunk.faults.length, 1);
-    assert.equal(asked.get(JSON.stringify(found.shrunk.faults)), reproduceAttempts + 2);
+    assert.equal(attempts.get(JSON.stringify(found.shrunk.faults)), reproduceAttempts + 2);
   });
 
-  it('passes over what broke the code by chance, for what does so again', async () => {
+  it('prefers a reproducible failure to a one-off failure', async () => {
     let chance: string | undefined;
     const found = await search(
       options((schedule) => {
@@ -177,7 +180,7 @@ describe('a search', () => {
     assert.ok(freezes(found.shrunk));
   });
 
-  it('answers with what broke the code by chance when there is nothing else', async () => {
+  it('returns a one-off failure if it finds no other', async () => {
     let broke = false;
     const found = await search(
       options(
@@ -193,7 +196,7 @@ describe('a search', () => {
     assert.equal(found.tries, 1);
   });
 
-  it('tries all of what is to be tried first, whatever breaks, and only then goes by chance', async () => {
+  it('runs every planned schedule, even after a failure, before any random schedule', async () => {
     const inject = (target: string): Schedule => ({
       seed: 1,
       faults: [{ kind: 'kill', target, from: { when: 'begins', process: target, operation: 'acquire', nth: 1 } }],
@@ -218,7 +221,7 @@ describe('a search', () => {
     }
   });
 
-  it('gives up when the time is over, and says how much it tried', async () => {
+  it('stops at the time limit and reports the number of runs', async () => {
     let tried = 0;
     const result = await search(
       options(
@@ -233,7 +236,7 @@ describe('a search', () => {
     assert.equal(result.tries, tried);
   });
 
-  it('is content with so many schedules, and tells of what broke the code by chance', async () => {
+  it('stops at the schedule limit and still reports a one-off failure', async () => {
     for (const breaksAt of [3, undefined]) {
       let tried = 0;
       const result = await search(options(() => verdict(++tried === breaksAt ? 'violated' : 'holds'), { most: 7 }));
@@ -243,17 +246,17 @@ describe('a search', () => {
     }
   });
 
-  it('tells before each try how many were tried, and what comes', async () => {
-    const told: string[] = [];
+  it('reports the run count and the next schedule before each run', async () => {
+    const messages: string[] = [];
     await search(
-      options(() => verdict(told.length > 3 ? 'violated' : 'holds'), { progress: ({ en }) => told.push(en) }),
+      options(() => verdict(messages.length > 3 ? 'violated' : 'holds'), { progress: ({ en }) => messages.push(en) }),
     );
-    assert.equal(told[0], '0 schedules tried, none broke it. Now: No fault at all.');
-    assert.match(told[1] ?? '', /^1 schedule tried, none broke it\. Now: [A-Z].+\.$/);
-    assert.match(told[3] ?? '', /^3 schedules tried/);
+    assert.equal(messages[0], 'No failure after 0 runs. Testing: Run without faults.');
+    assert.match(messages[1] ?? '', /^No failure after 1 run\. Testing: [A-Z].+\.$/);
+    assert.match(messages[3] ?? '', /^No failure after 3 runs/);
   });
 
-  it('ends with the reason of its signal', async () => {
+  it("rejects with the signal's abort reason", async () => {
     const abort = new AbortController();
     const reason = new Error('enough');
     let tried = 0;
@@ -270,7 +273,7 @@ describe('a search', () => {
     assert.equal(tried, 3);
   });
 
-  it('does not go on with code that cannot be run, nor without servers', async () => {
+  it('stops if the code cannot run or a server is down', async () => {
     for (const reason of ['does-not-compile', 'does-not-fit', 'service-down', 'bug']) {
       await assert.rejects(
         search(options(() => verdict('aborted', reason))),
@@ -279,7 +282,7 @@ describe('a search', () => {
     }
   });
 
-  it('takes code that ends its own process for broken, and a run without a verdict for nothing', () => {
+  it('counts an abort as a failure only if the code caused it, and never counts an inconclusive run', () => {
     for (const reason of ['threw', 'hung', 'ended-early', 'flooded', 'out-of-memory']) {
       assert.ok(isFailure(verdict('aborted', reason)), reason);
     }

@@ -11,13 +11,13 @@ function sharingOf(id: string, schedule: Partial<Schedule> = {}): readonly strin
   return scheduledPlan(plan, { seed: 1, faults: [], ...schedule }).sharing?.flat() ?? [];
 }
 
-describe('a process in a search', () => {
-  it('is shared by the lab’s own parts, and never by the code that is searched', () => {
+describe('process sharing in a search', () => {
+  it("applies to the lab's own parts, but never to the code under test", () => {
     assert.deepEqual(sharingOf('saga'), ['order-service', 'stock-service', 'account-service']);
     assert.deepEqual(sharingOf('redis-lock'), []);
   });
 
-  it('is not shared by whom a schedule or the workload strikes', () => {
+  it('excludes the targets of faults from the schedule or the workload', () => {
     const from = { when: 'start', process: 'coordinator', nth: 1 } as const;
     const faults = [{ kind: 'kill', target: 'stock-service', from }] as const;
     assert.deepEqual(sharingOf('saga', { faults }), ['order-service', 'account-service']);

@@ -4,7 +4,7 @@ import { shrink } from '../../../../src/engine/search/shrink.ts';
 
 const runs = { numRuns: 1_000, seed: 42 };
 
-/** Fails when all of one of the culprits' sets are there: nothing at all never does. */
+/** Sets of parts that cause a failure. A candidate fails if it contains a whole set, so an empty one never fails. */
 const culprits = fc.integer({ min: 1, max: 9 }).chain((size) =>
   fc.record({
     size: fc.constant(size),
@@ -20,7 +20,7 @@ function predicate(sets: readonly (readonly number[])[]): (candidate: readonly n
 }
 
 describe('shrinking', () => {
-  it('ends with parts that still fail, in their order, of which none can be left out', async () => {
+  it('returns a minimal failing subset in the original order', async () => {
     let smaller = 0;
     await fc.assert(
       fc.asyncProperty(culprits, async ({ size, sets }) => {
@@ -37,10 +37,10 @@ describe('shrinking', () => {
       }),
       runs,
     );
-    assert.ok(smaller > runs.numRuns / 2, `${smaller} got smaller`);
+    assert.ok(smaller > runs.numRuns / 2, `only ${smaller} inputs were shrunk`);
   });
 
-  it('is 1-minimal, too, where more parts can hide a failure', async () => {
+  it('is 1-minimal even if additional parts can hide a failure', async () => {
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 1, max: 7 }), fc.func(fc.boolean()), async (size, random) => {
         const all = Array.from({ length: size }, (_, i) => i);
@@ -56,37 +56,37 @@ describe('shrinking', () => {
     );
   });
 
-  it('asks nothing twice, and nothing of the whole or of nothing', async () => {
+  it('never tests a candidate twice, and skips the full and empty sets', async () => {
     await fc.assert(
       fc.asyncProperty(culprits, async ({ size, sets }) => {
-        const asked: string[] = [];
+        const tested: string[] = [];
         const all = Array.from({ length: size }, (_, i) => i);
         const fails = predicate(sets);
         await shrink(all, async (candidate) => {
-          asked.push(candidate.join());
+          tested.push(candidate.join());
           return fails(candidate);
         });
-        assert.equal(new Set(asked).size, asked.length);
-        assert.ok(!asked.includes('') && !asked.includes(all.join()));
+        assert.equal(new Set(tested).size, tested.length);
+        assert.ok(!tested.includes('') && !tested.includes(all.join()));
       }),
       runs,
     );
   });
 
-  it('is content with what there is when it is told to be', async () => {
-    let asked = 0;
+  it('returns the best result so far when stopped early', async () => {
+    let tested = 0;
     const parts = await shrink(
       ['a', 'b', 'c', 'd'],
       async (candidate) => {
-        asked++;
+        tested++;
         return candidate.includes('c');
       },
-      () => asked >= 2,
+      () => tested >= 2,
     );
-    assert.deepEqual([parts, asked], [['c', 'd'], 2]);
+    assert.deepEqual([parts, tested], [['c', 'd'], 2]);
   });
 
-  it('passes on what a try throws', async () => {
+  it('propagates an error from an attempt', async () => {
     const thrown = new Error('stopped');
     await assert.rejects(
       shrink([1, 2], () => Promise.reject(thrown)),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type KeyOwners, type Trigger, watchFor } from '../../../../src/engine/search/triggers.ts';
 import type { Unrecorded } from '../../../../src/protocol/history.ts';
 
-const ask = (process: string, operation = 'acquire', op = 0): Unrecorded => ({
+const invoke = (process: string, operation = 'acquire', op = 0): Unrecorded => ({
   type: 'invoke',
   time: 0,
   process,
@@ -27,7 +27,7 @@ const send = (process: string): Unrecorded => ({
   parent: 0,
   service: 'store',
 });
-/** What another process has asked for. */
+/** Returns the event for an operation that another process called. */
 const serve = (process: string): Unrecorded => ({
   type: 'invoke',
   time: 0,
@@ -47,15 +47,24 @@ const state = (owner: string | null, key = 'k'): Unrecorded => ({
   cause: 'set',
 });
 
-/** At which of the events the moment comes. */
-function at(moment: Trigger, events: readonly Unrecorded[], owners?: KeyOwners): number[] {
-  const isTime = watchFor(moment, owners);
-  return events.flatMap((event, i) => (isTime(event) ? [i] : []));
+/** Returns the indexes of the events at which the trigger fires. */
+function at(trigger: Trigger, events: readonly Unrecorded[], owners?: KeyOwners): number[] {
+  const fires = watchFor(trigger, owners);
+  return events.flatMap((event, i) => (fires(event) ? [i] : []));
 }
 
-describe('a moment', () => {
-  it('is the n-th time that an operation of a process begins, or succeeds; its commands are none', () => {
-    const events = [ask('A'), ask('B'), send('A'), ok('A'), ask('A', 'release'), ask('A'), ok('A'), ask('A')];
+describe('a fault trigger', () => {
+  it("fires the nth time a process's operation begins or succeeds, ignoring commands", () => {
+    const events = [
+      invoke('A'),
+      invoke('B'),
+      send('A'),
+      ok('A'),
+      invoke('A', 'release'),
+      invoke('A'),
+      ok('A'),
+      invoke('A'),
+    ];
     const acquire = { process: 'A', operation: 'acquire' };
     assert.deepEqual(at({ when: 'begins', nth: 1, ...acquire }, events), [0]);
     assert.deepEqual(at({ when: 'begins', nth: 2, ...acquire }, events), [5]);
@@ -63,32 +72,32 @@ describe('a moment', () => {
     assert.deepEqual(at({ when: 'begins', nth: 4, ...acquire }, events), []);
   });
 
-  it('is the n-th command of a process', () => {
-    const events = [send('B'), send('A'), ask('A'), serve('A'), send('A')];
+  it("fires at a process's nth command", () => {
+    const events = [send('B'), send('A'), invoke('A'), serve('A'), send('A')];
     assert.deepEqual(at({ when: 'sends', process: 'A', nth: 2 }, events), [4]);
   });
 
-  it('is when the server gives the key to a process, not when it says so again', () => {
+  it('fires when a process is granted the key, but not when the same owner is observed again', () => {
     const events = [state('B'), state('A'), state('A'), state(null), state('A')];
     assert.deepEqual(at({ when: 'granted', process: 'A', nth: 1 }, events), [1]);
     assert.deepEqual(at({ when: 'granted', process: 'A', nth: 2 }, events), [4]);
   });
 
-  it('is when the key is not a process’s any more, also where it was before anybody looked', () => {
+  it('fires when a process loses the key, even one acquired before watching began', () => {
     const lost: Trigger = { when: 'lost', process: 'A', nth: 1 };
     assert.deepEqual(at(lost, [state(null), state('A'), state('B'), state(null)]), [2]);
     assert.deepEqual(at(lost, [state(null)]), []);
     assert.deepEqual(at(lost, [state(null)], new Map([['store k', 'A']])), [0]);
   });
 
-  it('is when an operation of another succeeds', () => {
-    const events = [ok('A'), ask('B'), ok('B', 'release'), ok('B'), ok('C')];
+  it("fires when another process's operation succeeds", () => {
+    const events = [ok('A'), invoke('B'), ok('B', 'release'), ok('B'), ok('C')];
     const others = { when: 'other-succeeds', process: 'A', operation: 'acquire' } as const;
     assert.deepEqual(at({ ...others, nth: 1 }, events), [3]);
     assert.deepEqual(at({ ...others, nth: 2 }, events), [4]);
   });
 
-  it('tells keys apart', () => {
+  it('tracks each key separately', () => {
     assert.deepEqual(at({ when: 'lost', process: 'A', nth: 1 }, [state('A'), state(null, 'other'), state(null)]), [2]);
   });
 });

@@ -1,4 +1,4 @@
-/** The logins that a run makes for its processes. */
+/** Tests the logins that a run creates for its processes. */
 import assert from 'node:assert/strict';
 import { Logins } from '../../../../src/engine/servers/logins.ts';
 
@@ -7,8 +7,8 @@ const services = [
   { id: 'redis', kind: 'redis' },
 ] as const;
 
-describe('the logins of a run', () => {
-  it('are those of the service, each with a password of its own that stays the same', () => {
+describe("a run's logins", () => {
+  it('match those that the service declares, each with its own stable password', () => {
     const logins = new Logins(services);
     const [orders, stock] = logins.of('postgres');
     assert.deepEqual([orders?.user, stock?.user], ['orders', 'stock']);
@@ -17,16 +17,16 @@ describe('the logins of a run', () => {
     assert.deepEqual(logins.of('redis'), []);
   });
 
-  it('have other passwords in the next run', () => {
+  it('get new passwords in the next run', () => {
     const [one, other] = [new Logins(services), new Logins(services)];
     assert.notEqual(one.of('postgres')[0]?.password, other.of('postgres')[0]?.password);
   });
 
-  it('leave a process that has none with the way in of the lab', () => {
+  it("leave the lab's default credentials in place for a process without a login", () => {
     assert.deepEqual(new Logins(services).for('postgres', undefined), {});
   });
 
-  it('are refused where the service does not know them', () => {
+  it('are rejected if the service does not declare them', () => {
     assert.throws(() => new Logins(services).for('postgres', 'nobody'), /postgres has no login nobody/);
     assert.throws(() => new Logins(services).for('redis', 'orders'), /redis has no login orders/);
   });

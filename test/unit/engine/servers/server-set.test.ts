@@ -1,14 +1,14 @@
-/** Starting a lab's servers: who belongs together is told to each of them, and only what fits is kept for the next lab. */
+/** Tests how a lab's servers are grouped at startup, and which are reused for the next lab. */
 import assert from 'node:assert/strict';
 import { ServerSet } from '../../../../src/engine/servers/server-set.ts';
 import type { Runtime, ServerNode, StartOptions } from '../../../../src/runtimes/runtime.ts';
 import type { ServerAdmin } from '../../../../src/servers/core/admin.ts';
 
 const never = new AbortController().signal;
-const nothing = (): Promise<void> => Promise.resolve();
+const noop = (): Promise<void> => Promise.resolve();
 
-describe('the services of a lab', () => {
-  /** What was started, and with which group. */
+describe("a lab's servers", () => {
+  /** The servers started so far, each with its group. */
   let started: { readonly server: string; readonly group: StartOptions['group'] }[];
   let stopped: string[];
   let services: ServerSet;
@@ -18,11 +18,11 @@ describe('the services of a lab', () => {
     start: async (id, kind, { group }): Promise<ServerNode> => {
       const server = `${id}: ${kind}`;
       started.push({ server, group });
-      const place = { id, kind, version: '1', endpoint: { host: '127.0.0.1', port: 1 }, peers: undefined };
-      const can = { kill: nothing, restart: nothing, pause: nothing, resume: nothing };
-      return { ...place, ...can, stop: async () => void stopped.push(server), onDown: () => {} };
+      const fields = { id, kind, version: '1', endpoint: { host: '127.0.0.1', port: 1 }, peers: undefined };
+      const methods = { kill: noop, restart: noop, pause: noop, resume: noop };
+      return { ...fields, ...methods, stop: async () => void stopped.push(server), onDown: () => {} };
     },
-    close: nothing,
+    close: noop,
   };
 
   beforeEach(() => {
@@ -31,7 +31,7 @@ describe('the services of a lab', () => {
     services = new ServerSet({ serviceOf: () => ({}) as ServerAdmin, changed: () => {}, log: () => {} });
   });
 
-  it('are told of the others of their group, in the lab’s order, and of nobody else', async () => {
+  it("are started with the members of their own group, in the lab's order", async () => {
     const wanted = [
       ...['b', 'a', 'c'].map((id) => ({ id, kind: 'zookeeper' as const, group: 'ensemble' })),
       { id: 'redis', kind: 'redis' as const },
@@ -43,7 +43,7 @@ describe('the services of a lab', () => {
     ]);
   });
 
-  it('are kept for the next lab, but not for one that calls a server of another kind alike', async () => {
+  it('are reused for the next lab, unless it gives the same ID to a different server type', async () => {
     const postgres = { id: 'orders', kind: 'postgres' } as const;
     const mariadb = { id: 'orders', kind: 'mariadb' } as const;
     for (const wanted of [postgres, postgres, mariadb]) {

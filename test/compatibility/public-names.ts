@@ -1,4 +1,4 @@
-/** Lists the names that a built checkout offers to users, one per line, so that two versions can be compared. */
+/** Lists the public names of a built checkout, one per line, so that two versions can be compared. */
 import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -25,7 +25,7 @@ function* editorNames(checkout: string) {
   }
 }
 
-/** Progress files, histories and CLI calls all contain these IDs. */
+/** Yields the scene and client IDs, which appear in progress files, histories and CLI calls. */
 function* labNames(checkout: string) {
   for (const lab of readJson(join(checkout, 'dist/catalogue.json'))) {
     for (const { id } of lab.scenes) yield `scene ${lab.id}/${id}`;

@@ -1,6 +1,6 @@
 /**
- * Records what a release offers and stores, for test/labs/compatibility.test.ts.
- * usage: node test/compatibility/snapshot.ts <checkout of the release, built with --production> <name>
+ * Records a release's public interface and stored files for test/labs/compatibility.test.ts.
+ * Usage: node test/compatibility/snapshot.ts <checkout of the release, built with --production> <name>
  */
 import { cpSync, existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** "Break my code" as it is reached: from a terminal, and from the editor's side of the lab process. */
+/** Tests both entry points of Break My Code: the CLI, and the editor's requests to the lab process. */
 import assert from 'node:assert/strict';
 import { fork, spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -16,15 +16,15 @@ import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
 const built = join(import.meta.dirname, '../../dist');
 const solution = join(labsFolder, redisLock.exercise.solution);
 
-/** Everybody gets in. */
-const open = `export default () => ({
+/** A lock that every client acquires immediately. */
+const noOpLock = `export default () => ({
   async acquire() { return undefined; },
   async release() { return true; },
 });
 `;
 
-/** It takes the key whoever has it, which is right as long as nobody else comes. */
-const lonely = `export default ({ redis, name }) => ({
+/** A lock that overwrites the current holder's key, so it works only without contention. */
+const overwritingLock = `export default ({ redis, name }) => ({
   async acquire(key, ttl) { while (!(await redis.set(key, name, 'PX', ttl).catch(() => false))); },
   async release(key) { return (await redis.del(key)) === 1; },
 });
@@ -57,87 +57,88 @@ describe('dlab break', function () {
 
   after(() => rm(folder, { recursive: true }));
 
-  /** What is told of a search of the naive lock, in a line of JSON. Its history is judged alike again. */
+  /** Checks the JSON result of a search of the naive lock, and that rechecking its history gives the same verdict. */
   async function assertFound(out: string): Promise<void> {
     const line = JSON.parse(out);
     assert.deepEqual([line.lab, line.client, line.runtime, line.found], ['redis-lock', 'naive', 'processes', true]);
     assert.deepEqual([line.verdict, line.words.length], ['violated', line.faults.length]);
     assert.ok(['held-by-two', 'waited-for-itself'].includes(line.name), out);
     assert.ok([1, 2].includes(line.faults.length), out);
-    // No line is blamed where the history does not prove which command it was.
+    // The result has a source line only if the history proves which command caused the violation.
     if (line.line) assert.equal(line.line.file, 'redis-lock/naive.ts');
     const again = await dlab('C', 'check', line.history);
     assert.equal(again.code, 1, again.err);
     assert.ok(again.out.includes(line.sentence), again.out);
   }
 
-  /** Its first run breaks it, and no time is left for others. */
-  async function breakOpen(language: string, ...more: string[]): ReturnType<typeof dlab> {
+  /** Searches the no-op lock. It fails the first run, and the time limit prevents further runs. */
+  async function searchNoOpLock(language: string, ...more: string[]): ReturnType<typeof dlab> {
     const file = join(folder, 'open.ts');
-    await writeFile(file, open);
+    await writeFile(file, noOpLock);
     const flags = ['--client', file, '--seed', '7', '--seconds', '1', '--runtime', 'processes', ...more];
     return dlab(language, 'break', 'redis-lock', ...flags);
   }
 
-  it('tells in one line of JSON what it has found', async () => {
-    const { code, out, err } = await breakOpen('C', '--json');
+  it('reports a failure as one line of JSON', async () => {
+    const { code, out, err } = await searchNoOpLock('C', '--json');
     assert.equal(code, 1, err);
     const { found, seed, verdict, faults } = JSON.parse(out);
     assert.deepEqual([found, seed, verdict, faults], [true, 7, 'violated', []]);
   });
 
-  it('says to people what happened, in their language', async () => {
-    const { code, out, err } = await breakOpen('zh_CN.UTF-8');
+  it("describes a failure in the terminal's language", async () => {
+    const { code, out, err } = await searchNoOpLock('zh_CN.UTF-8');
     assert.equal(code, 1, err);
-    assert.match(out, /^✗ .+。试了 \d+ 种故障组合后找到。不加任何故障就会出错。\n/);
+    assert.match(out, /^✗ .+。运行 \d+ 次后找到。不注入任何故障也会出错。\n/);
     assert.match(out, /\n {4}--seed 7\n {4}\/.+\.jsonl\n$/);
   });
 
-  it('finds nothing in a right lock, and says how much of it was tried', async () => {
+  it('finds no failure in a correct lock and reports the coverage', async () => {
     const { code, out, err } = await dlab(
       ...(['C', 'break', 'redis-lock', '--client', solution, '--seconds', '3', '--runtime', 'processes'] as const),
     );
     assert.equal(code, 0, err);
-    assert.match(
-      out,
-      /^\? Nothing broke it so far: \d+ of \d+ trials at 6 places between two commands were over after/,
-    );
-    assert.match(out, /\n {4}A release, before EVAL: .*dies.*\n {4}--seed \d+\n$/s);
+    assert.match(out, /^\? No failure found so far: ran \d+ of \d+ fault cases at 6 injection points in \d+ s/);
+    assert.match(out, /\n {4}A release, before EVAL: .*crashes.*\n {4}--seed \d+\n$/s);
   });
 
-  /** The exit code of `run --places`, and its lines of JSON. */
-  async function played(scene: string, client: string): Promise<[number | null, ...Record<string, unknown>[]]> {
+  /** Returns the exit code of `run --places`, followed by its JSON records. */
+  async function runWithSearch(scene: string, client: string): Promise<[number | null, ...Record<string, unknown>[]]> {
     const flags = ['--scene', scene, '--client', client, '--places', '--json', '--runtime', 'processes'];
     const { code, out } = await dlab('C', 'run', 'redis-lock', ...flags);
     const lines = out.trim().split('\n');
     return [code, ...lines.map((line) => JSON.parse(line))];
   }
 
-  it('goes on from scenes that hold to a search with run --places, and not from one that breaks', async () => {
+  it('starts a search with run --places only if the scenes pass', async () => {
     const file = join(folder, 'lonely.ts');
-    await writeFile(file, lonely);
-    const [code, held, searched] = await played('lost-reply', file);
-    assert.deepEqual([code, held?.verdict, searched?.found, searched?.verdict], [1, 'holds', true, 'violated']);
-    const [expected, ...lines] = await played('lost-reply', 'naive');
+    await writeFile(file, overwritingLock);
+    const [code, sceneResult, searched] = await runWithSearch('lost-reply', file);
+    assert.deepEqual([code, sceneResult?.verdict, searched?.found, searched?.verdict], [1, 'holds', true, 'violated']);
+    const [expected, ...lines] = await runWithSearch('lost-reply', 'naive');
     assert.deepEqual([expected, lines.map(({ verdict }) => verdict)], [0, ['violated']]);
   });
 
-  // The whole map is searched in `e2e/break.test.ts`, too.
-  itInFullSuite('tries every place with run --places, and tells which faults broke the code', async () => {
-    const [code, held, searched] = await played('one-at-a-time', 'naive');
-    assert.deepEqual([code, held?.verdict, searched?.found, searched?.client], [1, 'holds', true, 'naive']);
+  // `e2e/break.test.ts` also searches every injection point.
+  itInFullSuite('tests every injection point with run --places and reports the failing fault cases', async () => {
+    const [code, sceneResult, searched] = await runWithSearch('one-at-a-time', 'naive');
+    assert.deepEqual([code, sceneResult?.verdict, searched?.found, searched?.client], [1, 'holds', true, 'naive']);
     assert.match(JSON.stringify(searched?.places), /"outcome":"broke"/);
     await assertFound(JSON.stringify(searched));
   });
 
   for (const [what, args, message] of [
     ['no client', ['redis-lock'], /requires --client or --command/],
-    ['a missing file', ['redis-lock', '--client', './nowhere.ts'], /There is no file/],
+    ['a missing file', ['redis-lock', '--client', './nowhere.ts'], /The file .*nowhere\.ts does not exist/],
     ['an unknown lab', ['redis-luck', '--client', 'naive', '--runtime', 'processes'], /There is no lab 'redis-luck'/],
-    ['no time', ['redis-lock', '--client', 'naive', '--seconds', '0'], /--seconds\.\nUse an integer from 1 to 3600/],
-    ['a seed that is no number', ['redis-lock', '--client', 'naive', '--seed', 'x'], /--seed\.\nUse an integer/],
+    [
+      'a time limit of zero',
+      ['redis-lock', '--client', 'naive', '--seconds', '0'],
+      /--seconds\.\nUse an integer from 1 to 3600/,
+    ],
+    ['a non-numeric seed', ['redis-lock', '--client', 'naive', '--seed', 'x'], /--seed\.\nUse an integer/],
   ] as const) {
-    it(`wrong use: ${what}`, async () => {
+    it(`reports a usage error for ${what}`, async () => {
       const { code, out, err } = await dlab('C', 'break', ...args);
       assert.deepEqual([code, out], [2, ''], err);
       assert.match(err, message);
@@ -145,7 +146,7 @@ describe('dlab break', function () {
   }
 });
 
-describe('a search over the lab process', function () {
+describe('a search through the lab process', function () {
   this.timeout(120_000);
   let lab: LabProcess;
 
@@ -162,28 +163,28 @@ describe('a search over the lab process', function () {
 
   afterEach(() => lab.dispose());
 
-  it('answers with what was found, and tells of its progress until then', async () => {
-    const told: [string, number | undefined][] = [];
-    const answer = await lab.request(
+  it('reports progress and then returns the result', async () => {
+    const progress: [string, number | undefined][] = [];
+    const response = await lab.request(
       { method: 'search', client: mine, mine: solution, seconds: 3, seed: 4 },
-      { progress: ({ en }, fraction) => told.push([en, fraction]) },
+      { progress: ({ en }, fraction) => progress.push([en, fraction]) },
     );
-    const result = readSearchResult(answer);
-    assert.deepEqual([result.found, result.seed, result.tries], [false, 4, told.length]);
-    assert.equal(told[0]?.[0], '0 schedules tried, none broke it. Now: No fault at all.');
-    assert.ok(told.every(([, fraction]) => fraction !== undefined && fraction >= 0 && fraction <= 1));
+    const result = readSearchResult(response);
+    assert.deepEqual([result.found, result.seed, result.tries], [false, 4, progress.length]);
+    assert.equal(progress[0]?.[0], 'No failure after 0 runs. Testing: Run without faults.');
+    assert.ok(progress.every(([, fraction]) => fraction !== undefined && fraction >= 0 && fraction <= 1));
   });
 
-  it('can be cancelled, and leaves no client', async () => {
+  it('stops all clients when it is canceled', async () => {
     const cancel = new AbortController();
     const clients = () => treeOf(process.pid).filter(({ command }) => command.includes(clientEntry));
     const request = { method: 'search', client: 'reference', seconds: 60 } as const;
     const searching = lab.request(request, { signal: cancel.signal });
     searching.catch(() => {});
-    await untilNone('no client is at work', 10_000, () => (clients().length >= 3 ? [] : ['fewer than three']));
-    const atWork = clients();
+    await untilNone('the clients have not started', 10_000, () => (clients().length >= 3 ? [] : ['fewer than three']));
+    const activeClients = clients();
     cancel.abort();
     await assert.rejects(searching, (error: HumanError) => error.code === 'cancelled');
-    assert.deepEqual(stillRunning(atWork), []);
+    assert.deepEqual(stillRunning(activeClients), []);
   });
 });

@@ -24,7 +24,7 @@ try:
 except OSError:
     pass
 `;
-/** A lock that ignores SIGHUP and the end of its input. One child has its own session, and one its own environment. */
+/** A lock that ignores SIGHUP and EOF. It starts one child in a new session and another with an empty environment. */
 const stubbornLock = `
 import json, os, signal, subprocess, sys, time, uuid, redis
 signal.signal(signal.SIGHUP, signal.SIG_IGN)
@@ -90,7 +90,7 @@ describe('cleanup after dlab ends abruptly', function () {
   }
 
   function start(command: readonly string[]): ChildProcess {
-    // With a cache of its own, no other test removes these leftovers.
+    // A separate cache prevents other tests from cleaning up these leftovers.
     const env = { ...process.env, DISTRIBUTED_LAB_CACHE: join(folder, 'cache'), TMPDIR: join(folder, 'tmp') };
     return spawn(command[0] ?? '', command.slice(1), { cwd: folder, env, stdio: ['ignore', 'pipe', 'ignore'] });
   }
@@ -116,7 +116,7 @@ describe('cleanup after dlab ends abruptly', function () {
   }
 
   async function assertNothingLeft(): Promise<void> {
-    await untilNone('processes are left', 40_000, remaining);
+    await untilNone('processes are still running', 40_000, remaining);
     const folders = readdirSync(join(folder, 'tmp')).filter((name) => name.startsWith('distributed-lab-'));
     assert.deepEqual(folders, []);
   }
@@ -129,33 +129,33 @@ describe('cleanup after dlab ends abruptly', function () {
     await assertNothingLeft();
   }
 
-  it('leaves nothing when the terminal closes during dlab break', () =>
+  it('cleans up when the terminal closes during dlab break', () =>
     closeTerminal(search, ({ command }) => command === '/bin/sleep 300'));
 
-  itInFullSuite('leaves nothing when the terminal closes during dlab break, while a program is frozen', () =>
+  itInFullSuite('cleans up when the terminal closes during dlab break while a program is frozen', () =>
     closeTerminal(search, isFrozenProgram),
   );
 
-  it('leaves nothing when the terminal closes during dlab up with a command', () =>
+  it('cleans up when the terminal closes during dlab up with a command', () =>
     closeTerminal(['up', 'redis', ...local, '--', '/bin/sleep', '300'], ({ command }) => command === '/bin/sleep 300'));
 
-  it('leaves nothing when the terminal closes during dlab run, while a program is frozen', () =>
+  it('cleans up when the terminal closes during dlab run while a program is frozen', () =>
     closeTerminal(freezingRun, isFrozenProgram));
 
-  itInFullSuite('leaves nothing when the terminal closes during dlab verify', () =>
+  itInFullSuite('cleans up when the terminal closes during dlab verify', () =>
     closeTerminal(['verify', 'redis-lock', ...local], isClient),
   );
 
-  itInFullSuite('leaves nothing when the terminal closes during a search with ZooKeeper and Postgres', () =>
+  itInFullSuite('cleans up when the terminal closes during a search with ZooKeeper and Postgres', () =>
     closeTerminal(['break', 'zk-session-pause', '--client', 'reference', ...local], isClient),
   );
 
-  it('ends servers, programs and their children after SIGKILL, without another start', async () => {
+  it('stops servers, programs and their children after SIGKILL, without running dlab again', async () => {
     (await startUntil([...dlab, ...freezingRun], isFrozenProgram)).kill('SIGKILL');
     await assertNothingLeft();
   });
 
-  it('ends them at the next start if the watcher was killed too', async () => {
+  it('stops leftover processes at the next start if the watcher was also killed', async () => {
     const child = await startUntil([...dlab, ...freezingRun], isFrozenProgram);
     killWatcher();
     child.kill('SIGKILL');

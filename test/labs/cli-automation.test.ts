@@ -26,7 +26,7 @@ describe('dlab in scripts and CI', function () {
   this.timeout(400_000);
   let folder: string;
 
-  /** Once the output matches `interruptAt`, signals the whole process group, as Ctrl+C does. */
+  /** Runs dlab. When its output matches `interruptAt`, signals the whole process group, as Ctrl+C does. */
   async function dlab(
     line: string,
     {
@@ -64,7 +64,7 @@ describe('dlab in scripts and CI', function () {
   });
   afterEach(() => rm(folder, { recursive: true }));
 
-  it('prints its version, labs, diagnosis and help as JSON', async () => {
+  it('prints its version, labs, diagnostics and help as JSON', async () => {
     assert.deepEqual(await dlab('--version'), { code: 0, out: `${manifest.version}\n`, err: '' });
     assert.partialDeepStrictEqual(records((await dlab('list --json')).out)[0], {
       lab: 'redis-lock',
@@ -86,20 +86,20 @@ describe('dlab in scripts and CI', function () {
     assert.partialDeepStrictEqual(JSON.parse(err), { type: 'error', code: 'unknown-lab', exitCode: 2 });
   });
 
-  it('hides the password of a URL that an error quotes, whatever characters it has', async () => {
+  it("masks a URL's password in an error, even if it contains special characters", async () => {
     const { code, err } = await dlab('redis://:qq\\zz/qq@zz:qq\rzz@host');
     assert.equal(code, 2);
     assert.doesNotMatch(err, /qq|zz/);
   });
 
-  it('refuses a report path that is unusable or holds another file', async () => {
+  it('rejects a report path that is unusable or points to an unrelated file', async () => {
     for (const path of ['forge.ts', 'forge.ts/report.xml', '.']) {
       assert.partialDeepStrictEqual(await dlab(`run redis-lock ${reported} --junit ${path}`), { code: 2, out: '' });
     }
     assert.equal(await readFile(join(folder, 'forge.ts'), 'utf8'), forgingLock);
   });
 
-  it('refuses a folder as the client', async () => {
+  it('rejects a folder as the client', async () => {
     const { code, err } = await dlab(`run redis-lock --client ./ --json ${reported}`);
     assert.deepEqual([code, JSON.parse(err).code], [2, 'not-a-file']);
   });
@@ -147,7 +147,7 @@ describe('dlab in scripts and CI', function () {
     assert.deepEqual(await statuses(), ['error']);
   });
 
-  it('reports the verdict although its page cannot be written', async () => {
+  it('reports the verdict even if the HTML page cannot be written', async () => {
     const { code, out, err } = await dlab(
       `run redis-lock --client forge.ts --scene one-at-a-time --html forge.ts/run.html --json ${reported}`,
     );
@@ -175,20 +175,23 @@ describe('dlab in scripts and CI', function () {
     assert.deepEqual([code, await statuses()], [0, ['passed', 'passed']], out);
   });
 
-  itInFullSuite('passes the seed to the searches of verify, and fails unfinished ones on request', async () => {
-    await writeLab(folder, 'my-lock', await fixtureFile());
-    const { code, out } = await dlab(`verify my-lock --seconds 1 --seed 7 --require-complete --json ${reported}`);
-    const claims = records(out);
-    assert.partialDeepStrictEqual(claims, [{ claim: 'places', proven: true, complete: false, seed: 7 }]);
-    assert.deepEqual(
-      [code, await statuses()],
-      [1, claims.map(({ claim }) => (claim === 'places' ? 'failure' : 'passed'))],
-    );
-  });
+  itInFullSuite(
+    'passes the seed to the searches in dlab verify, and fails unfinished searches with --require-complete',
+    async () => {
+      await writeLab(folder, 'my-lock', await fixtureFile());
+      const { code, out } = await dlab(`verify my-lock --seconds 1 --seed 7 --require-complete --json ${reported}`);
+      const claims = records(out);
+      assert.partialDeepStrictEqual(claims, [{ claim: 'places', proven: true, complete: false, seed: 7 }]);
+      assert.deepEqual(
+        [code, await statuses()],
+        [1, claims.map(({ claim }) => (claim === 'places' ? 'failure' : 'passed'))],
+      );
+    },
+  );
 
   it('prints the seed and the results so far after Ctrl+C', async () => {
     const { code, out } = await dlab(`break redis-lock --client reference --seed 7 --seconds 300 ${reported}`, {
-      interruptAt: /^[1-9]\d* schedules? tried/m,
+      interruptAt: /^No failure after [1-9]\d* runs?/m,
     });
     assert.match(out, /^\? .*\n.*interrupted.*\n(.*\n)* {4}--seed 7\n$/);
     assert.deepEqual([code, await statuses()], [130, ['skipped', 'error']]);
@@ -197,7 +200,7 @@ describe('dlab in scripts and CI', function () {
   itInFullSuite('keeps a failure that was found before Ctrl+C', async () => {
     const { code, out } = await dlab(
       `break redis-lock --client naive --seed 1 --seconds 300 --json --progress ${reported}`,
-      { interruptAt: /"(?:[2-9]\d schedules tried|It broke)/ },
+      { interruptAt: /"(?:No failure after [2-9]\d runs|Found a failure)/ },
     );
     const { found, interrupted, history } = JSON.parse(out);
     assert.deepEqual([code, found, interrupted, await statuses()], [130, true, true, ['failure', 'error']]);
@@ -206,7 +209,7 @@ describe('dlab in scripts and CI', function () {
 
   for (const [test, signal, exitCode, interruptAt] of [
     [it, 'SIGTERM', 143, /"scene":/],
-    [itInFullSuite, 'SIGINT', 130, /schedules? tried/],
+    [itInFullSuite, 'SIGINT', 130, /No failure after \d+ runs?/],
   ] as const) {
     test(`stops verify on ${signal} without reporting unfinished checks as failures`, async () => {
       await writeLab(folder, 'my-lock', await fixtureFile());

@@ -25,7 +25,7 @@ describe('dlab exercise', function () {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it('puts the exercise here, says how to run it, and that does', () => {
+  it('creates the exercise in the current folder and prints a working command to run it', () => {
     const { code, out, err } = dlab(['exercise', 'redis-lock']);
     assert.deepEqual([code, err], [0, '']);
     const file = join('.distributed-lab', 'redis-lock.ts');
@@ -36,7 +36,7 @@ describe('dlab exercise', function () {
     assert.match(ran.out, /^✓ one-at-a-time/);
   });
 
-  it('leaves a file that is there as it is, in the language of the terminal', () => {
+  it("keeps an existing file and reports that in the terminal's language", () => {
     dlab(['exercise', 'redis-lock']);
     const file = join(folder, '.distributed-lab', 'redis-lock.ts');
     writeFileSync(file, '// mine\n');
@@ -46,7 +46,7 @@ describe('dlab exercise', function () {
     assert.equal(readFileSync(file, 'utf8'), '// mine\n');
   });
 
-  it('writes the task in the language of the terminal, over the same code', () => {
+  it("writes the task in the terminal's language without changing the code", () => {
     assert.equal(dlab(['exercise', 'redis-lock'], 'zh_CN.UTF-8').code, 0);
     const file = readFileSync(join(folder, '.distributed-lab', 'redis-lock.ts'), 'utf8');
     assert.match(file, /^\/\/ 在一台 Redis 上写一把锁/m);
@@ -54,7 +54,7 @@ describe('dlab exercise', function () {
     assert.match(file, /^const lock: LockFactory/m);
   });
 
-  it('refuses a link out of the folder, an unknown lab and no lab', () => {
+  it('rejects a missing lab argument, an unknown lab and a symbolic link that points outside the workspace', () => {
     assert.match(dlab(['exercise']).err, /Missing argument <lab>/);
     const unknown = dlab(['exercise', 'redis-luck']);
     assert.equal(unknown.code, 2);
@@ -62,6 +62,6 @@ describe('dlab exercise', function () {
     symlinkSync(tmpdir(), join(folder, '.distributed-lab'));
     const { code, out, err } = dlab(['exercise', 'redis-lock']);
     assert.deepEqual([code, out], [2, '']);
-    assert.match(err, /is a link that leads out of the workspace/);
+    assert.match(err, /is a symbolic link that points outside the workspace/);
   });
 });

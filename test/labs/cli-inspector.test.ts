@@ -1,4 +1,4 @@
-/** `dlab up` and `dlab inspect`, as built. DLAB_TEST_NODE selects another Node executable. */
+/** Tests `dlab up` and `dlab inspect` in the built CLI. DLAB_TEST_NODE selects another Node executable. */
 import assert from 'node:assert/strict';
 import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,7 +14,7 @@ const entry = join(import.meta.dirname, '../../bin/dlab.mjs');
 const node = process.env['DLAB_TEST_NODE'] ?? process.execPath;
 const up = ['up', 'redis', '--runtime', 'processes'];
 
-/** Holds one lock briefly, and exits immediately after taking another without an expiry in line 5. */
+/** Holds one lock briefly, acquires another without an expiration on line 5, and exits immediately. */
 const program = `const Redis = require(${JSON.stringify(join(import.meta.dirname, '../../node_modules/ioredis'))});
 const redis = new Redis(process.env.REDIS_URL);
 (async () => {
@@ -173,7 +173,7 @@ describe('dlab up and dlab inspect', function () {
     for (const { out, err } of [single, live, denied]) assert.ok(!(out + err).includes(password));
   });
 
-  it('exits with 2 for wrong use, without echoing a password', async () => {
+  it('exits with 2 on a usage error, without echoing a password', async () => {
     const url = 'redis://user:hunter2@127.0.0.1:port';
     const cases = [
       [url],

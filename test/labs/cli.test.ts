@@ -6,13 +6,13 @@ import { join } from 'node:path';
 
 const entry = join(import.meta.dirname, '../../bin/dlab.mjs');
 
-interface Ended {
+interface CliResult {
   readonly code: number | null;
   readonly out: string;
   readonly err: string;
 }
 
-function dlab(...args: string[]): Promise<Ended> {
+function dlab(...args: string[]): Promise<CliResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(process.execPath, [entry, ...args], { env: { ...process.env, LC_ALL: 'C' } });
     let [out, err] = ['', ''];
@@ -27,7 +27,7 @@ function dlab(...args: string[]): Promise<Ended> {
   });
 }
 
-/** A lock that deletes whatever is there; the DEL is in line 10. */
+/** A lock that deletes the key without checking its owner. The DEL is on line 10. */
 const naive = `import type { LockFactory } from 'distributed-lab';
 
 const lock: LockFactory = ({ redis, name, pause }) => ({
@@ -59,10 +59,10 @@ describe('dlab', function () {
     const { code, out } = await dlab('list');
     assert.equal(code, 0);
     assert.match(out, /^redis-lock {2}Redis lock \(redis\)$/m);
-    assert.match(out, /^ {2}wrong-release {2}The wrong release$/m);
+    assert.match(out, /^ {2}wrong-release {2}Releasing another client's lock$/m);
   });
 
-  it('helps whoever asks for it, with a command or without', async () => {
+  it('prints help with or without a command', async () => {
     for (const args of [['--help'], ['run', '--help'], ['break', 'redis-lock', '-h']]) {
       const { code, out, err } = await dlab(...args);
       assert.deepEqual([code, err], [0, ''], args.join(' '));
@@ -70,7 +70,7 @@ describe('dlab', function () {
     }
   });
 
-  it('prints what is asked in an interview, as a page and as data, in the language that is named', async () => {
+  it('prints the interview questions as Markdown or JSON in the requested language', async () => {
     const page = await dlab('questions', '--locale', 'zh-cn');
     assert.equal(page.code, 0);
     assert.match(page.out, /^# 面试题$/m);
@@ -87,7 +87,7 @@ describe('dlab', function () {
     assert.match(unknown.err, /There is no lab 'redis-luck'/);
   });
 
-  it('takes it calmly when nobody reads on', async () => {
+  it('exits cleanly when stdout is closed', async () => {
     const child = spawn(process.execPath, [entry, 'list'], { stdio: ['ignore', 'pipe', 'pipe'] });
     child.stdout.destroy();
     let err = '';
@@ -98,14 +98,14 @@ describe('dlab', function () {
     assert.deepEqual([code, err], [0, '']);
   });
 
-  it('speaks Chinese where the terminal does', async () => {
+  it("prints Chinese when the terminal's locale is Chinese", async () => {
     const child = spawn(process.execPath, [entry, 'list'], { env: { ...process.env, LC_ALL: 'zh_CN.UTF-8' } });
     let out = '';
     for await (const chunk of child.stdout) out += chunk;
     assert.match(out, /误删别人的锁/);
   });
 
-  it('runs a file of one’s own, says which of its lines did it, and writes a page of it', async () => {
+  it("runs a user's file, reports the lines that caused the violation and writes an HTML page", async () => {
     const file = join(folder, 'lock.ts');
     const page = join(folder, 'run.html');
     await writeFile(file, naive);
@@ -120,13 +120,13 @@ describe('dlab', function () {
     assert.deepEqual([again.code, again.out.split('\n')[1]], [1, out.split('\n')[1]]);
   });
 
-  it('writes a page of one run only', async () => {
+  it('rejects --html for more than one run', async () => {
     const { code, err } = await dlab('run', 'redis-lock', '--html', join(folder, 'all.html'));
     assert.equal(code, 2);
-    assert.match(err, /^A page shows one run: name the scene and the client/);
+    assert.match(err, /^--html can save only one run\. Select it with --scene and --client/);
   });
 
-  it('is content with a file of one’s own that is right, and lets it import a package of its workspace', async () => {
+  it('passes a correct file that imports a package from its workspace', async () => {
     const solution = await readFile(join(import.meta.dirname, '../../src/labs/redis-lock/solution.ts'), 'utf8');
     const file = join(folder, 'right.ts');
     await mkdir(join(folder, 'node_modules', 'tokens'), { recursive: true });
@@ -137,7 +137,7 @@ describe('dlab', function () {
       .replace("import { randomBytes } from 'node:crypto';", "import { token as makeToken } from 'tokens';")
       .replace("randomBytes(20).toString('hex')", 'makeToken()');
     assert.notEqual(imported, solution);
-    // As PowerShell saves it.
+    // PowerShell saves files as UTF-16 with a byte order mark.
     await writeFile(file, `\ufeff${imported}`, 'utf16le');
     const args = ['--scene', 'wrong-release', '--client', file, '--runtime', 'processes', '--json'];
     const { code, out } = await dlab('run', 'redis-lock', ...args);
@@ -145,7 +145,7 @@ describe('dlab', function () {
     assert.deepEqual([JSON.parse(out).verdict, JSON.parse(out).client], ['holds', file]);
   });
 
-  it('says what is wrong with a file that cannot be run', async () => {
+  it('explains why a file cannot run', async () => {
     const file = join(folder, 'broken.ts');
     await writeFile(file, `${naive}\nconst = 1;\n`);
     const args = ['--scene', 'crash', '--client', file, '--runtime', 'processes', '--json'];
@@ -155,10 +155,10 @@ describe('dlab', function () {
     assert.match(JSON.parse(out).sentence, /broken\.ts:17/);
     const missing = await dlab('run', 'redis-lock', '--client', join(folder, 'nowhere.ts'));
     assert.equal(missing.code, 2);
-    assert.match(missing.err, /There is no file/);
+    assert.match(missing.err, /The file .*nowhere\.ts does not exist/);
   });
 
-  it('runs scenes, a JSON line each, and its history can be checked again', async () => {
+  it('prints one line of JSON per run and saves a history that can be rechecked', async () => {
     const ran = await dlab('run', 'redis-lock', '--scene', 'wrong-release', '--runtime', 'processes', '--json');
     assert.equal(ran.code, 0, ran.err);
     const lines = ran.out
@@ -176,24 +176,24 @@ describe('dlab', function () {
       assert.ok(typeof sentence === 'string' && typeof duration === 'number' && duration > 0);
       const checked = await dlab('check', history as string);
       assert.equal(checked.code, 0, checked.err);
-      assert.ok(checked.out.includes(sentence), 'the same verdict from the file alone');
+      assert.ok(checked.out.includes(sentence), 'the saved history should give the same verdict');
     }
 
-    // The same history with its release taken for the reference's: not what the lab says of it.
+    // Attributing the naive client's history to the reference makes the violation unexpected.
     const text = await readFile(lines[0]?.['history'] as string, 'utf8');
     const forged = join(folder, 'forged.jsonl');
     await writeFile(forged, text.replace('"client":"naive"', '"client":"reference"'));
     assert.equal((await dlab('check', forged)).code, 1);
 
-    // Broken off, as where the run was killed: nobody is blamed for what is missing.
+    // A killed run leaves a truncated history. The missing events must not count as a violation.
     const right = await readFile(lines[1]?.['history'] as string, 'utf8');
     const killed = join(folder, 'killed.jsonl');
     await writeFile(killed, right.slice(0, right.length / 2));
     const unfinished = await dlab('check', killed);
     assert.deepEqual([unfinished.code, unfinished.err], [1, '']);
-    assert.match(unfinished.out, /^\? redis-lock .*\n.*killed before it was over/);
+    assert.match(unfinished.out, /^\? redis-lock .*\n.*killed before it finished/);
 
-    // And damaged: the place is named.
+    // The error for a damaged history includes the position.
     const damaged = join(folder, 'damaged.jsonl');
     await writeFile(damaged, text.replace('"type":"invoke"', '"type":"invkoe"'));
     const refused = await dlab('check', damaged);
@@ -202,7 +202,7 @@ describe('dlab', function () {
     assert.match(refused.err, /line 2\b.*column \d+|:2:\d+/);
   });
 
-  it('says the plain outcome to people', async () => {
+  it('prints a human-readable verdict by default', async () => {
     const { code, out } = await dlab(
       'run',
       'redis-lock',
@@ -238,7 +238,7 @@ describe('dlab', function () {
     ['a missing settings file', ['run', 'redis-lock', '--settings', '/nowhere.json'], /\/nowhere\.json/],
     ['a missing history', ['check', '/nowhere.jsonl'], /\/nowhere\.jsonl/],
   ] as const) {
-    it(`wrong use: ${what}`, async () => {
+    it(`reports a usage error for ${what}`, async () => {
       const { code, out, err } = await dlab(...args);
       assert.equal(code, 2, err);
       assert.equal(out, '');
@@ -251,10 +251,10 @@ describe('dlab', function () {
     await writeFile(file, JSON.stringify({ containers: { memory: 'much' } }));
     const { code, err } = await dlab('run', 'redis-lock', '--settings', file);
     assert.equal(code, 2);
-    assert.match(err, /distributedLab\.containers\.memory is "much", expected number/);
+    assert.match(err, /distributedLab\.containers\.memory is invalid: expected number, but got "much"/);
   });
 
-  it('has a doctor', async () => {
+  it('lists redis-server in dlab doctor', async () => {
     const { code, out } = await dlab('doctor');
     assert.equal(code, 0);
     assert.match(out, /redis-server/);

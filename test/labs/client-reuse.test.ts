@@ -1,4 +1,4 @@
-/** Processes that go from one unwatched run to the next: ours do, and a learner's within one search. */
+/** Background runs reuse processes that ran built-in code. A learner's processes are reused only within one search. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -16,37 +16,39 @@ import { narrowSearch, onlyAt } from '../support/narrow-search.ts';
 import { treeOf } from '../support/processes.ts';
 
 const never = new AbortController().signal;
-/** A process that has left a run may not be at rest yet when the next begins; it is by one of so many. */
+/** Maximum number of runs to wait for reuse, because a process may not be idle yet when the next run starts. */
 const runs = 8;
 
 const clients = (): number[] =>
   treeOf(process.pid).flatMap(({ pid, command }) => (command.includes(clientEntry) ? [pid] : []));
 
-describe('a client process between two runs', function () {
+describe('a client process between runs', function () {
   this.timeout(120_000);
   let session: LabSession | undefined;
   afterEach(() => session?.close());
 
-  /** Opens a lab whose first scene notes the client processes that there are. What it returns plays that, and resolves with them. */
-  async function opened(id: string): Promise<{ lab: Lab; run(whose: Omit<RunChoice, 'scene'>): Promise<number[]> }> {
+  /** Opens a lab. The returned `run` runs its first scene and returns the client PIDs at the start of the scene. */
+  async function openLab(id: string): Promise<{ lab: Lab; run(choice: Omit<RunChoice, 'scene'>): Promise<number[]> }> {
     const lab = labs.find((known) => known.id === id);
     const first = lab?.scenes[0];
     assert.ok(lab && first);
     let alive: number[] = [];
-    const noting: typeof first = {
+    const recordingScene: typeof first = {
       ...first,
       run(stage) {
         alive = clients();
         return first.run(stage);
       },
     };
-    const own = await testLabSession([{ ...lab, scenes: lab.scenes.with(0, noting) }], { runtime: 'processes' });
+    const own = await testLabSession([{ ...lab, scenes: lab.scenes.with(0, recordingScene) }], {
+      runtime: 'processes',
+    });
     session = own;
     await own.open(id, never, () => {});
     return {
       lab,
-      async run(whose) {
-        const { verdict } = await own.runInBackground({ scene: first.id, ...whose }, never);
+      async run(choice) {
+        const { verdict } = await own.runInBackground({ scene: first.id, ...choice }, never);
         assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
         return alive;
       },
@@ -54,8 +56,8 @@ describe('a client process between two runs', function () {
   }
 
   for (const id of ['redis-lock', 'saga', ...(isFullSuite ? ['zk-lock'] : [])]) {
-    it(`is used again where it has run only code of ours, and ends with the laboratory: ${id}`, async () => {
-      const { run: workload } = await opened(id);
+    it(`is reused if it ran only built-in code, and exits with the session: ${id}`, async () => {
+      const { run: workload } = await openLab(id);
       let known = await workload({ client: 'reference' });
       let isAnyNew = true;
       for (let run = 1; run < runs && isAnyNew; run++) {
@@ -69,15 +71,18 @@ describe('a client process between two runs', function () {
     });
   }
 
-  it('is gone where it has run a learner’s code, even one of our files', async () => {
-    const { lab, run } = await opened('redis-lock');
+  it("exits after running a learner's code, even if that code is a built-in file", async () => {
+    const { lab, run } = await openLab('redis-lock');
     assert.equal((await run({ client: mine, mine: join(labsFolder, lab.exercise.solution) })).length, 3);
     assert.deepEqual(clients(), []);
   });
 
-  /** Searches the solution of `redis-lock` with a check before each lock is made. Resolves with the processes started for each run. */
-  async function startsEach(check: string, ...trials: readonly PublishedCaseName[]): Promise<number> {
-    const lab = onlyAt(narrowSearch(redisLock, ...trials), { process: 'A' });
+  /**
+   * Searches the `redis-lock` solution, running `check` before each lock is created. Returns the average number of
+   * processes started per run.
+   */
+  async function startsPerRun(check: string, ...faultCases: readonly PublishedCaseName[]): Promise<number> {
+    const lab = onlyAt(narrowSearch(redisLock, ...faultCases), { process: 'A' });
     const { search } = lab;
     assert.ok(search);
     const seen = new Set<number>();
@@ -110,18 +115,18 @@ describe('a client process between two runs', function () {
     }
   }
 
-  it('goes on within a search of a learner’s file, with the right time again', async () => {
+  it("is reused within a search of a learner's file, with its clock restored", async () => {
     const check = `if (Math.abs(Date.now() - performance.timeOrigin - performance.now()) > 60_000) throw new Error('The clock is wrong.');`;
-    assert.ok((await startsEach(check, 'clock-ahead', 'clock-behind')) < 3);
+    assert.ok((await startsPerRun(check, 'clock-ahead', 'clock-behind')) < 3);
   });
 
-  it('has that file anew for each run, so that a death takes all that it has remembered', async () => {
-    const check = `if (locks++ > 0) throw new Error('It remembers another run.')`;
-    assert.ok((await startsEach(check, 'dies')) < 3);
+  it("reloads the learner's file for each run, so that a crash discards its module state", async () => {
+    const check = `if (locks++ > 0) throw new Error('State leaked from another run.')`;
+    assert.ok((await startsPerRun(check, 'dies')) < 3);
   });
 
-  it('is new for each run of a search where that file leaves something in it', async () => {
-    const check = `if (globalThis.loaded) throw new Error('It remembers another run.'); globalThis.loaded = true;`;
-    assert.ok((await startsEach(check, 'clock-ahead')) >= 3);
+  it("is replaced for each run of a search if the learner's file leaves global state behind", async () => {
+    const check = `if (globalThis.loaded) throw new Error('State leaked from another run.'); globalThis.loaded = true;`;
+    assert.ok((await startsPerRun(check, 'clock-ahead')) >= 3);
   });
 });

@@ -1,4 +1,4 @@
-/** A client whose clock is wrong: a lock that trusts it is broken by that alone. */
+/** Clock skew alone is enough to break a lock that relies on the client's clock. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -16,27 +16,27 @@ import { redisLockInfo } from '../support/panel-views.ts';
 
 const never = new AbortController().signal;
 const key = 'lock:order-42';
-/** Long enough for a machine that is busy with other things. */
+/** Lease duration in milliseconds, long enough for a busy machine. */
 const ttl = 20_000;
 
-/** B asks for the lock that A has, and A gives it back once B has been told that it is taken, or has got it. */
+/** Makes B request the lock while A holds it. A releases the lock only after B's first attempt has completed. */
 async function run(stage: Stage): Promise<void> {
   const [a, b] = [stage.client('A'), stage.client('B')];
   await a.invoke('acquire', key, ttl).ok();
-  const { promise: told, resolve } = Promise.withResolvers<void>();
+  const { promise: responded, resolve } = Promise.withResolvers<void>();
   stage.listen((event) => {
     if (event.type === 'ok' && event.process === 'B') resolve();
   });
-  const asking = b.invoke('acquire', key, ttl);
-  await Promise.race([told, asking.done]);
+  const acquiring = b.invoke('acquire', key, ttl);
+  await Promise.race([responded, acquiring.done]);
   const working = a.invoke('work', key, 300);
-  const late = asking.ok().then(() => b.invoke('work', key, 50).ok());
+  const late = acquiring.ok().then(() => b.invoke('work', key, 50).ok());
   await working.ok();
   await a.invoke('release', key).ok();
   await late;
 }
 
-const wrong = (kind: FaultKind, target: string): PlannedFault => ({
+const skew = (kind: FaultKind, target: string): PlannedFault => ({
   kind,
   target,
   from: { when: 'start', process: target, nth: 1 },
@@ -44,11 +44,11 @@ const wrong = (kind: FaultKind, target: string): PlannedFault => ({
 
 const schedules: Readonly<Record<string, readonly PlannedFault[]>> = {
   'right-clocks': [],
-  'a-behind': [wrong('clock-behind', 'A')],
-  'b-ahead': [wrong('clock-ahead', 'B')],
+  'a-behind': [skew('clock-behind', 'A')],
+  'b-ahead': [skew('clock-ahead', 'B')],
 };
 
-describe('a client whose clock is wrong', function () {
+describe('clock skew', function () {
   this.timeout(60_000);
   let session: LabSession;
   let folder: string;
@@ -82,7 +82,7 @@ describe('a client whose clock is wrong', function () {
     return seen;
   };
 
-  it('breaks a lock that keeps its end as a time of day', async () => {
+  it('breaks a lock that stores its expiration as a wall-clock time', async () => {
     assert.deepEqual(await outcomes(join(folder, 'clock.ts')), [
       'right-clocks: held-by-one',
       'a-behind: held-by-two',
@@ -90,7 +90,7 @@ describe('a client whose clock is wrong', function () {
     ]);
   });
 
-  it('does not break one that leaves the time to Redis', async () => {
+  it('does not break a lock that lets Redis expire the key', async () => {
     const solution = join(labsFolder, redisLock.exercise.solution);
     assert.deepEqual(await outcomes(solution), [
       'right-clocks: held-by-one',

@@ -1,4 +1,4 @@
-/** Everything that a release offered or stored keeps working. The snapshots come from test/compatibility/snapshot.ts. */
+/** Each release's public interface and stored files must keep working. test/compatibility/snapshot.ts records them. */
 import assert from 'node:assert/strict';
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** One process that is asked for several things at once has to keep them apart: the first run of a search asks it so. */
+/** A process must keep concurrent requests separate. The first run of a search tests this. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,10 +10,10 @@ import { testLabSession } from '../support/lab-session.ts';
 
 const never = new AbortController().signal;
 
-describe('a coordinator that keeps the order which it is at in a variable of its process', function () {
+describe('a coordinator that stores the current order in a module variable', function () {
   this.timeout(180_000);
 
-  it('breaks without any fault, where the solution holds', async () => {
+  it('fails without any faults, while the solution passes', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'dlab-twice-'));
     const [solution, mixed] = [join(labsFolder, 'saga', 'solution.ts'), join(folder, 'saga.ts')];
     const code = (await readFile(solution, 'utf8'))

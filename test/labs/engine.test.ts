@@ -12,7 +12,7 @@ import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
 
 const never = new AbortController().signal;
 
-/** The lab, with clients whose code cannot be run. */
+/** The Redis lock lab, with additional clients whose code cannot run. */
 const lab: Lab = {
   ...redisLock,
   clients: [
@@ -32,11 +32,11 @@ describe('a run', function () {
   let seq = -1;
   const watchers = new Set<(event: HistoryEvent) => void>();
 
-  function take(message: ViewMessage): void {
+  function applyMessage(message: ViewMessage): void {
     if (message.type === 'snapshot') {
       view = structuredClone(message.view);
     } else {
-      assert.equal(message.seq, seq + 1, 'no number is missing');
+      assert.equal(message.seq, seq + 1, 'sequence numbers should be consecutive');
       for (const change of structuredClone(message.changes)) view = applyChange(view, change);
       for (const change of message.changes) {
         if (change.type === 'events') for (const event of change.events) for (const watch of watchers) watch(event);
@@ -45,11 +45,11 @@ describe('a run', function () {
     seq = message.seq;
   }
 
-  /** Resolves at the next event that fits. */
-  function next(fits: (event: HistoryEvent) => boolean): Promise<HistoryEvent> {
+  /** Resolves with the next matching event. */
+  function next(matches: (event: HistoryEvent) => boolean): Promise<HistoryEvent> {
     return new Promise((resolve) => {
       const watch = (event: HistoryEvent): void => {
-        if (!fits(event)) return;
+        if (!matches(event)) return;
         watchers.delete(watch);
         resolve(event);
       };
@@ -61,7 +61,7 @@ describe('a run', function () {
     event.type === 'ok' && event.operation === 'acquire' && event.process === process;
 
   beforeEach(async () => {
-    session = await testLabSession([lab], { runtime: 'processes' }, take);
+    session = await testLabSession([lab], { runtime: 'processes' }, applyMessage);
     session.snapshot();
     await session.open(lab.id, never, () => {});
   });
@@ -69,10 +69,10 @@ describe('a run', function () {
   afterEach(async () => {
     const tree = treeOf(process.pid).filter(({ pid }) => pid !== process.pid);
     await session.close();
-    await untilNone('processes are left', 3000, () => stillRunning(tree));
+    await untilNone('processes are still running', 3000, () => stillRunning(tree));
   });
 
-  it('is seen as it happens: snapshot and batches make up the view, and end with the verdict', async () => {
+  it('streams its view as a snapshot followed by batches, ending with the verdict', async () => {
     const earlier = await session.run({ scene: 'one-at-a-time', client: 'reference' }, never);
     const { verdict } = await session.run({ scene: 'one-at-a-time', client: 'reference' }, never);
     const streamed = view;
@@ -90,7 +90,7 @@ describe('a run', function () {
     );
   });
 
-  it('blames the service when it is killed in mid-scene, and the lab can be opened again', async () => {
+  it('reports a server that is killed mid-scene, and allows the lab to be reopened', async () => {
     const running = session.run({ scene: 'wrong-release', client: 'reference' }, never);
     await next(acquired('A'));
     const server = treeOf(process.pid).find(({ command }) => command.includes('redis-server'));
@@ -111,7 +111,7 @@ describe('a run', function () {
     assert.equal(again.verdict.outcome, 'holds');
   });
 
-  it('can be stopped, and says so', async () => {
+  it('is reported as canceled when it is stopped', async () => {
     const running = session.run({ scene: 'crash', client: 'naive' }, never);
     await next(acquired('A'));
     await session.abort();
@@ -119,7 +119,7 @@ describe('a run', function () {
     assert.deepEqual([verdict.outcome, verdict.reason], ['aborted', 'cancelled']);
   });
 
-  it('takes faults of the learner, on record, and undoes them at its end', async () => {
+  it("records the learner's faults and heals them when it ends", async () => {
     const running = session.run({ scene: 'crash', client: 'reference' }, never);
     await next(acquired('A'));
     await session.fault('freeze', 'B', true);
@@ -133,7 +133,7 @@ describe('a run', function () {
     );
   });
 
-  it('asks a server that was started again what it holds', async () => {
+  it("reads a server's state again after a restart", async () => {
     const running = session.run({ scene: 'crash', client: 'reference' }, never);
     await next(acquired('A'));
     await session.fault('restart', 'redis', true);
@@ -145,7 +145,7 @@ describe('a run', function () {
     assert.ok(events.slice(restarted).some((event) => event.type === 'state' && event.value === null));
   });
 
-  it('ends the same when the learner kills a client that the scene needs', async () => {
+  it('aborts when the learner kills a client that the scene needs', async () => {
     const running = session.run({ scene: 'one-at-a-time', client: 'reference' }, never);
     const holder = (await next((event) => event.type === 'ok' && event.operation === 'acquire')) as { process: string };
     await session.fault('kill', holder.process, true);
@@ -154,7 +154,7 @@ describe('a run', function () {
     assert.ok(verdict.sentence.en.includes(holder.process), verdict.sentence.en);
   });
 
-  it('refuses a fault that makes no sense', async () => {
+  it('rejects a fault that does not apply to its target', async () => {
     const running = session.run({ scene: 'crash', client: 'reference' }, never);
     await next(acquired('A'));
     await assert.rejects(session.fault('cut', 'A', true), (error: HumanError) => error.code === 'no-such-fault');
@@ -163,20 +163,24 @@ describe('a run', function () {
 
   for (const [client, reason, message] of [
     ['throws', 'threw', /thrown while it loads/],
-    ['no-default', 'does-not-fit', /no default export/],
+    ['no-default', 'does-not-fit', /must have a function as its default export/],
     ['no-release', 'does-not-fit', /no method release/],
-    ['no-such-tool', 'does-not-fit', /hands out no 'zookeeper'\. There are: redis, masters, name, pause, refusal\./],
+    [
+      'no-such-tool',
+      'does-not-fit',
+      /does not provide 'zookeeper'\. Available tools: redis, masters, name, pause, refusal\./,
+    ],
     ['syntax-error', 'does-not-compile', /syntax-error\.ts:3: .*expected/i],
     ['missing', 'does-not-compile', /Cannot find module/],
   ] as const) {
-    it(`says why code cannot be run: ${client}`, async () => {
+    it(`explains why a client cannot run: ${client}`, async () => {
       const { verdict } = await session.run({ scene: 'crash', client }, never);
       assert.deepEqual([verdict.outcome, verdict.reason], ['aborted', reason]);
       assert.match(verdict.sentence.en, message);
     });
   }
 
-  it('ends the one under way when another begins', async () => {
+  it('aborts when another run starts', async () => {
     const first = session.run({ scene: 'crash', client: 'naive' }, never);
     await next(acquired('A'));
     const second = session.run({ scene: 'one-at-a-time', client: 'naive' }, never);
@@ -184,7 +188,7 @@ describe('a run', function () {
     assert.deepEqual(verdicts, ['aborted', 'holds']);
   });
 
-  it('leaves nothing in the servers that a reset does not take', async () => {
+  it('leaves no state behind after a reset', async () => {
     await session.run({ scene: 'one-at-a-time', client: 'naive' }, never);
     await session.reset();
     session.snapshot();
@@ -198,22 +202,22 @@ describe('a run', function () {
 describe('opening a lab', function () {
   this.timeout(60_000);
 
-  it('stops what it began when it is cancelled', async () => {
+  it('stops its servers when it is canceled', async () => {
     const session = await testLabSession([redisLock], { runtime: 'processes' });
     const cancel = new AbortController();
     const before = treeOf(process.pid).length;
     const opening = session.open('redis-lock', cancel.signal, () => cancel.abort(new Error('cancelled')));
     await assert.rejects(opening, /cancelled/);
-    await untilNone('servers are left', 3000, () => treeOf(process.pid).slice(before));
+    await untilNone('servers are still running', 3000, () => treeOf(process.pid).slice(before));
     await session.close();
   });
 
-  it('names a lab that is not there', async () => {
+  it('rejects an unknown lab and lists the available labs', async () => {
     const session = await testLabSession([redisLock], { runtime: 'processes' });
     await assert.rejects(
       session.open('redis-luck', never, () => {}),
       (error) =>
-        error instanceof HumanError && error.code === 'unknown-lab' && /There are: redis-lock/.test(error.message),
+        error instanceof HumanError && error.code === 'unknown-lab' && /Available labs: redis-lock/.test(error.message),
     );
   });
 });
@@ -221,7 +225,7 @@ describe('opening a lab', function () {
 describe('a server that is too old for a lab', function () {
   this.timeout(60_000);
 
-  it('is named before anything runs, with its version, the one that is needed, and where to get it', async () => {
+  it('is rejected before anything runs, with its version, the required version and a download link', async () => {
     const services = redisLock.services.map((service) => ({ ...service, version: '99.1' }));
     const session = await testLabSession([{ ...redisLock, services }], { runtime: 'processes' });
     try {
@@ -230,7 +234,7 @@ describe('a server that is too old for a lab', function () {
         {
           code: 'server-too-old',
           message:
-            /is redis \d+\.\d+\.\d+, and this lab needs 99\.1 or later\. Install a newer one from https:\/\/redis\.io/,
+            /is running redis \d+\.\d+\.\d+, but this lab needs 99\.1 or later\. Install a newer version from https:\/\/redis\.io/,
         },
       );
     } finally {

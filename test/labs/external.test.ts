@@ -41,7 +41,7 @@ describe('a lab on external servers', function () {
       .filter(({ state }) => state !== 'stopped')
       .map(({ id, state, runtime }) => `${id} ${state} ${runtime}`);
 
-  /** Runs a scene for its writes. A busy machine may leave it without a verdict. */
+  /** Runs a scene so that it writes data. The run may be inconclusive on a busy machine. */
   async function runToEnd(scene: string): Promise<void> {
     const { outcome, reason, sentence } = await run(scene);
     assert.ok(outcome === 'holds' || reason === 'starved', sentence.en);
@@ -84,7 +84,7 @@ describe('a lab on external servers', function () {
     const url = session.url('redis');
     session.configure({ ...settings(), runtime: 'processes', language: 'zh-cn' });
     await open('lease-pause');
-    assert.equal(session.url('redis'), url, 'unrelated settings restart nothing');
+    assert.equal(session.url('redis'), url, 'unrelated settings should not restart the server');
   });
 
   it('stops using a server as soon as the settings no longer name it', async () => {

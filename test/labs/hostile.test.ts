@@ -15,7 +15,7 @@ import { processes, type Running, untilNone } from '../support/processes.ts';
 const variable = 'DISTRIBUTED_LAB_HOSTILE';
 const never = new AbortController().signal;
 
-describe('a file that is up to no good', function () {
+describe('a misbehaving client file', function () {
   this.timeout(60_000);
   let folder: string;
   let session: LabSession;
@@ -24,7 +24,7 @@ describe('a file that is up to no good', function () {
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'distributed-lab-hostile-'));
     session = await testLabSession([redisLock], { runtime: 'processes' });
-    // Whatever a process starts has it, too.
+    // All descendant processes inherit this variable.
     process.env[variable] = folder;
     delay.enable();
   });
@@ -33,22 +33,22 @@ describe('a file that is up to no good', function () {
     delete process.env[variable];
     await session.close();
     await rm(folder, { recursive: true, force: true });
-    console.log(`      the lab process's own loop was late by ${Math.round(delay.max / 1e6)} ms at the most`);
+    console.log(`      maximum event loop delay in the lab process: ${Math.round(delay.max / 1e6)} ms`);
   });
 
-  /** All that was ever started from here and runs now, whatever its parent, beside the server. */
+  /** Returns the running processes that this test started, including orphans but excluding the Redis server. */
   const started = (): Running[] => {
-    const ours = processes().filter(
+    const descendants = processes().filter(
       ({ pid }) => pid !== process.pid && environmentOf(pid).includes(`${variable}=${folder}`),
     );
-    return ours.filter(({ command }) => !command.includes('redis-server'));
+    return descendants.filter(({ command }) => !command.includes('redis-server'));
   };
 
   for (const [i, { name, code, verdict, line, further, ...more }] of hostileFiles.entries()) {
     if (further && !isFullSuite) continue;
-    // Only a violation takes rivals; all else one client shows as well as three.
+    // Only a violation needs concurrent clients. One client is enough for the other verdicts.
     const { scene = isFullSuite || verdict === 'violated' ? 'one-at-a-time' : alone } = more;
-    it(`gets its due, and leaves nothing: ${name}`, async () => {
+    it(`gets the expected verdict and leaves no processes behind: ${name}`, async () => {
       const file = join(folder, `${i}.ts`);
       await writeFile(file, code);
       await session.open('redis-lock', never, () => {});
@@ -57,15 +57,15 @@ describe('a file that is up to no good', function () {
       const got = outcome === 'aborted' ? reason : outcome;
       assert.ok([verdict].flat().includes(got ?? ''), `${got}: ${sentence.en}`);
       if (line !== undefined) assert.deepEqual(result.verdict.line, { file, line });
-      await untilNone('processes of the file are left', 2000, started);
-      // That the next run is clean shows the next file, which gets its own due.
-      if (isFullSuite) await isClean();
+      await untilNone("the client's processes are still running", 2000, started);
+      // Outside the full suite, the next file's verdict shows that this run left nothing behind.
+      if (isFullSuite) await assertServersUsable();
     });
   }
 
-  it('leaves servers that others can use', isClean);
+  it('leaves the servers usable for later runs', assertServersUsable);
 
-  async function isClean(): Promise<void> {
+  async function assertServersUsable(): Promise<void> {
     await session.open('redis-lock', never, () => {});
     const { verdict } = await session.run({ scene: 'lost-reply', client: 'reference' }, never);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
@@ -76,7 +76,7 @@ function environmentOf(pid: number): string[] {
   try {
     return readFileSync(`/proc/${pid}/environ`, 'latin1').split('\0');
   } catch {
-    // It ended while we looked.
+    // The process exited after it was listed.
     return [];
   }
 }

@@ -1,4 +1,4 @@
-/** The package as npm installs it in an empty folder, run by whatever Node the machine has. */
+/** Installs the package with npm in an empty folder and runs it with the machine's own Node version. */
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { isFullSuite } from '../support/full-suite.ts';
 
 const minutes = 60_000;
 
-describe('the package that npm installs', function () {
+describe('the installed npm package', function () {
   this.timeout(10 * minutes);
 
   const place = processesRuntime();
@@ -29,14 +29,14 @@ describe('the package that npm installs', function () {
     await rm(base, { recursive: true, force: true });
   });
 
-  /** Runs a command as in a terminal that has never been in this checkout. */
+  /** Runs a command in a minimal environment, with this checkout removed from PATH. */
   function inFolder(cwd: string, command: string, ...args: string[]): Promise<string> {
     const path = (process.env.PATH ?? '').split(delimiter).filter((folder) => !folder.startsWith(root));
     const env = { PATH: path.join(delimiter), DISTRIBUTED_LAB_CACHE: join(base, 'cache'), LC_ALL: 'C' };
     return run(command, args, { cwd, env, limit: 8 * minutes });
   }
 
-  /** A repository with what lies in this checkout now. */
+  /** Creates a Git repository from the current working tree. */
   async function repository(): Promise<string> {
     const folder = join(base, 'repository');
     const files = await run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], { cwd: root });
@@ -62,7 +62,7 @@ describe('the package that npm installs', function () {
     return folder;
   }
 
-  /** Runs a lab there; compiles and runs code that uses the package. */
+  /** Runs a lab in the folder, then compiles and runs code that imports the package. */
   async function use(folder: string): Promise<void> {
     const wanted = ['--scene', 'one-at-a-time', '--client', 'reference', '--runtime', 'processes', '--json'];
     const result = JSON.parse(
@@ -96,16 +96,16 @@ describe('the package that npm installs', function () {
     });
   }
 
-  it('runs a lab and can be imported, from its tarball', async () => {
-    // What was built for these tests is packed: a build would take it away from those that run beside this one.
+  it('runs a lab and can be imported when installed from a tarball', async () => {
+    // Pack the existing build, because rebuilding would delete files that parallel tests are using.
     const pack = ['pack', '--silent', '--ignore-scripts', '--pack-destination', base];
     const tarball = (await run('npm', pack, { cwd: root })).trim();
     await use(await install('tarball', join(base, tarball)));
   });
 
-  // It is the same package, after a minute in which npm installs and builds all anew.
+  // Installing from Git produces the same package, but npm takes a minute to install dependencies and rebuild it.
   if (!isFullSuite) return;
-  it('runs a lab and can be imported, from a repository', async () => {
+  it('runs a lab and can be imported when installed from a Git repository', async () => {
     await use(await install('git', `git+file://${await repository()}`));
   });
 });

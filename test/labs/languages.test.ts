@@ -1,4 +1,4 @@
-/** The exercise in Go and in Java, as a new user gets it; and a program that is named by a command. */
+/** Tests the Go and Java exercises as a new user receives them, and programs that are started with --command. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
 
-const own = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
+const compareAndDelete = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
 
 describe('the exercise in another language', function () {
   this.timeout(600_000);
@@ -17,20 +17,24 @@ describe('the exercise in another language', function () {
   });
   after(() => rm(cwd, { recursive: true }));
 
-  /** All that it prints. */
-  const dlab = (...words: string[]): Promise<string> =>
+  /** Runs dlab and returns its stdout followed by its stderr. */
+  const dlab = (...args: string[]): Promise<string> =>
     new Promise((resolve) => {
-      const all = [join(root, 'bin', 'dlab.mjs'), '--locale', 'en', ...words];
+      const all = [join(root, 'bin', 'dlab.mjs'), '--locale', 'en', ...args];
       execFile(process.execPath, all, { cwd }, (_, out, errors) => resolve(out + errors));
     });
-  const run = (...whose: string[]): Promise<string> =>
-    dlab('run', 'redis-lock', '--scene', 'wrong-release', '--runtime', 'processes', '--json', ...whose);
+  const run = (...clientFlags: string[]): Promise<string> =>
+    dlab('run', 'redis-lock', '--scene', 'wrong-release', '--runtime', 'processes', '--json', ...clientFlags);
 
   for (const [language, wrong, right] of [
-    ['go', 'client.Del(ctx, key).Val() == 1', `client.Eval(ctx, "${own}", []string{key}, name).Val() == int64(1)`],
-    ['java', 'client.del(key) == 1', `client.eval("${own}", 1, key, name).equals(1L)`],
+    [
+      'go',
+      'client.Del(ctx, key).Val() == 1',
+      `client.Eval(ctx, "${compareAndDelete}", []string{key}, name).Val() == int64(1)`,
+    ],
+    ['java', 'client.del(key) == 1', `client.eval("${compareAndDelete}", 1, key, name).equals(1L)`],
   ] as const) {
-    it(`in ${language} breaks as it is given, holds when it is mended, and says which line does not compile`, async () => {
+    it(`${language}: fails initially, passes when fixed, and reports the line of a compile error`, async () => {
       await dlab('exercise', 'redis-lock', '--language', language);
       const file = join(cwd, '.distributed-lab', `redis-lock.${language}`);
       const given = await readFile(file, 'utf8');
@@ -43,12 +47,12 @@ describe('the exercise in another language', function () {
     });
   }
 
-  it('is run by a command, whose words may be in quotes', async () => {
+  it('runs with --command, which accepts quoted arguments', async () => {
     await dlab('exercise', 'redis-lock', '--language', 'python');
     const file = join(cwd, '.distributed-lab', 'redis-lock.py');
     assert.match(await run('--command', `/usr/bin/python3 -B "${file}"`), /"name":"held-by-two"/);
     assert.match(await run('--command', 'no-such-program'), /no-such-program, which is not on the PATH/);
-    assert.match(await run('--command', 'python3 "lock.py'), /each quote closed/);
+    assert.match(await run('--command', 'python3 "lock.py'), /no unmatched quotes/);
     assert.match(await run('--command', 'python3', '--client', 'naive'), /not both/);
   });
 });

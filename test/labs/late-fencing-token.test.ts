@@ -1,4 +1,4 @@
-/** A holder that stands still between its lock and its number: a store has to tell whose lock is the older one all the same. */
+/** The store must reject a stale write even if the holder paused between acquiring the lock and its fencing token. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -15,7 +15,7 @@ import { testLabSession } from '../support/lab-session.ts';
 import { codesOf } from '../support/recordings.ts';
 
 const never = new AbortController().signal;
-/** Length of the lease, ms. */
+/** Lease duration in milliseconds. */
 const ttl = 800;
 
 const [first, ...others] = redisFailover.scenes as [Scene, ...Scene[]];
@@ -37,7 +37,7 @@ const lateTurn: Scene = {
   },
 };
 
-describe('a holder that gets its number when its lease is over', function () {
+describe('a holder that gets its fencing token after its lease has expired', function () {
   this.timeout(60_000);
   let session: LabSession;
   let folder: string;
@@ -52,7 +52,7 @@ describe('a holder that gets its number when its lease is over', function () {
     await rm(folder, { recursive: true });
   });
 
-  it('writes nothing over a later holder’s write, with our solution and each right answer', async () => {
+  it("cannot overwrite a later holder's write in the solution or any correct sample solution", async () => {
     const right = codesOf(redisFailover).filter(({ kind }) => kind === 'right');
     const files = [join(labsFolder, redisFailover.exercise.solution), ...right.map(({ file }) => file)];
     const runs = files.map(async (file, i) => {

@@ -1,4 +1,4 @@
-/** The locks of libraries: fetched, built and played. Of npm's alone, which need nothing that is not here. */
+/** Downloads, builds and runs third-party locks. Only npm libraries are built, because they need no other toolchain. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,7 @@ import { testLabSession } from '../support/lab-session.ts';
 
 const never = new AbortController().signal;
 
-describe('the lock of a library', function () {
+describe('a third-party lock library', function () {
   this.timeout(120_000);
   const { PATH, DISTRIBUTED_LAB_CACHE } = process.env;
   let cache: string;
@@ -34,14 +34,14 @@ describe('the lock of a library', function () {
     return library;
   }
 
-  it('is fetched once, and is a client that holds', async () => {
-    const told: string[] = [];
+  it('is downloaded once and passes a scene', async () => {
+    const progress: string[] = [];
     const library = libraryNamed('redlock');
-    const file = await buildLibraryClient(library, ({ en }) => told.push(en), never);
-    assert.equal(told[0], 'Preparing redlock 4.2.0');
-    const before = told.length;
-    assert.equal(await buildLibraryClient(library, ({ en }) => told.push(en), never), file);
-    assert.equal(told.length, before, 'it was fetched again');
+    const file = await buildLibraryClient(library, ({ en }) => progress.push(en), never);
+    assert.equal(progress[0], 'Preparing redlock 4.2.0');
+    const before = progress.length;
+    assert.equal(await buildLibraryClient(library, ({ en }) => progress.push(en), never), file);
+    assert.equal(progress.length, before, 'the library was downloaded again');
     const session = await testLabSession([redisLock], { runtime: 'processes', historyFolder: cache });
     try {
       await session.open(redisLock.id, never, () => {});
@@ -55,7 +55,7 @@ describe('the lock of a library', function () {
     }
   });
 
-  it('says what is missing, and leaves nothing behind', async () => {
+  it('reports a missing build tool and leaves no files behind', async () => {
     process.env.PATH = cache;
     await assert.rejects(
       buildLibraryClient(libraryNamed('redsync'), () => {}, never),
@@ -67,7 +67,7 @@ describe('the lock of a library', function () {
     assert.deepEqual(await readdir(join(cache, 'libraries')), []);
   });
 
-  it('ends when it is interrupted, and leaves nothing behind', async () => {
+  it('stops building when interrupted and leaves no files behind', async () => {
     const interrupted = new AbortController();
     const reason = new Error('interrupted');
     const building = buildLibraryClient(libraryNamed('redlock'), () => interrupted.abort(reason), interrupted.signal);

@@ -1,4 +1,4 @@
-/** Learners' TypeScript on each supported Node version. The full suite runs it from the tarball and from the VSIX. */
+/** Runs a learner's TypeScript on each supported Node version. The full suite uses both the tarball and the VSIX. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -34,7 +34,7 @@ export default ({ redis, name }: { redis: Redis; name: string }) => new Lock(red
 const lineOf = (part: string): number => lock.split('\n').findIndex((line) => line.includes(part)) + 1;
 const utf16 = (source: string): Buffer => Buffer.from(`\ufeff${source.replaceAll('\n', '\r\n')}`, 'utf16le');
 
-/** Each unpacks the current build into a folder and returns the package's root. */
+/** Functions that unpack the current build into a folder and return the package's root. */
 const packages: Record<string, (folder: string) => Promise<string>> = {
   async tarball(folder) {
     const pack = ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder];
@@ -103,7 +103,7 @@ for (const [origin, unpack] of Object.entries(isFullSuite ? packages : { build: 
       for (const [problem, statement, message] of [
         ['a syntax error', 'const = 1;', 'does not compile'],
         ['an exception', "throw new Error('stop');", 'threw'],
-        ['an endless loop', 'for (;;) ttl++;', 'hangs'],
+        ['an infinite loop', 'for (;;) ttl++;', 'hung: its main thread was blocked'],
       ] as const) {
         itInFullSuite(`Node ${version} reports the line of ${problem}`, async () => {
           const output = await runScene('faulty.ts', lock.replace('// Extra statement', statement));

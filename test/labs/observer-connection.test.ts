@@ -18,10 +18,10 @@ import { itInFullSuite } from '../support/full-suite.ts';
 
 const never = new AbortController().signal;
 const observed = new Map<string, { readonly node: ServerNode; readonly link: Link }>();
-let lastLook: Promise<unknown> = Promise.resolve();
+let lastRead: Promise<unknown> = Promise.resolve();
 const linkOf = (id: string): Link => observed.get(id)?.link ?? assert.fail(id);
 
-/** Like rootless Podman, this runtime closes the observer's connections whenever a server's networks change. */
+/** Creates a runtime that, like rootless Podman, disconnects the observer whenever a server's networks change. */
 function disconnectingRuntime(): Runtime {
   const runtime = new ProcessRuntime();
   return {
@@ -32,9 +32,9 @@ function disconnectingRuntime(): Runtime {
       const link = await Link.open(id, () => node.endpoint);
       observed.set(id, { node, link });
       const { peers } = node;
-      // A container engine needs longer for the change than the observer needs for a read.
+      // Wait for the observer's read, because a real container engine takes longer than that to change networks.
       const sever = async (): Promise<void> => {
-        await lastLook;
+        await lastRead;
         link.sever();
       };
       const value = peers && { cut: () => peers.cut().then(sever), heal: () => peers.heal().then(sever) };
@@ -52,7 +52,7 @@ function observedThroughLink(kind: ServerKind): ServerAdmin {
       const observation = await service.observe({ ...endpoint, port: link.port }, ...rest);
       const look = (): Promise<void> => {
         const looking = observation.look();
-        lastLook = looking.catch(() => {});
+        lastRead = looking.catch(() => {});
         return looking;
       };
       return { look, close: () => observation.close() };
@@ -67,7 +67,7 @@ async function takeTurn(stage: Stage): Promise<void> {
   await client.invoke('release', order).ok();
 }
 
-/** The client is ready to take its turn long before the observer of the restarted server has subscribed. */
+/** A scene in which the client is ready to acquire the lock long before the restarted server's observer subscribes. */
 const slowObserver: Scene = {
   ...(redisFailover.scenes[0] as Scene),
   id: 'slow-observer',
@@ -81,7 +81,7 @@ const slowObserver: Scene = {
   },
 };
 
-/** A scene in which correct code takes its turn while the server's observer is disconnected. */
+/** Returns a scene in which correct code locks, writes and unlocks while the server's observer is disconnected. */
 function unobservedTurn(id: string, server: string, reconnects: boolean): Scene {
   const run = async (stage: Stage): Promise<void> => {
     linkOf(server).sever();
@@ -92,7 +92,7 @@ function unobservedTurn(id: string, server: string, reconnects: boolean): Scene 
   return { ...(redisFailover.scenes[0] as Scene), id, run };
 }
 
-/** A scene in which correct code reconnects and takes its turn after faults on the primary. */
+/** Returns a scene in which correct code reconnects, locks, writes and unlocks after faults on the primary. */
 function turnAfter(id: string, inject: (stage: Stage) => Promise<unknown>): Scene {
   const run = async (stage: Stage): Promise<void> => {
     await inject(stage);
@@ -165,7 +165,7 @@ describe('a run whose observer loses its connection', function () {
     assert.equal(outcome, 'holds', sentence.en);
   });
 
-  it('still finds the violation in wrong code', async () => {
+  it('still finds the violation in incorrect code', async () => {
     const { outcome, name, sentence } = await run('acknowledged', 'naive');
     assert.equal(outcome, 'violated', sentence.en);
     assert.notEqual(name, 'never-granted');

@@ -12,7 +12,7 @@ const read = (file: string) => readFileSync(join(root, file), 'utf8');
 describe('the VSIX and the tarball', function () {
   this.timeout(300_000);
 
-  it('both contain the licenses and the command line', async () => {
+  it('both contain the licenses and the CLI', async () => {
     const vsix = await listFiles({ cwd: root, packageManager: PackageManager.None });
     const pack = ['pack', '--dry-run', '--json', '--silent', '--ignore-scripts'];
     const [{ files }] = JSON.parse(await run('npm', pack, { cwd: root }));

@@ -1,4 +1,4 @@
-/** A process that was killed is started again: under its name, with nothing but what its database has kept. */
+/** A killed process restarts under the same name, with no state except what is in its database. */
 import assert from 'node:assert/strict';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { clientEntry } from '../../src/platform/package-paths.ts';
@@ -32,14 +32,14 @@ const bankAgain = sceneOf(
     assert.ok(await point.reached(moving));
     await stage.fault('kill', 'south');
     const { error = '' } = await moving.done;
-    assert.match(error, /south did not answer 'change'/);
-    // Where nobody listens, a call is not answered either.
-    assert.match((await stage.client('mover').ask('transfer', transfer('t-2')).done).error ?? '', /did not answer/);
+    assert.match(error, /south did not respond to 'change'/);
+    // A call to a process that is down also gets no response.
+    assert.match((await stage.client('mover').ask('transfer', transfer('t-2')).done).error ?? '', /did not respond/);
     await stage.heal('kill', 'south');
-    // At another port, behind the same link.
+    // The restarted process listens on a new port behind the same link.
     await stage.client('mover').ask('transfer', transfer('t-3')).ok();
     assert.equal((await stage.client('south').ask('balance', {}).ok()).value, 10_500);
-    // It can die again.
+    // The restarted process can be killed again.
     await stage.fault('kill', 'south');
     await stage.heal('kill', 'south');
     assert.equal((await stage.client('south').ask('balance', {}).ok()).value, 10_500);
@@ -47,29 +47,29 @@ const bankAgain = sceneOf(
   all,
 );
 
-/** Resolves when the bank is asked, in the scene that waits for the learner. */
-let asked = Promise.withResolvers<void>();
+/** Resolves when the `by-learner` scene has sent its request to the bank. */
+let requestSent = Promise.withResolvers<void>();
 
-/** Waits for the learner, who kills the bank and starts it again. */
+/** A scene that waits for the learner to kill and restart the bank. */
 const byLearner = sceneOf(
   'by-learner',
   async (stage) => {
-    const { promise: back, resolve } = Promise.withResolvers<void>();
+    const { promise: restarted, resolve } = Promise.withResolvers<void>();
     stage.listen((event) => {
       if (event.type === 'fault' && event.fault === 'kill' && event.phase === 'end') resolve();
     });
     const bank = stage.client('south');
     const waiting = bank.ask('wait', { ms: 60_000 });
-    asked.resolve();
+    requestSent.resolve();
     assert.equal((await waiting.done).type, 'info');
-    await back;
+    await restarted;
     await bank.ask('balance', {}).ok();
   },
   all,
 );
 
-/** What was done to a process and became of it; that a busy machine left it waiting is nobody's doing. */
-function lifeOf(process: string, events: readonly HistoryEvent[]): string[] {
+/** Returns a process's faults and lifecycle events, ignoring pauses caused by machine load. */
+function lifecycleOf(process: string, events: readonly HistoryEvent[]): string[] {
   return events.flatMap((event) => {
     if (event.type === 'life' && (event.phase === 'paused' || event.phase === 'resumed')) return [];
     if (event.type === 'life' && event.of === process) return [event.phase];
@@ -77,7 +77,7 @@ function lifeOf(process: string, events: readonly HistoryEvent[]): string[] {
   });
 }
 
-describe('a process that was killed', function () {
+describe('a killed process', function () {
   this.timeout(60_000);
   let session: LabSession;
   const never = new AbortController().signal;
@@ -87,52 +87,48 @@ describe('a process that was killed', function () {
   });
   after(() => session.close());
   beforeEach(() => {
-    asked = Promise.withResolvers<void>();
+    requestSent = Promise.withResolvers<void>();
   });
 
-  it('is started again by its scene, and goes on under its name', async () => {
+  it('is restarted by the scene and keeps its name', async () => {
     const { verdict, events, header } = await played(session, moverAgain);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     assert.deepEqual(header.parts, { north: 'bank', south: 'bank', mover: 'mover' });
     const life = ['begin stop', 'begin kill', 'exit', 'end stop', 'ready', 'end kill'];
-    assert.deepEqual(lifeOf('mover', events), life);
-    // What it sends has numbers that nothing had before.
+    assert.deepEqual(lifecycleOf('mover', events), life);
+    // Operation IDs stay unique after the restart.
     const begun = events.flatMap((event) => (event.type === 'invoke' ? [event.op] : []));
     assert.equal(new Set(begun).size, begun.length);
     const booked = events.filter((event) => event.type === 'state' && event.key.startsWith('change/'));
-    const places = booked.map((event) => (event.type === 'state' ? `${event.service} ${event.key}` : ''));
-    assert.deepEqual([...new Set(places)].sort(), [
-      'north-db change/t-1',
-      'north-db change/t-2',
-      'south-db change/t-2',
-    ]);
+    const rows = booked.map((event) => (event.type === 'state' ? `${event.service} ${event.key}` : ''));
+    assert.deepEqual([...new Set(rows)].sort(), ['north-db change/t-1', 'north-db change/t-2', 'south-db change/t-2']);
   });
 
-  it('is called at its new place, over the same link', async () => {
+  it('is reachable on its new port through the same link', async () => {
     const { verdict } = await played(session, bankAgain);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
   });
 
-  it('is started again by the learner', async () => {
+  it('can be restarted by the learner', async () => {
     const running = session.run({ scene: byLearner.id, client: 'naive' }, never);
-    await asked.promise;
+    await requestSent.promise;
     await session.fault('kill', 'south', true);
     await session.fault('kill', 'south', false);
     const { verdict } = await running;
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
   });
 
-  it('stays dead when the run ends first', async () => {
+  it('stays down if the run ends before the restart completes', async () => {
     const running = session.run({ scene: byLearner.id, client: 'naive' }, never);
-    await asked.promise;
+    await requestSent.promise;
     await session.fault('kill', 'south', true);
-    const back = session.fault('kill', 'south', false);
+    const restarted = session.fault('kill', 'south', false);
     await Promise.all([
       session.abort(),
-      assert.rejects(back, (error) => error instanceof HumanError && error.code === 'cancelled'),
+      assert.rejects(restarted, (error) => error instanceof HumanError && error.code === 'cancelled'),
     ]);
     assert.equal((await running).verdict.reason, 'cancelled');
-    await untilNone('clients are left', 3000, () =>
+    await untilNone('clients are still running', 3000, () =>
       treeOf(process.pid).filter(({ command }) => command.includes(clientEntry)),
     );
   });

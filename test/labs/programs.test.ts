@@ -1,4 +1,4 @@
-/** A lock in another language, played and judged as ours are: the program that docs/programs.md shows. */
+/** Runs and checks the Python lock from docs/programs.md in the same way as a built-in client. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -16,7 +16,7 @@ import { starter, withDebiansPython } from '../support/starters.ts';
 const never = new AbortController().signal;
 const page = join(import.meta.dirname, '../../docs/programs.md');
 
-describe('a lock that is a program', function () {
+describe('a lock implemented as a standalone program', function () {
   this.timeout(480_000);
   let session: LabSession;
   let folder: string;
@@ -44,27 +44,27 @@ describe('a lock that is a program', function () {
   }
 
   for (const { id } of redisLock.scenes) {
-    it(`holds where it is right: ${id}`, async () => {
+    it(`passes when it is correct: ${id}`, async () => {
       const verdict = await run(id, right);
       assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     });
   }
 
-  it('begins as an exercise that does not hold', async () => {
+  it('has starter code that fails a scene', async () => {
     const given = starter(redisLock.id, '.py');
     assert.equal((await run('one-at-a-time', given)).outcome, 'holds');
     assert.equal((await run('wrong-release', given)).outcome, 'violated');
   });
 
-  it('is told which of its commands did the damage', async () => {
+  it('gets a verdict that names the command that caused the violation', async () => {
     const wrong = right.replace('client.eval(release_own, 1, key, token)', 'client.delete(key)');
     assert.notEqual(wrong, right);
     const verdict = await run('wrong-release', wrong);
     assert.equal(verdict.outcome, 'violated', verdict.sentence.en);
-    assert.match(verdict.cause?.en ?? '', /^A's DEL at .* removed B's lock/);
+    assert.match(verdict.cause?.en ?? '', /^A's DEL at .* deleted B's lock/);
   });
 
-  it('is searched at every place between two of its commands', async () => {
+  it('is searched at every injection point', async () => {
     const file = join(folder, 'forgetful.py');
     await writeFile(file, right.replace(' or client.get(key) == token', ''));
     const found = await session.search(
@@ -73,32 +73,35 @@ describe('a lock that is a program', function () {
       never,
       () => {},
     );
-    assert.ok(found.found, `${found.tries} tries`);
+    assert.ok(found.found, `no failure in ${found.tries} runs`);
     const places = found.places ?? [];
     const afterSet = places.filter(
       ({ during, side, command }) => `${during} ${side} ${command}` === 'acquire after SET',
     );
     const broke = afterSet.flatMap(({ trials }) => trials.filter(({ outcome }) => outcome === 'broke'));
     assert.ok(broke.length > 0, JSON.stringify(places));
-    // Nobody sets the clock of a program, so nothing is said of it.
+    // Clock skew cannot be injected into a program, so the result has no clock fault cases.
     assert.ok(places.every(({ trials }) => trials.every(({ name }) => !name.startsWith('clock'))));
   });
 
-  it('says why it cannot be played', async () => {
-    const told = async (code: string, name?: string): Promise<string> => {
+  it('gets an explanation when it cannot run', async () => {
+    const errorFor = async (code: string, name?: string): Promise<string> => {
       const verdict = await run(alone, code, name).catch((error: Error) => error);
       return verdict instanceof Error ? verdict.message : `${verdict.sentence.en} ${verdict.cause?.en}`;
     };
-    assert.match(await told('import no_such_thing\n'), /No module named 'no_such_thing'.* pip install no_such_thing/);
-    assert.match(await told('print("hello")\n'), /has ended/);
-    assert.match(await told(right.replace('"ttl"', '"tll"')), /KeyError: 'tll'/);
-    assert.match(await told('#!/bin/sh\n', 'lock'), /make it executable/);
-    assert.match(await told(right.replace('json.dumps(', 'str(')), /answered \{'id': 0.*no JSON/);
-    assert.match(await told(right.replace('"id": asked["id"], ', '')), /without "id"/);
-    assert.match(await told(right.replace('asked["id"]', '0')), /nothing with that id/);
-    assert.match(await told(right.replace('{"token": token}', '{"token": 7}')), /"token" is no string/);
-    assert.match(await told('while True: print("x" * 9999, end="")'), /more than 1 MB in one line/);
-    assert.match(await told('import sys\nall = b"x" * 700 * 2**20\nsys.stdin.read()'), /more than 640 MB/);
+    assert.match(
+      await errorFor('import no_such_thing\n'),
+      /No module named 'no_such_thing'.* pip install no_such_thing/,
+    );
+    assert.match(await errorFor('print("hello")\n'), /The program exited/);
+    assert.match(await errorFor(right.replace('"ttl"', '"tll"')), /KeyError: 'tll'/);
+    assert.match(await errorFor('#!/bin/sh\n', 'lock'), /not executable\. Run chmod \+x/);
+    assert.match(await errorFor(right.replace('json.dumps(', 'str(')), /responded with \{'id': 0.*not valid JSON/);
+    assert.match(await errorFor(right.replace('"id": asked["id"], ', '')), /is missing "id"/);
+    assert.match(await errorFor(right.replace('asked["id"]', '0')), /no pending request has that id/);
+    assert.match(await errorFor(right.replace('{"token": token}', '{"token": 7}')), /"token" must be of type string/);
+    assert.match(await errorFor('while True: print("x" * 9999, end="")'), /more than 1 MB on one line/);
+    assert.match(await errorFor('import sys\nall = b"x" * 700 * 2**20\nsys.stdin.read()'), /more than 640 MB/);
     assert.equal((await run(alone, 'while True: print("x" * 999)')).reason, 'flooded');
     assert.equal((await run(alone, right.replace('global token', 'time.sleep(99)'))).reason, 'hung');
   });

@@ -1,4 +1,4 @@
-/** Programs in labs of ZooKeeper, of a database and of several services: the exercises in Python, as given and mended. */
+/** Runs the Python exercises of a ZooKeeper lab, a database lab and a multi-service lab, before and after a fix. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -33,7 +33,7 @@ const cases = [
   {
     lab: 'saga',
     scene: 'late-refusal',
-    breaks: /half done/,
+    breaks: /only partially committed/,
     wrong: '!= "done":',
     right: `!= "done":
             call("account-service", "refund", order)
@@ -41,7 +41,7 @@ const cases = [
   },
 ];
 
-describe('an exercise in Python', function () {
+describe('a Python exercise', function () {
   this.timeout(180_000);
   withDebiansPython();
   let folder: string;
@@ -54,16 +54,16 @@ describe('an exercise in Python', function () {
   });
 
   for (const { lab, scene, breaks, wrong, right } of cases) {
-    it(`of ${lab} breaks as it is given, and holds when it is mended`, async () => {
-      const [given, mended] = [join(folder, 'given.py'), join(folder, `${lab}.py`)];
+    it(`${lab}: fails initially and passes when fixed`, async () => {
+      const [given, fixed] = [join(folder, 'given.py'), join(folder, `${lab}.py`)];
       await writeFile(given, starter(lab, '.py'));
-      await writeFile(mended, starter(lab, '.py').replace(wrong, right));
+      await writeFile(fixed, starter(lab, '.py').replace(wrong, right));
       const session = await testLabSession(labs, { runtime: 'processes', historyFolder: folder });
       try {
         await session.open(lab, never, () => {});
         const broken = await session.runInBackground({ scene, client: mine, mine: given }, never);
         assert.match(broken.verdict.sentence.en, breaks);
-        const { verdict } = await session.runInBackground({ scene, client: mine, mine: mended }, never);
+        const { verdict } = await session.runInBackground({ scene, client: mine, mine: fixed }, never);
         assert.equal(verdict.outcome, 'holds', `${verdict.sentence.en} ${verdict.cause?.en}`);
       } finally {
         await session.close();

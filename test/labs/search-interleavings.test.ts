@@ -1,4 +1,4 @@
-/** The orders of a search by themselves, on a real Redis: no place is struck, and nobody else is at work. */
+/** Runs only the interleaving phase of the search on a real Redis, with no faults or other workload. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
@@ -9,7 +9,7 @@ import { testLabSession } from '../support/lab-session.ts';
 
 const never = new AbortController().signal;
 
-async function searched(file: string): Promise<SearchResult> {
+async function searchFile(file: string): Promise<SearchResult> {
   assert.ok(redisLock.search);
   const nothingElse = { faults: [], scenarios: [], faultCases: { visited: [], each: [] }, run: async () => {} };
   const search = { ...redisLock.search, ...nothingElse };
@@ -26,23 +26,23 @@ async function searched(file: string): Promise<SearchResult> {
   }
 }
 
-describe('the commands of two clients in every order', function () {
+describe('the interleaving search with two clients', function () {
   this.timeout(400_000);
 
-  it('break a lock that looks before it sets, and say in which', async () => {
-    const result = await searched('answers/wrong/looks-then-sets.ts');
+  it('breaks a check-then-set lock and reports the interleaving', async () => {
+    const result = await searchFile('answers/wrong/looks-then-sets.ts');
     assert.ok(result.found);
     assert.equal(result.verdict.outcome, 'violated');
     assert.match(result.shrunk[0]?.en ?? '', /in this order: [AB] GET, [AB] GET, [AB] SET/);
   });
 
-  it('are not blamed where the code sends none', async () => {
-    const result = await searched('answers/wrong/memory-only.ts');
+  it('reports no interleaving if the code sends no commands', async () => {
+    const result = await searchFile('answers/wrong/memory-only.ts');
     assert.deepEqual(result.found && result.shrunk, []);
   });
 
-  it('do not break the solution', async () => {
-    const { found, orders } = await searched('solution.ts');
+  it('passes the solution', async () => {
+    const { found, orders } = await searchFile('solution.ts');
     assert.deepEqual([found, orders?.all, orders?.untried], [false, 10, 0]);
   });
 });

@@ -31,7 +31,7 @@ type Case = Selection & {
   readonly names: readonly string[];
 };
 
-/** The expected fields of a fault at an injection point, as a search result reports them. */
+/** Returns the expected fields of a fault at an injection point, as a search result reports them. */
 const at = (kind: string, point: Partial<InjectionPoint> = {}): object => ({ kind, from: { at: point } });
 
 const cases: readonly Case[] = [
@@ -63,7 +63,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-/** Further cases for the full test suite. */
+/** Additional cases for the full test suite. */
 const further: readonly Case[] = [
   {
     id: 'redis-lock',
@@ -498,7 +498,7 @@ function labOf(id: string): Lab {
   return lab;
 }
 
-async function searched(lab: Lab, answer: string): Promise<SearchResult> {
+async function searchSample(lab: Lab, answer: string): Promise<SearchResult> {
   const code = [...answersOf(lab), ...searchedAnswersOf(lab)].find((known) => known.id === answer);
   assert.ok(code);
   const folder = await mkdtemp(join(tmpdir(), 'dlab-situations-'));
@@ -526,7 +526,7 @@ describe('a targeted search', function () {
   for (const one of isFullSuite ? [...cases, ...further] : cases) {
     const { id, answer, names } = one;
     it(`detects ${answer} of ${id} and reports the cause`, async () => {
-      const result = await searched(restrict(labOf(id), one), answer);
+      const result = await searchSample(restrict(labOf(id), one), answer);
       assert.ok(result.found);
       assert.ok(names.includes(result.verdict.name ?? ''), result.verdict.name);
       assertCause(labOf(id), one, result);
@@ -534,7 +534,10 @@ describe('a targeted search', function () {
   }
 
   it('best-effort-notification: reports a query that throws without a fault', async () => {
-    const result = await searched(narrowSearch(labOf('best-effort-notification')), 'searched/a-duplicate-is-an-error');
+    const result = await searchSample(
+      narrowSearch(labOf('best-effort-notification')),
+      'searched/a-duplicate-is-an-error',
+    );
     assert.equal(result.found && result.verdict.name, 'never-succeeded');
   });
 
@@ -556,7 +559,7 @@ describe('a targeted search', function () {
       return scenario.run(stage);
     };
     const search = { ...lab.search, scenarios: [{ ...scenario, run }] };
-    const result = await searched({ ...lab, search }, 'searched/writes-under-the-queues-token');
+    const result = await searchSample({ ...lab, search }, 'searched/writes-under-the-queues-token');
     assert.equal(result.found && result.verdict.name, 'stale-write');
   });
 
@@ -571,13 +574,13 @@ describe('a targeted search', function () {
       await scenario.run(stage);
     };
     const search = { ...lab.search, scenarios: [{ ...scenario, run }] };
-    const result = await searched({ ...lab, search }, 'searched/goes-in-after-many-attempts');
+    const result = await searchSample({ ...lab, search }, 'searched/goes-in-after-many-attempts');
     assert.equal(result.found && result.verdict.name, 'held-by-two');
   });
 
   itInFullSuite('local-message-table: runs the backlog scenario when handled messages are deleted', async () => {
     const lab = restrict(labOf('local-message-table'), { scenarios: ['backlog-with-slow-message'] });
-    const result = await searched(lab, 'right/deletes-what-it-has-handled');
+    const result = await searchSample(lab, 'right/deletes-what-it-has-handled');
     assert.ok(!result.found);
     assert.equal(result.untriedSituations, undefined);
   });
@@ -585,26 +588,26 @@ describe('a targeted search', function () {
   itInFullSuite('redis-lock: reaches the injection point inside a lease renewal', async () => {
     const lab = narrowSearch(labOf('redis-lock'), 'stands-still');
     assert.ok(lab.search?.faultCases);
-    const each = lab.search.faultCases.each.map((trial) => ({
-      ...trial,
+    const each = lab.search.faultCases.each.map((faultCase) => ({
+      ...faultCase,
       appliesAt: ({ line }: InjectionPoint) => line?.line === 12,
     }));
     const search = { ...lab.search, faultCases: { visited: [{ process: 'A' }], each } };
-    const { places = [] } = await searched({ ...lab, search }, 'searched/renews-in-two-steps');
-    // With the lab's own workload, detection depends on machine load. The next test requires it.
+    const { places = [] } = await searchSample({ ...lab, search }, 'searched/renews-in-two-steps');
+    // With the lab's own workload, detection depends on machine load, so only the next test requires a failure.
     const afterGet = places.find(({ command }) => command === 'GET')?.trials[0]?.outcome;
     assert.ok(afterGet === 'broke' || afterGet === 'holds', afterGet);
   });
 
   itInFullSuite('redis-lock: detects a non-atomic lease renewal', async () => {
-    const result = await searched(staleHolderSearch({ renews: true }), 'searched/renews-in-two-steps');
+    const result = await searchSample(staleHolderSearch({ renews: true }), 'searched/renews-in-two-steps');
     assert.ok(result.found);
     assert.equal(result.verdict.name, 'held-by-two');
     assert.partialDeepStrictEqual(result.faults, [at('freeze', { command: 'GET', background: true })]);
   });
 
   it('redis-lock: detects a non-atomic release when the script cache is empty', async () => {
-    const result = await searched(staleHolderSearch({ renews: false }), 'searched/does-without-its-script');
+    const result = await searchSample(staleHolderSearch({ renews: false }), 'searched/does-without-its-script');
     assert.ok(result.found);
     assert.equal(result.verdict.name, 'held-by-two');
     assert.partialDeepStrictEqual(result.faults, [
@@ -614,27 +617,27 @@ describe('a targeted search', function () {
     assert.deepEqual(result.places?.find(({ command }) => command === 'GET')?.behind, result.shrunk[0]);
   });
 
-  itInFullSuite('reliable-message: injects a fault into the check of an open transaction', async () => {
+  itInFullSuite('reliable-message: injects a fault into the status check of an open transaction', async () => {
     const lab = narrowSearch(labOf('reliable-message'), 'dies');
     assert.ok(lab.search?.faultCases);
-    const isBack = ({ command }: Pick<InjectionPoint, 'command'>): boolean => command === 'ROLLBACK';
-    const each = lab.search.faultCases.each.map((trial) => ({ ...trial, appliesAt: isBack }));
+    const isRollback = ({ command }: Pick<InjectionPoint, 'command'>): boolean => command === 'ROLLBACK';
+    const each = lab.search.faultCases.each.map((faultCase) => ({ ...faultCase, appliesAt: isRollback }));
     const search = { ...lab.search, faultCases: { visited: [{ process: 'order-service', during: ['check'] }], each } };
-    const { places = [] } = await searched({ ...lab, search }, 'right/denies-and-reads-at-once');
-    assert.deepEqual(places.find(isBack)?.trials, [{ name: 'dies', outcome: 'holds' }]);
+    const { places = [] } = await searchSample({ ...lab, search }, 'right/denies-and-reads-at-once');
+    assert.deepEqual(places.find(isRollback)?.trials, [{ name: 'dies', outcome: 'holds' }]);
   });
 
   itInFullSuite('best-effort-notification: injects a fault where the sender gives up', async () => {
     const lab = narrowSearch(labOf('best-effort-notification'), 'requests-lost', 'dies');
     const sending = onlyAt(lab, { process: 'account-service', during: ['run'] });
-    const { places = [] } = await searched(sending, 'right/by-the-states-alone');
+    const { places = [] } = await searchSample(sending, 'right/by-the-states-alone');
     assert.deepEqual(places.find(({ line }) => line?.line === 33)?.trials, [{ name: 'dies', outcome: 'holds' }]);
   });
 
   itInFullSuite('best-effort-notification: accepts a sender that waits for an outage to end', async () => {
     const lab = narrowSearch(labOf('best-effort-notification'), 'outage');
     const sending = onlyAt(lab, { process: 'account-service', during: ['run'] });
-    const { places = [] } = await searched(sending, 'right/sits-an-outage-out');
+    const { places = [] } = await searchSample(sending, 'right/sits-an-outage-out');
     assert.deepEqual(new Set(places.flatMap(({ trials }) => trials.map(({ outcome }) => outcome))), new Set(['holds']));
   });
 
@@ -644,7 +647,7 @@ describe('a targeted search', function () {
       { process: 'account-service', services: ['order-service'] },
       { process: 'order-service', during: ['reconcile'] },
     );
-    const { found, places = [] } = await searched(lab, 'right/sits-an-outage-out');
+    const { found, places = [] } = await searchSample(lab, 'right/sits-an-outage-out');
     assert.equal(found, false);
     assert.ok(places.some(({ behind }) => behind));
   });
@@ -652,9 +655,9 @@ describe('a targeted search', function () {
   itInFullSuite('local-message-table: restarts a consumer that crashes on a broken connection', async () => {
     const lab = narrowSearch(labOf('local-message-table'), 'answer-lost');
     const atBroker = onlyAt(lab, { process: 'stock-service', services: ['broker'] });
-    const { found, places = [] } = await searched(atBroker, 'right/keys-side-by-side');
+    const { found, places = [] } = await searchSample(atBroker, 'right/keys-side-by-side');
     assert.equal(found, false);
-    // Nothing catches what its XACK throws.
+    // This sample solution does not catch errors from XACK.
     const outcomes = places
       .flatMap(({ command, trials }) => (command === 'XACK' ? trials : []))
       .map(({ outcome }) => outcome);

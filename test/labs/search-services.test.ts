@@ -1,4 +1,4 @@
-/** A search for what breaks services: a process dies between two of its commands and comes back, a link between two of them fails. */
+/** Tests the fault search on services, with crashes between commands, restarts and link failures. */
 import assert from 'node:assert/strict';
 import type { CheckResult } from '../../src/checkers/core/check-result.ts';
 import { scheduledScene } from '../../src/course/lab-plan.ts';
@@ -12,7 +12,7 @@ import { balance, banks, mover, openTransfers, played, sceneOf } from '../suppor
 const never = new AbortController().signal;
 const transfer = (id: string) => ({ id, from: 'north', to: 'south', amount: 500 });
 
-/** By the databases' last word, no cent is made or lost. */
+/** Checks that the final database state conserves the total balance. */
 function check(events: readonly HistoryEvent[]): CheckResult {
   const accounts = new Map<string, number>();
   for (const event of events) {
@@ -20,7 +20,7 @@ function check(events: readonly HistoryEvent[]): CheckResult {
       accounts.set(event.service, JSON.parse(event.value).balance);
   }
   const sum = [...accounts.values()].reduce((all, one) => all + one, 0);
-  const sentence = text(`There are ${sum} cents.`, `一共有 ${sum} 分。`);
+  const sentence = text(`The total balance is ${sum} cents.`, `一共有 ${sum} 分。`);
   return sum === 2 * balance
     ? { outcome: 'holds', name: 'money-conserved', sentence, operations: [] }
     : { outcome: 'violated', name: 'money-lost', sentence, operations: [] };
@@ -38,7 +38,7 @@ const faults: readonly FaultRange[] = [
   { kind: 'sever', targets: links, from, weight: 1 },
 ];
 
-/** Two transfers, the second when the mover is there (again). */
+/** Two consecutive transfers. If the mover crashes, the second transfer waits for its restart. */
 const workload: LabSearch = {
   processes: [...banks, mover],
   watch: ['account', 'change'],
@@ -46,20 +46,20 @@ const workload: LabSearch = {
   check,
   async run(stage) {
     let gone = false;
-    const { promise: back, resolve } = Promise.withResolvers<void>();
+    const { promise: restarted, resolve } = Promise.withResolvers<void>();
     stage.listen((event) => {
       if (event.type !== 'life' || event.of !== 'mover') return;
       if (event.phase === 'exit') gone = true;
       else if (event.phase === 'ready') resolve();
     });
     await stage.client('mover').ask('transfer', transfer('t-1')).done;
-    if (gone) await back;
+    if (gone) await restarted;
     await stage.client('mover').ask('transfer', transfer('t-2')).done;
   },
 };
 
-/** Killed when the first call was answered, and started again when its time is over. */
-const struck = {
+/** A scene that kills the mover after its first call returns, and restarts it when the fault times out. */
+const crashAfterCall = {
   ...scheduledScene(workload, {
     seed: 1,
     faults: [
@@ -71,13 +71,13 @@ const struck = {
       },
     ],
   }),
-  id: 'struck',
+  id: 'crash-after-call',
 };
 
 const start = { when: 'start', process: 'north', nth: 1 } as const;
 
-/** Its time is over while all that it sends to its database is lost, the making of a connection too. */
-const struckTwice = {
+/** A scene that restarts a bank while all its database traffic, including connection attempts, is being dropped. */
+const crashDuringOutage = {
   ...scheduledScene(
     {
       ...workload,
@@ -98,34 +98,34 @@ const struckTwice = {
       ],
     },
   ),
-  id: 'struck-twice',
+  id: 'crash-during-outage',
 };
 
-describe('services under schedules of faults', function () {
+describe('services under fault schedules', function () {
   this.timeout(120_000);
   let session: LabSession;
 
   before(async () => {
-    const scenes = [sceneOf('first', async () => {}), struck, struckTwice];
+    const scenes = [sceneOf('first', async () => {}), crashAfterCall, crashDuringOutage];
     session = await openTransfers(scenes, 'processes', workload);
   });
   after(() => session.close());
 
-  it('die between two commands where the schedule says, and come back', async () => {
-    const { verdict, events } = await played(session, struck);
+  it('crash at the scheduled crash point and restart', async () => {
+    const { verdict, events } = await played(session, crashAfterCall);
     assert.equal(verdict.outcome, 'violated', verdict.sentence.en);
-    const told = events.flatMap((event) => {
-      // A busy machine makes a process stand still when it likes.
+    const phases = events.flatMap((event) => {
+      // A busy machine can pause a process at any time.
       if (event.type === 'life' && (event.phase === 'paused' || event.phase === 'resumed')) return [];
       if (event.type === 'life' && event.of === 'mover') return [event.phase];
       return event.type === 'fault' ? [`${event.phase} ${event.fault} ${event.at?.side ?? ''}`.trim()] : [];
     });
-    assert.deepEqual(told, ['begin stop after', 'begin kill', 'exit', 'end stop after', 'ready', 'end kill']);
-    assert.equal(verdict.sentence.en, `There are ${2 * balance - 500} cents.`);
+    assert.deepEqual(phases, ['begin stop after', 'begin kill', 'exit', 'end stop after', 'ready', 'end kill']);
+    assert.equal(verdict.sentence.en, `The total balance is ${2 * balance - 500} cents.`);
   });
 
-  it('come back from a death also when their requests are being lost', async () => {
-    const { verdict, events } = await played(session, struckTwice);
+  it('restart after a crash even while their requests are being dropped', async () => {
+    const { verdict, events } = await played(session, crashDuringOutage);
     assert.ok(
       events.some((event) => event.type === 'ok' && event.operation === 'transfer'),
       verdict.sentence.en,
@@ -133,13 +133,13 @@ describe('services under schedules of faults', function () {
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
   });
 
-  it('are broken by a search, and the fault that does it is named', async () => {
+  it('fail a search, which reports the fault that caused the failure', async () => {
     const result = await session.search({ client: 'naive' }, { seconds: 60, seed: 3, most: 30 }, never, () => {});
-    assert.ok(result.found, 'nothing was found');
+    assert.ok(result.found, 'the search found no failure');
     assert.equal(result.verdict.outcome, 'violated');
-    const [words = text('', ''), ...others] = result.shrunk;
+    const [description = text('', ''), ...others] = result.shrunk;
     assert.deepEqual(others, []);
-    assert.match(words.en, /when mover is at its (1st|2nd|3rd|4th) boundary between commands/);
-    assert.match(words['zh-cn'], /mover 到达第 \d 个命令边界/);
+    assert.match(description.en, /When mover reaches its (1st|2nd|3rd|4th) command boundary/);
+    assert.match(description['zh-cn'], /mover 到达第 \d 个命令边界/);
   });
 });

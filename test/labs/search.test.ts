@@ -20,27 +20,32 @@ import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
 
 const never = new AbortController().signal;
 const solution = join(labsFolder, redisLock.exercise.solution);
-/** The whole map of the naive lock is searched in `break.test.ts`. */
+/**
+ * The lab to search, narrowed outside the full suite. `break.test.ts` covers all of the naive lock's injection points.
+ */
 const searched = isFullSuite
   ? redisLock
   : onlyAt(narrowSearch(redisLock, 'answer-lost', 'stands-still'), { process: 'A' });
 const exercise = join(labsFolder, redisLock.exercise.file);
 
-/** An operation is blamed at its line; none is where the history does not prove which it was, as when two could have deleted the key. */
-function blames({ guilty, line }: Verdict, file: string): void {
+/**
+ * Asserts that the blamed operation, if any, is in `file`. A verdict blames no operation if the history is ambiguous,
+ * for example when either of two commands could have deleted the key.
+ */
+function assertBlames({ guilty, line }: Verdict, file: string): void {
   if (guilty !== undefined) assert.equal(line?.file, file);
 }
 
-describe('a search for what breaks a lock', function () {
+describe('the fault search on a lock', function () {
   this.timeout(480_000);
   let session: LabSession;
   let folder: string;
   let view: View = emptyView;
   let runs = 0;
-  /** Of the last search of the naive lock. */
+  /** Injection point results from the latest search of the naive lock. */
   let places: readonly PointResult[] = [];
 
-  function take(message: ViewMessage): void {
+  function applyMessage(message: ViewMessage): void {
     if (message.type === 'snapshot') {
       view = structuredClone(message.view);
       return;
@@ -53,7 +58,7 @@ describe('a search for what breaks a lock', function () {
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'dlab-search-'));
-    session = await testLabSession([searched], { runtime: 'processes', historyFolder: folder }, take);
+    session = await testLabSession([searched], { runtime: 'processes', historyFolder: folder }, applyMessage);
     await session.open(redisLock.id, never, () => {});
   });
 
@@ -62,14 +67,18 @@ describe('a search for what breaks a lock', function () {
     await rm(folder, { recursive: true });
   });
 
-  /** Searches, and counts the tries. */
-  async function search(choice: CodeChoice, seed: number, seconds: number): Promise<SearchResult & { told: string[] }> {
-    const told: string[] = [];
-    const result = await session.search(choice, { seed, seconds }, never, ({ en }) => told.push(en));
-    return { ...result, told };
+  /** Runs a search and collects its progress messages. */
+  async function search(
+    choice: CodeChoice,
+    seed: number,
+    seconds: number,
+  ): Promise<SearchResult & { reported: string[] }> {
+    const reported: string[] = [];
+    const result = await session.search(choice, { seed, seconds }, never, ({ en }) => reported.push(en));
+    return { ...result, reported };
   }
 
-  /** Plays so many schedules, of which none breaks the code, not even by chance. */
+  /** Runs the given number of fault schedules and asserts that the code passes all of them. */
   async function survives(choice: CodeChoice, seed: number, tries: number): Promise<void> {
     const result = await session.search(choice, { seed, seconds: 600, most: tries }, never, () => {});
     assert.equal(result.found, false, JSON.stringify(result));
@@ -77,22 +86,22 @@ describe('a search for what breaks a lock', function () {
   }
 
   for (const seed of isFullSuite ? [5, 7] : [5]) {
-    it(`breaks the naive lock within 40 tries, by a fault or two in the end, and plays it back (seed ${seed})`, async () => {
+    it(`breaks the naive lock within 40 runs, shrinks to at most two faults and replays them (seed ${seed})`, async () => {
       runs = 0;
       const before = await readdir(folder);
       const result = await search({ client: 'naive' }, seed, 120);
-      assert.ok(result.found, `${result.tries} tries`);
+      assert.ok(result.found, `${result.tries} runs`);
       places = result.places ?? [];
-      assert.ok(result.tries <= 40, `${result.tries} tries`);
-      // One is enough, but not in every run: a second can make the moment likelier.
+      assert.ok(result.tries <= 40, `${result.tries} runs`);
+      // One fault is enough, but not in every run. A second fault can make the required timing more likely.
       assert.ok([1, 2].includes(result.shrunk.length), JSON.stringify(result.shrunk));
-      assert.equal(result.playbacks.failed, 1, 'it is seen again');
+      assert.equal(result.playbacks.failed, 1, 'the replay should reproduce the failure');
       const { verdict } = result;
       assert.equal(verdict.outcome, 'violated');
       assert.ok(['held-by-two', 'waited-for-itself'].includes(verdict.name ?? ''), verdict.sentence.en);
-      blames(verdict, 'redis-lock/naive.ts');
+      assertBlames(verdict, 'redis-lock/naive.ts');
 
-      // In sight were the playbacks, and none of the tries; of all of them one history is there.
+      // The view shows the replays but not the search runs, and only one history is kept.
       assert.equal(runs, result.playbacks.of);
       assert.equal(view.phase, 'ready');
       assert.equal(view.run?.header.scene, 'break');
@@ -108,16 +117,16 @@ describe('a search for what breaks a lock', function () {
       const { history } = await readHistory(result.file);
       assert.deepEqual(history.events.at(-1), verdict);
       assert.deepEqual(redisLock.search?.check(history.events).operations, verdict.operations);
-      // A client that is to be struck between two commands stops there first.
-      const placed = history.events.flatMap((e) =>
+      // Ignore `stop` faults, which only hold a client at a crash point before the planned fault is injected.
+      const injected = history.events.flatMap((e) =>
         e.type === 'fault' && e.phase === 'begin' && e.fault !== 'stop' ? [e] : [],
       );
       const planned = new Set(result.faults.map(({ target }) => target));
-      assert.ok(placed.length > 0 && placed.every(({ target, by }) => planned.has(target) && by === 'scene'));
+      assert.ok(injected.length > 0 && injected.every(({ target, by }) => planned.has(target) && by === 'scene'));
     });
   }
 
-  it('leaves what it has found as a scene of the lab, which can be run on other code', async () => {
+  it('adds the failure to the lab as a scene that can run other code', async () => {
     const naive = await session.run({ scene: 'break', client: 'reference' }, never);
     assert.equal(naive.verdict.outcome, 'holds', naive.verdict.sentence.en);
     assert.equal(view.run?.header.scene, 'break');
@@ -125,10 +134,10 @@ describe('a search for what breaks a lock', function () {
     assert.equal(other.verdict.outcome, 'holds');
   });
 
-  it('has tried each place of the code, and plays any of them again', async () => {
-    const told = places.map(({ process, during, side, command }) => `${process} ${during} ${side} ${command}`);
+  it('tests every injection point and can replay any fault case', async () => {
+    const reported = places.map(({ process, during, side, command }) => `${process} ${during} ${side} ${command}`);
     assert.deepEqual(
-      told.filter((place) => place.startsWith('A')),
+      reported.filter((place) => place.startsWith('A')),
       [...['A acquire before SET', 'A acquire after SET', 'A release before DEL', 'A release after DEL']],
     );
     const trials = places.flatMap(({ trials: all }) => all);
@@ -136,11 +145,11 @@ describe('a search for what breaks a lock', function () {
       trials.filter(({ outcome }) => outcome === 'untried'),
       [],
     );
-    // Its lease is over when it goes on, and what it deletes is another's.
-    const release = told.indexOf('A release before DEL');
+    // A's lease has expired by the time it resumes, so it deletes another client's lock.
+    const release = reported.indexOf('A release before DEL');
     session.selectFaultCase(release, 'stands-still');
     const names: (string | undefined)[] = [];
-    // Somebody else has to come for the lock while its new holder works, which a busy machine may prevent.
+    // Another client must request the lock while the new holder is working, which may not happen on a busy machine.
     while (names.length < 5 && names.at(-1) !== 'held-by-two') {
       const { verdict } = await session.run({ scene: 'break', client: 'naive' }, never);
       names.push(verdict.name ?? verdict.reason);
@@ -149,17 +158,17 @@ describe('a search for what breaks a lock', function () {
     assert.throws(() => session.selectFaultCase(release, 'no-such' as 'dies'), { code: 'no-search' });
   });
 
-  itInFullSuite('breaks the exercise as it is given', async () => {
+  itInFullSuite('breaks the starter code', async () => {
     const result = await search({ client: mine, mine: exercise }, 7, 120);
-    assert.ok(result.found, `${result.tries} tries`);
+    assert.ok(result.found, `${result.tries} runs`);
     assert.equal(result.verdict.outcome, 'violated', result.verdict.sentence.en);
-    blames(result.verdict, redisLock.exercise.file);
+    assertBlames(result.verdict, redisLock.exercise.file);
   });
 
-  // That it does not break the reference is shown where each lab is proven.
-  itInFullSuite('does not break the solution in 10 tries', () => survives({ client: mine, mine: solution }, 22, 10));
+  // Each lab's verification covers the search of its reference client.
+  itInFullSuite('does not break the solution in 10 runs', () => survives({ client: mine, mine: solution }, 22, 10));
 
-  it('says that nothing was found, and leaves the view as it was', async () => {
+  it('leaves the view unchanged when it finds no failure', async () => {
     runs = 0;
     const result = await search({ client: 'reference' }, 5, 3);
     assert.deepEqual([result.found, result.seed], [false, 5]);
@@ -168,16 +177,16 @@ describe('a search for what breaks a lock', function () {
     assert.deepEqual([runs, view.phase, view.aside], [0, 'ready', false]);
   });
 
-  /** A search that has begun: it has told what it tries. */
-  async function begun(
+  /** Starts a search and waits for its first progress message. */
+  async function startSearch(
     signal: AbortSignal,
   ): Promise<{ readonly searching: Promise<SearchResult>; readonly tries: (count: number) => Promise<void> }> {
-    let told = 0;
+    let reported = 0;
     const waiting = new Map<number, () => void>();
     const tries = (count: number): Promise<void> =>
-      told >= count ? Promise.resolve() : new Promise((resolve) => waiting.set(count, resolve));
+      reported >= count ? Promise.resolve() : new Promise((resolve) => waiting.set(count, resolve));
     const searching = session.search({ client: 'reference' }, { seed: 3, seconds: 60 }, signal, () => {
-      waiting.get(++told)?.();
+      waiting.get(++reported)?.();
     });
     searching.catch(() => {});
     await Promise.race([tries(1), searching]);
@@ -187,35 +196,35 @@ describe('a search for what breaks a lock', function () {
   const clients = (): ReturnType<typeof treeOf> =>
     treeOf(process.pid).filter(({ command }) => command.includes(clientEntry));
 
-  it('leaves nothing running when it is cancelled in mid-try, and the next run is clean', async () => {
+  it('leaves nothing running when it is canceled mid-run, and does not affect the next run', async () => {
     const cancel = new AbortController();
     const reason = new Error('cancelled');
-    const { searching, tries } = await begun(cancel.signal);
+    const { searching, tries } = await startSearch(cancel.signal);
     await tries(2);
     session.snapshot();
     assert.deepEqual([view.phase, view.aside], ['running', true]);
-    await untilNone('no client is at work', 10_000, () => (clients().length >= 3 ? [] : ['fewer than three']));
-    const atWork = clients();
+    await untilNone('the clients have not started', 10_000, () => (clients().length >= 3 ? [] : ['fewer than three']));
+    const activeClients = clients();
     cancel.abort(reason);
     await assert.rejects(searching, (error) => error === reason);
-    assert.deepEqual(stillRunning(atWork), []);
+    assert.deepEqual(stillRunning(activeClients), []);
     assert.deepEqual(clients(), []);
     const { verdict } = await session.run({ scene: 'crash', client: 'naive' }, never);
     assert.equal(verdict.outcome, 'holds');
   });
 
-  it('is ended by stop, and by a run', async () => {
+  it('is canceled by a stop request or a new run', async () => {
     const cancelled = (error: HumanError): boolean => error.code === 'cancelled';
-    const first = await begun(never);
+    const first = await startSearch(never);
     await session.abort();
     await assert.rejects(first.searching, cancelled);
-    const second = await begun(never);
+    const second = await startSearch(never);
     const { verdict } = await session.run({ scene: 'crash', client: 'naive' }, never);
     await assert.rejects(second.searching, cancelled);
     assert.equal(verdict.outcome, 'holds');
   });
 
-  it('says at once what is wrong with code that cannot be run', async () => {
+  it('fails immediately if the code cannot run', async () => {
     const file = join(folder, 'broken.ts');
     await assert.rejects(
       session.search({ client: mine, mine: file }, { seed: 3, seconds: 60 }, never, () => {}),

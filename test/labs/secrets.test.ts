@@ -109,7 +109,7 @@ describe('secrets and untrusted text', function () {
     });
   }
 
-  it('masks a password that is a word on a page, which still gives the same verdict', async () => {
+  it('masks a dictionary-word password in the HTML page without changing the verdict', async () => {
     const { result, files } = await record(...python, ...(await external('sunshine')));
     assert.equal(files[1].match(/.{0,80}\bsunshine/), null);
     assert.ok(files[1].includes('["copy","***"]'));

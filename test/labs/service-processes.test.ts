@@ -1,4 +1,4 @@
-/** Processes that each run a part of their own, over databases of their own. */
+/** Tests processes that each run one part of a system and have their own database. */
 import assert from 'node:assert/strict';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { part } from '../../src/engine/processes/process-spec.ts';
@@ -9,8 +9,8 @@ const change = { id: 't-1', amount: -500 };
 
 const alone = sceneOf('alone', async (stage: Stage) => {
   const [north, south] = [stage.client('north'), stage.client('south')];
-  const asked = [north.ask('change', change), south.ask('balance', {})];
-  const [changed, other] = await Promise.all(asked.map((operation) => operation.ok()));
+  const invoked = [north.ask('change', change), south.ask('balance', {})];
+  const [changed, other] = await Promise.all(invoked.map((operation) => operation.ok()));
   assert.deepEqual(changed?.value, { bank: 'north', balance: balance - 500 });
   assert.deepEqual(other?.value, balance);
 });
@@ -18,7 +18,7 @@ const alone = sceneOf('alone', async (stage: Stage) => {
 const tooMuch = sceneOf('too-much', async (stage: Stage) => {
   const end = await stage.client('north').ask('chatter', {}).done;
   assert.equal(end.type, 'info');
-  assert.match(end.error ?? '', /The reply of chatter\(\) is longer than 65536 bytes/);
+  assert.match(end.error ?? '', /The response from chatter\(\) is longer than 65536 bytes/);
 });
 
 const transfer = { id: 't-1', from: 'north', to: 'south', amount: 500 };
@@ -38,12 +38,12 @@ const unanswered = sceneOf(
     await stage.fault('hold', 'mover>south');
     const end = await stage.client('mover').ask('transfer', transfer).done;
     assert.equal(end.type, 'info');
-    assert.match(end.error ?? '', /south did not answer 'change' \(no reply within 1000 ms\)/);
+    assert.match(end.error ?? '', /south did not respond to 'change' \(no reply within 1000 ms\)/);
   },
   [...banks, { ...mover, callLimit: 1000 }],
 );
 
-const misfits = {
+const mismatches = {
   'no-export': [part('north', { part: 'exchange', operations: ['change'] }), /does not export the part 'exchange'/],
   'no-method': [
     part('north', { part: 'bank', operations: ['change', 'close'], reaches: ['north-db'] }),
@@ -55,39 +55,39 @@ describe('a process that runs a part', function () {
   this.timeout(60_000);
   let session: LabSession;
 
-  const misfitting = Object.entries(misfits).map(([id, [process]]) => sceneOf(id, async () => {}, [process]));
+  const mismatchScenes = Object.entries(mismatches).map(([id, [process]]) => sceneOf(id, async () => {}, [process]));
   before(async () => {
-    session = await openTransfers([alone, tooMuch, moved, unanswered, ...misfitting], 'processes');
+    session = await openTransfers([alone, tooMuch, moved, unanswered, ...mismatchScenes], 'processes');
   });
   after(() => session.close());
 
-  it('does what it is asked for in its own database, and only there', async () => {
+  it('handles a request using only its own database', async () => {
     const { verdict, events, header } = await played(session, alone);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     assert.deepEqual(header.links, ['north>north-db', 'south>south-db']);
-    const [asked] = events.filter((event) => event.type === 'invoke' && event.parent === undefined);
-    assert.ok(asked?.type === 'invoke');
-    assert.deepEqual([asked.operation, asked.value, asked.key], ['change', change, undefined]);
+    const [invoked] = events.filter((event) => event.type === 'invoke' && event.parent === undefined);
+    assert.ok(invoked?.type === 'invoke');
+    assert.deepEqual([invoked.operation, invoked.value, invoked.key], ['change', change, undefined]);
     const statements = events.flatMap((event) =>
-      event.type === 'invoke' && event.parent === asked.op ? [[event.service, (event.value as string[])[0]]] : [],
+      event.type === 'invoke' && event.parent === invoked.op ? [[event.service, (event.value as string[])[0]]] : [],
     );
     assert.deepEqual(
       statements.map(([service, statement]) => `${service}: ${statement?.split(' ')[0]}`),
       ['north-db: BEGIN', 'north-db: INSERT', 'north-db: UPDATE', 'north-db: COMMIT'],
     );
-    // The line that began the transaction, and not one of ours.
-    const begin = events.find((event) => event.type === 'invoke' && event.parent === asked.op);
+    // BEGIN is attributed to the line that started the transaction, not to the instrumentation.
+    const begin = events.find((event) => event.type === 'invoke' && event.parent === invoked.op);
     assert.ok(begin?.type === 'invoke' && begin.line?.file.endsWith('/transfer/parts.ts'), JSON.stringify(begin));
     const seen = events.filter((event) => event.type === 'state' && event.key === 'change/t-1');
     assert.deepEqual([...new Set(seen.map((event) => event.type === 'state' && event.service))], ['north-db']);
   });
 
-  it('may reply at some length, but not without an end', async () => {
+  it('cannot return a response that exceeds the size limit', async () => {
     const { verdict } = await played(session, tooMuch);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
   });
 
-  it('asks another, over a link of the lab, and what is done for it is told as done for it', async () => {
+  it('calls another process through a link, and the history nests the resulting work under the call', async () => {
     const { verdict, events, header } = await played(session, moved);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     assert.deepEqual(header.links?.slice(2), ['mover>north', 'mover>south']);
@@ -110,7 +110,7 @@ describe('a process that runs a part', function () {
     }
   });
 
-  it('is told when nobody knows whether the other did it, though it did', async () => {
+  it('gets an unknown outcome when a call takes effect but its response does not arrive', async () => {
     const { verdict, events } = await played(session, unanswered);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     const fault = events.find((event) => event.type === 'fault');
@@ -122,11 +122,11 @@ describe('a process that runs a part', function () {
     );
   });
 
-  for (const scene of misfitting) {
-    it(`is told what does not fit: ${scene.id}`, async () => {
+  for (const scene of mismatchScenes) {
+    it(`reports a file that does not match the part's interface: ${scene.id}`, async () => {
       const { verdict } = await played(session, scene);
       assert.equal(verdict.reason, 'does-not-fit');
-      assert.match(verdict.sentence.en, misfits[scene.id as keyof typeof misfits][1]);
+      assert.match(verdict.sentence.en, mismatches[scene.id as keyof typeof mismatches][1]);
     });
   }
 });

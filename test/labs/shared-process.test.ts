@@ -1,4 +1,4 @@
-/** Clients that share a process: each is itself to the lab, and what strikes the process strikes them all. */
+/** Clients that share a process are recorded separately, but a fault in the process affects all of them. */
 import assert from 'node:assert/strict';
 import { join, resolve } from 'node:path';
 import type { Lab, Scene } from '../../src/course/lab.ts';
@@ -43,7 +43,7 @@ describe('clients that share a process', function () {
     return (await readHistory(done.file)).history.events;
   }
 
-  it('are each heard under their own name, with lines and commands of their own', async () => {
+  it('are recorded under their own names, with their own commands and source lines', async () => {
     const events = await run('one-at-a-time');
     assert.equal(processes, 2);
     for (const name of ['A', 'B', 'C']) {
@@ -58,9 +58,9 @@ describe('clients that share a process', function () {
     assert.equal(events.findLast(({ type }) => type === 'verdict')?.type, 'verdict');
   });
 
-  it('do not share what their file keeps outside its function', async () => {
+  it('do not share module state', async () => {
     const events = await run('one-at-a-time', join(labFixturesFolder, 'redis-lock/answers/wrong/memory-only.ts'));
-    // A lock among the promises of one file would keep A and B apart.
+    // If A and B shared module state, this in-memory lock would prevent their holds from overlapping.
     const held = (name: string, operation: string, type: string) =>
       events.findIndex((event) => {
         const own = 'operation' in event && event.process === name && event.operation === operation;
@@ -73,7 +73,7 @@ describe('clients that share a process', function () {
     assert.ok(a && b && a.from > 0 && b.from > 0 && a.from < b.until && b.from < a.until, JSON.stringify([a, b]));
   });
 
-  it('end together', async () => {
+  it('exit together', async () => {
     const events = await run('crash');
     const exits = events.flatMap((event) => (event.type === 'life' && event.phase === 'exit' ? [event.of] : []));
     assert.deepEqual(exits.slice(0, 2), ['A', 'B']);

@@ -1,4 +1,4 @@
-/** On a busy machine a server may answer the lab itself too late. */
+/** On a busy machine, the lab's own requests to a server can time out. */
 import assert from 'node:assert/strict';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { NoResponseError } from '../../src/platform/timeouts.ts';
@@ -10,13 +10,13 @@ import { testLabSession } from '../support/lab-session.ts';
 
 const never = new AbortController().signal;
 
-/** The verdict where observing fails so often, with this. */
-async function playedWith(error: Error, times: number): Promise<Verdict> {
+/** Returns the verdict of a run in which the first `times` attempts to observe the server fail with `error`. */
+async function verdictWith(error: Error, times: number): Promise<Verdict> {
   const real = adminOf('redis');
   let left = times;
   const slow: ServerAdmin = {
     ...real,
-    observe: (...asked) => (left-- > 0 ? Promise.reject(error) : real.observe(...asked)),
+    observe: (...args) => (left-- > 0 ? Promise.reject(error) : real.observe(...args)),
   };
   const session = await testLabSession([redisLock], { runtime: 'processes' }, undefined, () => slow);
   try {
@@ -27,20 +27,20 @@ async function playedWith(error: Error, times: number): Promise<Verdict> {
   }
 }
 
-describe('a server that does not answer the lab in time', () => {
-  it('has the run played again', async () => {
-    assert.equal((await playedWith(new NoResponseError(), 1)).outcome, 'holds');
+describe('a server timeout', () => {
+  it('causes the run to be retried', async () => {
+    assert.equal((await verdictWith(new NoResponseError(), 1)).outcome, 'holds');
   });
 
-  it('is told of where it stays so', async () => {
-    assert.match((await playedWith(new NoResponseError(), 99)).sentence.en, /did not answer the lab in time/);
+  it('is reported if it persists', async () => {
+    assert.match((await verdictWith(new NoResponseError(), 99)).sentence.en, /a server did not respond in time/);
   });
 
-  it('hides no other error', async () => {
-    assert.equal((await playedWith(new TypeError('ours'), 99)).reason, 'bug');
+  it('is not confused with other errors', async () => {
+    assert.equal((await verdictWith(new TypeError('internal bug'), 99)).reason, 'bug');
   });
 
-  it('leaves no half of an observation open', async () => {
+  it('closes a partially opened observation', async () => {
     let closed = 0;
     const first = { look: async () => {}, close: async () => void closed++ };
     await assert.rejects(combineObservations(first, Promise.reject(new NoResponseError())), NoResponseError);

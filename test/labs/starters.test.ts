@@ -1,4 +1,4 @@
-/** The exercises in Go, Java and Python, as they are given. Each frame is built here; the long proof plays all labs. */
+/** Tests the Go, Java and Python starter code. Every shared frame is built, but only the full suite runs every lab. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -16,7 +16,7 @@ import { starter, withDebiansPython } from '../support/starters.ts';
 
 const never = new AbortController().signal;
 
-describe('the exercise as it is given', function () {
+describe('the starter code', function () {
   this.timeout(600_000);
   withDebiansPython();
   let folder: string;
@@ -32,13 +32,13 @@ describe('the exercise as it is given', function () {
     return prepareProgram(file, () => {}, never);
   }
 
-  it('is compiled with the clients of ZooKeeper and Postgres', async () => {
+  it('compiles with the ZooKeeper and Postgres clients', async () => {
     for (const extension of ['.go', '.java'])
       assert.ok(!(await built('zk-session-pause', extension)).startsWith(folder));
   });
 
   for (const lab of labs.filter((one) => (isFullSuite ? takesPrograms(one) : one.id === 'reliable-message'))) {
-    it(`of ${lab.id} is judged in each language, and is not solved`, async () => {
+    it(`${lab.id}: gets a verdict in each language and fails at least one scene`, async () => {
       const scenes = lab.scenes.filter((scene) =>
         isFullSuite ? isInExercise(scene) : scene.id === 'dies-after-committing',
       );
@@ -50,14 +50,14 @@ describe('the exercise as it is given', function () {
           const runs = await Promise.all(
             scenes.map(({ id }) => session.runInBackground({ scene: id, client: mine, program }, never)),
           );
-          const said = `${extension}: ${runs.map(({ verdict }) => verdict.sentence.en).join(' ')}`;
+          const report = `${extension}: ${runs.map(({ verdict }) => verdict.sentence.en).join(' ')}`;
           assert.ok(
             runs.every(({ verdict }) => verdict.outcome === 'holds' || isFailure(verdict)),
-            said,
+            report,
           );
           assert.ok(
             runs.some(({ verdict }) => verdict.outcome === 'violated'),
-            said,
+            report,
           );
         }
       } finally {

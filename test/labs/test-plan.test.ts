@@ -128,7 +128,7 @@ describe('a hand-written test plan', function () {
       space: { faults: [], faultCases: { visited: [{ process: 'bank' }], each: [{ id: 'kill' }] } },
     });
 
-    it('yields the crash between two writes, as a plan that reproduces it', async () => {
+    it('finds the crash between two writes and returns a plan that reproduces it', async () => {
       const buggy = searchPlan('transfer');
       const report = await runSearch(runner, { ...limits, plan: buggy });
       assert.ok(report.found);

@@ -1,4 +1,4 @@
-/** Transactions of real processes over real servers, judged by what the servers tell of them. */
+/** Checks transactions between real processes, using the state observed on real servers. */
 import assert from 'node:assert/strict';
 import { allOf } from '../../src/checkers/core/combine-checks.ts';
 import type { Transactions } from '../../src/checkers/transactions/atomicity.ts';
@@ -46,7 +46,7 @@ const killed = {
   check,
 };
 
-describe('a transfer between two banks, judged', function () {
+describe('a transfer between two banks', function () {
   this.timeout(60_000);
   let session: LabSession;
   before(async () => {
@@ -54,18 +54,18 @@ describe('a transfer between two banks, judged', function () {
   });
   after(() => session.close());
 
-  it('is whole where nothing happens to it', async () => {
+  it('is atomic without faults', async () => {
     const { verdict, events } = await played(session, whole);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     assert.equal(verdict.name, 'all-or-nothing');
-    const makers = events.flatMap((event) =>
+    const writers = events.flatMap((event) =>
       event.type === 'state' && event.cause === 'insert' ? (event.by ?? '?') : [],
     );
-    // Each bank has an observer of its own, and either may be heard first.
-    assert.deepEqual(makers.sort(), ['north', 'south']);
+    // Each bank has its own observer, so the events can arrive in either order.
+    assert.deepEqual(writers.sort(), ['north', 'south']);
   });
 
-  it('is half done when the one who moves it dies in the middle', async () => {
+  it('is partially committed if the mover crashes midway', async () => {
     const { verdict } = await played(session, killed);
     assert.equal(verdict.outcome, 'violated', verdict.sentence.en);
     assert.equal(verdict.name, 'half-done');

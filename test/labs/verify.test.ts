@@ -34,8 +34,8 @@ async function verified(
   }
 }
 
-// What is left to the long proof here, `verify-lab.test.ts` shows without servers.
-describe('verifying labs', function () {
+// `verify-lab.test.ts` covers the full-suite-only cases in this file without servers.
+describe('lab verification', function () {
   this.timeout(480_000);
   let workspace: string;
 
@@ -47,15 +47,15 @@ describe('verifying labs', function () {
   const read = async (id: string, data: LabFile): Promise<Lab> =>
     (await readLab(id, await writeLab(workspace, id, data))).lab;
 
-  it('the lab of docs/authoring.md is what it says', async () => {
+  it('passes the example lab in docs/authoring.md', async () => {
     const { lab } = await readLab('sleepy-lock', await writeDocumentLab(workspace));
     const claims = await verified(lab, { seconds: 1 });
     assert.deepEqual(failedClaims(claims), []);
     assert.equal(claims.find(({ claim }) => claim === 'answer')?.client, 'wrong/never-compares');
-    assert.match(claims.find(({ claim }) => claim === 'places')?.sentence.en ?? '', /\d+ places between two commands/);
+    assert.match(claims.find(({ claim }) => claim === 'places')?.sentence.en ?? '', /\d+ injection points/);
   });
 
-  it('finds a solution that holds in its scene and breaks elsewhere, and so an answer that is kept for the search', async () => {
+  it('detects a solution and a sample solution that pass the scene but fail the search', async () => {
     const folder = await writeLab(workspace, 'half-solved', await fixtureWith('lost-reply'));
     const solution = join(folder, 'solution.ts');
     const right = await readFile(solution, 'utf8');
@@ -68,21 +68,21 @@ describe('verifying labs', function () {
     const atRelease = onlyAt(narrowSearch(lab, 'stands-still'), { process: 'A', during: ['release'] });
     const claims = await verified(atRelease, { seconds: 200 });
     const [only, ...others] = failedClaims(claims);
-    assert.match(only ?? '', /^places solution: .* This is enough: . stands still /);
+    assert.match(only ?? '', /^places solution: .* Minimal reproduction: . freezes /);
     assert.deepEqual(others, []);
     const searched = claims.flatMap(({ claim, client }) => (claim === 'places' ? [client] : []));
     assert.deepEqual(searched, ['reference', 'solution', 'searched/deletes']);
   });
 
-  it('finds a solution that does not hold', async () => {
+  it('detects a solution that fails a scene', async () => {
     const data = await fixtureWith('lost-reply');
     const lab = await read('wrong-solution', { ...data, exercise: { file: 'exercise.ts', solution: 'naive.ts' } });
     const [only, ...others] = failedClaims(await verified(lab));
-    assert.match(only ?? '', /^solution lost-reply: The solution does not hold: A waited/);
+    assert.match(only ?? '', /^solution lost-reply: The solution does not pass: The response .* was lost, so A waited/);
     assert.deepEqual(others, []);
   });
 
-  it('finds answers that are not what their folder says, that do not compile, or do not fit', async () => {
+  it('detects sample solutions that are in the wrong folder, do not compile or do not apply as a patch', async () => {
     const folder = await writeLab(workspace, 'misfiled', await fixtureWith('lost-reply'));
     for (const kind of ['right', 'wrong']) await mkdir(join(folder, 'answers', kind), { recursive: true });
     await copyFile(join(folder, 'naive.ts'), join(folder, 'answers/right/naive.ts'));
@@ -96,42 +96,45 @@ describe('verifying labs', function () {
     );
   });
 
-  itInFullSuite('finds an exercise that holds already', async () => {
+  itInFullSuite('detects starter code that already passes', async () => {
     const data = await fixtureWith('lost-reply');
     const lab = await read('no-exercise', { ...data, exercise: { file: 'solution.ts', solution: 'solution.ts' } });
     assert.deepEqual(failedClaims(await verified(lab)), [
-      'exercise: The exercise as given breaks no scene: there is nothing to do.',
+      'exercise: The starter code does not fail any scene, so the learner has nothing to fix.',
     ]);
   });
 
-  itInFullSuite('finds an exercise that cannot be run', async () => {
+  itInFullSuite('detects starter code that cannot run', async () => {
     const data = await fixtureWith('lost-reply');
     const folder = await writeLab(workspace, 'torn-exercise', data);
     await writeFile(join(folder, 'exercise.ts'), 'export default ({;\n');
     const { lab } = await readLab('torn-exercise', folder);
     const [only, ...others] = failedClaims(await verified(lab));
-    assert.match(only ?? '', /^exercise lost-reply: The exercise as given cannot be run: The code does not compile/);
+    assert.match(only ?? '', /^exercise lost-reply: The starter code cannot run: The code does not compile/);
     assert.deepEqual(others, []);
   });
 
-  it('finds a claim of a violation that does not come', async () => {
+  it('detects an expected violation that does not occur', async () => {
     const data = await fixtureWith('lost-reply');
     const scenes = data.scenes.map((scene) => ({
       ...scene,
       expect: { naive: 'violated', reference: 'violated' } as const,
     }));
     const [only, ...others] = failedClaims(await verified(await read('empty-claim', { ...data, scenes })));
-    assert.match(only ?? '', /^outcome lost-reply reference: It should break, and it did not: The reply/);
+    assert.match(
+      only ?? '',
+      /^outcome lost-reply reference: The client was expected to fail, but did not: The response/,
+    );
     assert.deepEqual(others, []);
   });
 
-  itInFullSuite('finds a violation that is not due to the fault', async () => {
+  itInFullSuite('detects a violation that is not caused by the fault', async () => {
     const data = await fixtureFile();
     const scenes = data.scenes
       .filter(({ id }) => id === 'wrong-release')
       .map((scene) => ({
         ...scene,
-        // A is kept waiting by the scene itself until the lock is B's; the fault adds nothing.
+        // The scene itself delays A until B holds the lock, so the fault makes no difference.
         play: [
           { client: 'A', do: 'acquire' },
           { fault: 'freeze', target: 'C' },
@@ -152,9 +155,9 @@ describe('verifying labs', function () {
     assert.deepEqual(others, []);
   });
 
-  it('finds a reset that leaves something', async () => {
+  it('detects a reset that leaves data behind', async () => {
     const folder = await writeLab(workspace, 'left-over', await fixtureWith('lost-reply'));
-    // The solution, which makes a note beside its lock.
+    // Wrap the solution so that it also writes an unrelated key.
     const code = `import lock from './solution.ts';
 export default (tools) => (void tools.redis.set('note', 'x'), lock(tools));
 `;

@@ -15,10 +15,10 @@ import { fixtureFile, fixtureWorkspace, writeLab } from '../support/workspace-la
 const never = new AbortController().signal;
 const entry = join(import.meta.dirname, '../../bin/dlab.mjs');
 
-describe('the lab of a workspace', function () {
+describe('a workspace lab', function () {
   this.timeout(400_000);
 
-  describe('beside ours, of which it has the scenes', () => {
+  describe('with the same scenes as a built-in lab', () => {
     let session: LabSession;
     let lab: Lab;
 
@@ -31,24 +31,24 @@ describe('the lab of a workspace', function () {
 
     after(() => session.close());
 
-    it('comes to the same verdicts', async () => {
-      const said = ({ outcome, name, expected, line }: Verdict) => ({ outcome, name, expected, line: line?.line });
+    it('produces the same verdicts', async () => {
+      const summary = ({ outcome, name, expected, line }: Verdict) => ({ outcome, name, expected, line: line?.line });
       const all = redisLock.scenes.flatMap(({ id: scene }) =>
         redisLock.clients.map(({ id: client }) => ({ scene, client })),
       );
-      const ours = all.flatMap(({ scene, client }) =>
+      const builtInVerdicts = all.flatMap(({ scene, client }) =>
         recorded(`${redisLock.id}/${client}/${scene}`).events.filter((event) => event.type === 'verdict'),
       );
       await session.open(lab.id, never, () => {});
-      const theirs = await Promise.all(
+      const workspaceVerdicts = await Promise.all(
         all.map(async (choice) => (await session.runInBackground(choice, never)).verdict),
       );
-      assert.deepEqual(theirs.map(said), ours.map(said));
-      const files = new Set(theirs.flatMap(({ line }) => line?.file ?? []));
+      assert.deepEqual(workspaceVerdicts.map(summary), builtInVerdicts.map(summary));
+      const files = new Set(workspaceVerdicts.flatMap(({ line }) => line?.file ?? []));
       assert.deepEqual([...files], [join(lab.folder ?? '', 'naive.ts')]);
     });
 
-    it('is replaced while it is open', async () => {
+    it('can be replaced while it is open', async () => {
       const data = await fixtureFile();
       const workspace = await mkdtemp(join(tmpdir(), 'dlab-workspace-'));
       const offer = async (scenes: typeof data.scenes): Promise<void> => {
@@ -96,16 +96,16 @@ describe('the lab of a workspace', function () {
         );
       });
 
-    it('is listed, and those that are broken are, each with its reason', async () => {
+    it('is listed, along with invalid labs and their errors', async () => {
       const { code, out } = await dlab('list');
       assert.equal(code, 0);
       assert.match(out, /^redis-lock {2}Redis lock \(redis\)$/m);
       assert.match(out, /^mine-lock {2}mine-lock \(redis\) · workspace$/m);
-      assert.match(out, /^! redis-lock\n {2}.*there is another lab 'redis-lock'/m);
-      assert.match(out, /^! torn\n {2}.*lab\.json:1:19: this is not JSON: the file ends here/m);
+      assert.match(out, /^! redis-lock\n {2}.*a lab named 'redis-lock' already exists/m);
+      assert.match(out, /^! torn\n {2}.*lab\.json:1:19: invalid JSON \(unexpected end of file\)/m);
     });
 
-    it('runs, and its history can be judged again', async () => {
+    it('runs and saves a history that can be rechecked', async () => {
       const args = ['--scene', 'lost-reply', '--client', 'naive', '--runtime', 'processes', '--json'];
       const ran = await dlab('run', 'mine-lock', ...args);
       assert.equal(ran.code, 0, ran.err);
@@ -116,8 +116,8 @@ describe('the lab of a workspace', function () {
       assert.ok(checked.out.includes(line['sentence'] ?? 'nothing'));
     });
 
-    // That its search breaks a wrong lock, verify.test.ts shows.
-    it('is searched at the places of its own code, as ours are', async () => {
+    // verify.test.ts tests that a workspace lab's search detects an incorrect lock.
+    it('is searched at the injection points in its own code, like a built-in lab', async () => {
       const client = join(workspace, '.distributed-lab', 'mine-lock', 'solution.ts');
       const args = ['--client', client, '--runtime', 'processes', '--json', '--seconds', '1'];
       const { code, out, err } = await dlab('break', 'mine-lock', ...args);
@@ -126,20 +126,20 @@ describe('the lab of a workspace', function () {
       assert.ok(places.length > 3 && places.every(({ line }) => line.file === client));
     });
 
-    it('tells of a lab without a search, which is no wrong use, and starts nothing for that', async () => {
+    it('reports an unsupported search without a usage error or starting servers', async () => {
       await writeLab(workspace, 'two-servers', { ...(await fixtureFile()), services: ['redis', 'postgres'] });
       const { code, out, err } = await dlab('break', 'two-servers', '--client', 'naive', '--runtime', 'processes');
       assert.deepEqual([code, out], [1, '']);
-      assert.match(err, /^The lab two-servers has nothing to search for faults on\.\nRun its scenes instead\.\n$/);
+      assert.match(err, /^The lab two-servers does not support the fault search\.\nRun its scenes instead\.\n$/);
     });
 
-    it('is refused with its reason when it is broken', async () => {
+    it('is rejected with the reason when it is invalid', async () => {
       const { code, out, err } = await dlab('run', 'torn', '--runtime', 'processes');
       assert.deepEqual([code, out], [2, '']);
       assert.match(err, /lab\.json:1:19/);
     });
 
-    it('is not verified when its guides differ, and nothing is started for that', async () => {
+    it('fails verification without starting servers if its guides differ', async () => {
       const folder = await writeLab(workspace, 'one-tongue', await fixtureFile());
       await writeFile(join(folder, 'guide.zh-cn.md'), '# 锁\n\n短。\n\n## 练习 {#exercise}\n\n写。\n');
       const { code, out } = await dlab('verify', 'one-tongue', '--runtime', 'processes');
@@ -147,7 +147,7 @@ describe('the lab of a workspace', function () {
       assert.match(out, /^✗ one-tongue · guides\n {4}.*guide\.zh-cn\.md: the scene 'one-at-a-time' is missing\.\n$/);
     });
 
-    it('is told by name when there is none to verify', async () => {
+    it('is named in the error when dlab verify cannot find it', async () => {
       const { code, err } = await dlab('verify', 'nothing', '--runtime', 'processes');
       assert.equal(code, 2);
       assert.match(err, /There is no lab 'nothing'/);

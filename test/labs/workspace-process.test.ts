@@ -9,7 +9,7 @@ import { labProcessEntry } from '../../src/platform/package-paths.ts';
 import type { HumanError } from '../../src/protocol/errors.ts';
 import { fixtureWith, writeLab } from '../support/workspace-lab.ts';
 
-describe('the lab process, told of a workspace', function () {
+describe('the lab process with a workspace', function () {
   this.timeout(60_000);
   let workspace: string;
   let process: LabProcess;
@@ -31,7 +31,7 @@ describe('the lab process, told of a workspace', function () {
     await rm(workspace, { recursive: true });
   });
 
-  it('lists its labs, and runs none of their code for that', async () => {
+  it('lists the workspace labs without running their code', async () => {
     const folder = await writeLab(workspace, 'one', await fixtureWith('lost-reply'));
     const proof = join(workspace, 'it-ran');
     const code = await readFile(join(folder, 'naive.ts'), 'utf8');
@@ -40,45 +40,45 @@ describe('the lab process, told of a workspace', function () {
     await writeLab(workspace, 'redis-lock', await fixtureWith('lost-reply'));
     await assert.rejects(process.request({ method: 'open', lab: 'one' }), /There is no lab 'one'/);
 
-    const answer = await process.request({ method: 'workspace', folders: [workspace] });
-    const { labs, broken } = readWorkspaceLabs(answer);
+    const response = await process.request({ method: 'workspace', folders: [workspace] });
+    const { labs, broken } = readWorkspaceLabs(response);
     assert.deepEqual([labs.map(({ id }) => id), broken.map(({ id }) => id)], [['one'], ['redis-lock']]);
     assert.equal(labs[0]?.folder, folder);
     await process.request({ method: 'open', lab: 'one' });
     await assert.rejects(readFile(proof), /ENOENT/);
 
-    const result = (await process.request({ method: 'run', scene: 'lost-reply', client: 'naive' })) as Judged;
+    const result = (await process.request({ method: 'run', scene: 'lost-reply', client: 'naive' })) as RunResponse;
     assert.equal(result.verdict.outcome, 'violated');
-    // Its parent is the lab process: it ran in a client.
+    // The parent is the lab process, which shows that the code ran in a client process.
     const started = logged.map((line) => /^The lab process (\d+) started/.exec(line)?.[1]).find(Boolean);
     assert.equal(await readFile(proof, 'utf8'), started);
   });
 
-  it('plays what the file says by now', async () => {
+  it('runs the latest version of lab.json', async () => {
     const data = await fixtureWith('lost-reply');
     const scenes = data.scenes.map((scene) => ({ ...scene, play: [{ client: 'A', do: 'acquire' } as const] }));
     await writeLab(workspace, 'one', { ...data, scenes });
-    const result = (await process.request({ method: 'run', scene: 'lost-reply', client: 'reference' })) as Judged;
+    const result = (await process.request({ method: 'run', scene: 'lost-reply', client: 'reference' })) as RunResponse;
     assert.equal(result.verdict.name, 'no-reply-lost');
   });
 
-  it('says why it does not run a lab that broke while it was open, and runs it when it is mended', async () => {
+  it('reports an open lab that has become invalid, and runs it once it is fixed', async () => {
     const file = join(await writeLab(workspace, 'one', '{'), 'lab.json');
     const run = { method: 'run', scene: 'lost-reply', client: 'reference' } as const;
     const refusal = await process.request(run).catch((error: HumanError) => error);
     assert.equal((refusal as HumanError).code, 'broken-lab');
-    assert.ok((refusal as HumanError).text.en.startsWith(`${file}:1:2: this is not JSON`));
+    assert.ok((refusal as HumanError).text.en.startsWith(`${file}:1:2: invalid JSON`));
     await writeLab(workspace, 'one', await fixtureWith('lost-reply'));
-    const result = (await process.request(run)) as Judged;
+    const result = (await process.request(run)) as RunResponse;
     assert.equal(result.verdict.outcome, 'holds');
   });
 
-  it('opens ours whatever is wrong there', async () => {
+  it('opens a built-in lab even if a workspace lab is invalid', async () => {
     await writeLab(workspace, 'one', '{');
     await process.request({ method: 'open', lab: 'redis-lock' });
   });
 });
 
-interface Judged {
+interface RunResponse {
   readonly verdict: { readonly outcome: string; readonly name?: string };
 }

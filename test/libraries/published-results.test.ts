@@ -1,4 +1,6 @@
-/** Third-party libraries still behave as docs/libraries.md says, in every scene and at every injection point. */
+/**
+ * Checks third-party libraries against the results in docs/libraries.md, in every scene and at every injection point.
+ */
 import assert from 'node:assert/strict';
 import { labs } from '../../src/labs/index.ts';
 import { versionOf } from '../../src/libraries/library-files.ts';
@@ -10,7 +12,7 @@ for (const lab of labs) {
     this.timeout(30 * 60_000);
 
     for (const library of librariesIn(lab.id)) {
-      it(`${library.id}-${versionOf(library)} has its published results`, async () => {
+      it(`${library.id}-${versionOf(library)} matches its published results`, async () => {
         const runs = await runLibrary(lab, library, { times: 1, seconds: 1 });
         assert.deepEqual(unexpectedResults(library, runs), []);
       });

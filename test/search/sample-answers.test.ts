@@ -1,6 +1,7 @@
 /**
- * The complete fault search must detect every answer in `answers/searched` and pass all correct code. `npm test` runs a few
- * answers, chosen by the commit. To run any one test: `DISTRIBUTED_LAB_PROVE=1 npx mocha test/search --fgrep '<full title>'`.
+ * The complete fault search must detect every sample solution in `answers/searched` and pass all correct code. `npm
+ * test` runs a few samples, selected by the commit hash. To run a single test:
+ * `DISTRIBUTED_LAB_PROVE=1 npx mocha test/search --fgrep '<full title>'`
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -1,4 +1,4 @@
-/** Whatever is wrong with the machine or the settings: a clear error in bounded time, in both languages. */
+/** Any problem with the machine or the settings must produce a clear error, in both languages and in bounded time. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -26,10 +26,10 @@ const owner = { window: uniqueId('window') };
 const environment = { ...process.env };
 let engine: FakeEngine | undefined;
 
-/** The error, after checking that a person can read it in both languages and knows what to do next. */
+/** Returns the promise's error after checking that it has a message and a next step in both languages. */
 async function errorOf(promise: Promise<unknown>): Promise<HumanError> {
   const error: unknown = await promise.then(
-    () => assert.fail('nothing went wrong'),
+    () => assert.fail('expected an error'),
     (reason: unknown) => reason,
   );
   assert.ok(error instanceof HumanError, `${error instanceof Error ? error.stack : error}`);
@@ -42,7 +42,7 @@ function useEngine(address: string): void {
   process.env.DOCKER_HOST = address;
 }
 
-/** What starting Redis in a container comes to. */
+/** Tries to start Redis in a container. */
 function startContainer(options: Parameters<typeof startOptions>[0] = {}, pullTimeout = 1): Promise<unknown> {
   const containers = { memory: 512, processes: 256, pullTimeout };
   const images = { ...settingsFor('containers').images, redis: 'registry.example/redis:8' };
@@ -59,26 +59,26 @@ describe('bad input', () => {
   });
   after(() => releaseAll());
 
-  describe('an engine that is no use', () => {
-    it('is not there', async () => {
+  describe('container engine discovery', () => {
+    it('reports a missing socket', async () => {
       useEngine('unix:///nowhere/docker.sock');
       const error = await errorOf(startContainer());
       assert.equal(error.code, 'no-engine');
       assert.match(error.text.en, /nowhere.*DOCKER_HOST/);
     });
 
-    it('refuses the connection', async () => {
+    it('reports a refused connection', async () => {
       useEngine('tcp://127.0.0.1:1');
       assert.equal((await errorOf(startContainer())).code, 'no-engine');
     });
 
-    it('accepts but never answers', async () => {
+    it('reports an engine that accepts connections but never responds', async () => {
       engine = await silentEngine();
       useEngine(engine.address);
       assert.equal((await errorOf(startContainer())).code, 'engine-silent');
     });
 
-    it('has an address that cannot be used', async () => {
+    it('rejects an invalid or unsupported address', async () => {
       for (const address of ['ssh://somewhere', 'not an address']) {
         useEngine(address);
         assert.equal((await errorOf(startContainer())).code, 'bad-engine-address');
@@ -86,7 +86,7 @@ describe('bad input', () => {
     });
   });
 
-  describe('an image that cannot be pulled', () => {
+  describe('an image pull', () => {
     async function pulling(pull: Pull): Promise<HumanError> {
       engine = await fakeEngine(pull);
       useEngine(engine.address);
@@ -96,7 +96,7 @@ describe('bad input', () => {
       return error;
     }
 
-    it('is refused', async () => {
+    it('fails when the engine rejects it', async () => {
       const error = await pulling((response) => {
         response.statusCode = 404;
         response.end('{"message":"manifest unknown"}');
@@ -105,7 +105,7 @@ describe('bad input', () => {
       assert.match(error.text.en, /manifest unknown/);
     });
 
-    it('fails inside the stream', async () => {
+    it('fails when the progress stream contains an error', async () => {
       const error = await pulling((response) => {
         response.write(line({ status: 'Pulling from library/redis', id: '8' }));
         response.end(line({ errorDetail: { message: 'no space left on device' }, error: 'no space left on device' }));
@@ -114,7 +114,7 @@ describe('bad input', () => {
       assert.match(error.text.en, /no space left/);
     });
 
-    it('is reset', async () => {
+    it('fails when the connection is reset', async () => {
       const error = await pulling((response) => {
         response.write(line({ status: 'Downloading', id: 'a', progressDetail: { current: 1, total: 9 } }), () =>
           response.socket?.destroy(),
@@ -123,26 +123,26 @@ describe('bad input', () => {
       assert.equal(error.code, 'image-reset');
     });
 
-    it('stalls before it begins', async () => {
+    it('times out when the download never starts', async () => {
       assert.equal((await pulling(() => {})).code, 'image-stalled');
     });
 
-    it('stalls in the middle, though the engine keeps saying the same', async () => {
-      let saying: NodeJS.Timeout | undefined;
+    it('times out when the engine keeps reporting the same progress', async () => {
+      let repeatTimer: NodeJS.Timeout | undefined;
       const error = await pulling((response) => {
         const same = line({ status: 'Downloading', id: 'a', progressDetail: { current: 1, total: 9 } });
-        saying = setInterval(() => response.write(same), 50);
+        repeatTimer = setInterval(() => response.write(same), 50);
       });
-      clearInterval(saying);
+      clearInterval(repeatTimer);
       assert.equal(error.code, 'image-stalled');
     });
 
-    it('ends without being there', async () => {
+    it('fails when the image is still missing afterward', async () => {
       const error = await pulling((response) => response.end(line({ status: 'Done' })));
       assert.equal(error.code, 'image-refused');
     });
 
-    it('comes slowly, with progress, and is given up when the person cancels', async () => {
+    it('reports the progress of a slow download and can be canceled', async () => {
       const cancel = new AbortController();
       const progress: Progress[] = [];
       let current = 0;
@@ -158,11 +158,11 @@ describe('bad input', () => {
         signal: cancel.signal,
         progress: (step) => {
           progress.push(step);
-          // Well past the limit for standing still: moving slowly is not stalling.
-          if (current >= 30e6) cancel.abort(new Error('cancelled by the person'));
+          // Cancel well after the stall timeout, to show that a slow download does not count as stalled.
+          if (current >= 30e6) cancel.abort(new Error('canceled by the user'));
         },
       });
-      await assert.rejects(started, /cancelled by the person/);
+      await assert.rejects(started, /canceled by the user/);
       clearInterval(sending);
       const fractions = progress.flatMap(({ fraction }) => fraction ?? []);
       assert.ok(fractions.length > 20);
@@ -174,8 +174,8 @@ describe('bad input', () => {
     });
   });
 
-  describe('servers as processes', () => {
-    it('say which command installs a server that is not there', async () => {
+  describe('the process runtime', () => {
+    it('suggests an install command for a missing server', async () => {
       const folder = await mkdtemp(join(tmpdir(), 'distributed-lab-empty-'));
       process.env.PATH = folder;
       const runtime = new ProcessRuntime({ redis: redisExecutableIn([folder]) });
@@ -187,7 +187,7 @@ describe('bad input', () => {
       assert.match(error.next?.en ?? '', /install/i);
     });
 
-    it('say that a port is taken', async () => {
+    it('reports a port that is already in use', async () => {
       const server = createServer().listen({ host: '127.0.0.1', port: 0 });
       await once(server, 'listening');
       const { port } = server.address() as { port: number };
@@ -199,18 +199,18 @@ describe('bad input', () => {
       assert.match(error.text.en, new RegExp(`127\\.0\\.0\\.1:${port}`));
     });
 
-    it('listen on the port they have to have, when it is free', async () => {
-      const place = processesRuntime();
-      const first = await place.runtime.start(uniqueId('redis'), 'redis', startOptions());
+    it('uses the requested port when it is free', async () => {
+      const testRuntime = processesRuntime();
+      const first = await testRuntime.runtime.start(uniqueId('redis'), 'redis', startOptions());
       const { port } = first.endpoint;
       await first.stop();
-      const second = await place.runtime.start(uniqueId('redis'), 'redis', startOptions({ port }));
+      const second = await testRuntime.runtime.start(uniqueId('redis'), 'redis', startOptions({ port }));
       assert.equal(second.endpoint.port, port);
-      await place.close();
+      await testRuntime.close();
     });
   });
 
-  describe('external servers', () => {
+  describe('the external runtime', () => {
     const start = (
       kind: 'redis' | 'zookeeper' | 'postgres',
       address: string,
@@ -220,21 +220,21 @@ describe('bad input', () => {
       return new ExternalRuntime(settingsFor('external', { external }), { window }).start(kind, kind, startOptions());
     };
 
-    it('have no address', async () => {
+    it('reports a missing address', async () => {
       assert.equal((await errorOf(start('redis', ''))).code, 'no-address');
     });
 
-    it('may not be written to', async () => {
-      const place = processesRuntime();
-      const { endpoint } = await place.runtime.start(uniqueId('redis'), 'redis', startOptions());
+    it('rejects a read-only server', async () => {
+      const testRuntime = processesRuntime();
+      const { endpoint } = await testRuntime.runtime.start(uniqueId('redis'), 'redis', startOptions());
       await redis(endpoint, (client) => client.replicaof('127.0.0.1', '1'));
       const error = await errorOf(start('redis', addressFor('redis', endpoint)));
-      await place.close();
+      await testRuntime.close();
       assert.equal(error.code, 'server-refused');
       assert.match(error.text.en, /READONLY/);
     });
 
-    it('have an address that is none', async () => {
+    it('rejects an invalid address without revealing its password', async () => {
       for (const address of ['rediss://host', 'redis://host/3', 'http://host', 'redis://', 'host:notaport']) {
         assert.equal((await errorOf(start('redis', address))).code, 'bad-address', address);
       }
@@ -245,14 +245,14 @@ describe('bad input', () => {
 
     for (const kind of ['redis', 'zookeeper', 'postgres'] as const) {
       const address = kind === 'postgres' ? 'postgres://lab:x@127.0.0.1:1/lab' : '127.0.0.1:1';
-      it(`are not there: ${kind}`, async () => {
+      it(`reports an unreachable ${kind} server`, async () => {
         const error = await errorOf(start(kind, address));
         assert.equal(error.code, 'unreachable');
         assert.match(error.text.en, /127\.0\.0\.1:1/);
       });
     }
 
-    it('accept but never answer', async () => {
+    it('reports servers that accept connections but never respond', async () => {
       const server = createServer(() => {}).listen({ host: '127.0.0.1', port: 0 });
       await once(server, 'listening');
       const { port } = server.address() as { port: number };
@@ -269,9 +269,9 @@ describe('bad input', () => {
     });
 
     for (const kind of ['redis', 'zookeeper', 'postgres'] as const) {
-      it(`are not emptied when they hold somebody's data, nor shared: ${kind}`, async () => {
-        const place = processesRuntime();
-        const { endpoint } = await place.runtime.start(uniqueId(kind), kind, startOptions());
+      it(`refuses a ${kind} server that contains user data or is in use by another window`, async () => {
+        const testRuntime = processesRuntime();
+        const { endpoint } = await testRuntime.runtime.start(uniqueId(kind), kind, startOptions());
         const address = addressFor(kind, endpoint);
         await serverOperations[kind].put(endpoint, 'precious');
         const refused = await errorOf(start(kind, address));
@@ -288,29 +288,29 @@ describe('bad input', () => {
         await first.stop();
         assert.equal(await serverOperations[kind].get(endpoint), null);
         await ((await start(kind, address, 'second')) as { stop(): Promise<void> }).stop();
-        await place.close();
+        await testRuntime.close();
       });
     }
   });
 
-  describe('the choice and the doctor', () => {
-    it('choose processes where an engine is silent', async () => {
+  describe('runtime detection', () => {
+    it('chooses processes when the container engine does not respond', async () => {
       engine = await silentEngine();
       useEngine(engine.address);
       assert.equal((await chooseRuntime(settingsFor('auto'), owner)).kind, 'processes');
     });
 
-    it('choose processes where the images are out of reach', async () => {
+    it('chooses processes when the images are unavailable', async () => {
       engine = await fakeEngine((response) => response.end());
       useEngine(engine.address);
       assert.equal((await chooseRuntime(settingsFor('auto'), owner)).kind, 'processes');
     });
 
-    it('choose containers where an engine has the images', async () => {
+    it('chooses containers when the engine has the images', async () => {
       assert.equal((await chooseRuntime(settingsFor('auto'), owner)).kind, 'containers');
     });
 
-    it('find what is there, what is missing and what mends it', async () => {
+    it('reports installed and missing components, and suggests fixes', async () => {
       useEngine('unix:///nowhere/docker.sock');
       const findings = await diagnose(settingsFor('auto'));
       const of = (id: string): DoctorFinding => findings.find((finding) => finding.id === id) ?? assert.fail(id);
@@ -324,19 +324,22 @@ describe('bad input', () => {
       assert.match(of('zookeeper-client').text.en, /native client, zookeeper/);
     });
 
-    it('say that clients do without the native client of ZooKeeper where it is not made', async () => {
+    it('reports the JavaScript fallback when the native ZooKeeper client has not been built', async () => {
       const before = process.env.DISTRIBUTED_LAB_CACHE;
       process.env.DISTRIBUTED_LAB_CACHE = '/nowhere';
       try {
         const findings = await diagnose(settingsFor('auto'));
-        assert.match(findings.find(({ id }) => id === 'zookeeper-client')?.text.en ?? '', /which is JavaScript/);
+        assert.match(
+          findings.find(({ id }) => id === 'zookeeper-client')?.text.en ?? '',
+          /pure JavaScript node-zookeeper-client/,
+        );
       } finally {
         if (before === undefined) delete process.env.DISTRIBUTED_LAB_CACHE;
         else process.env.DISTRIBUTED_LAB_CACHE = before;
       }
     });
 
-    it('never hang on a silent engine', async () => {
+    it('does not hang on an unresponsive container engine', async () => {
       engine = await silentEngine();
       useEngine(engine.address);
       const findings = await diagnose(settingsFor('auto'));

@@ -37,9 +37,9 @@ describe('the cleanup watcher of the built dlab', function () {
         assert.equal((await ownedBy(pid, 'ps', '-a')).length, 1);
         const tree = treeOf(pid);
         child.kill('SIGKILL');
-        await untilNone('processes are left', 90_000, () => stillRunning(tree));
-        await untilNone('containers are left', 30_000, () => ownedBy(pid, 'ps', '-a'));
-        await untilNone('networks are left', 30_000, () => ownedBy(pid, 'network', 'ls'));
+        await untilNone('leftover processes', 90_000, () => stillRunning(tree));
+        await untilNone('leftover containers', 30_000, () => ownedBy(pid, 'ps', '-a'));
+        await untilNone('leftover networks', 30_000, () => ownedBy(pid, 'network', 'ls'));
       } finally {
         child.kill();
       }

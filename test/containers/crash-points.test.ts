@@ -1,4 +1,4 @@
-/** A crash at every boundary between two commands: the process stands there, and the scene kills it, or lets it go. */
+/** Tests crash points at every command boundary. The process waits at the point until the scene kills or resumes it. */
 import assert from 'node:assert/strict';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import type { Stage } from '../../src/engine/stage/stage.ts';
@@ -8,7 +8,7 @@ import { banks, mover, openTransfers, played, sceneOf } from '../support/transfe
 
 const transfer = { id: 't-1', from: 'north', to: 'south', amount: 500 };
 const all = [...banks, mover];
-/** Commands of a transfer: two calls. */
+/** Number of command boundaries in a transfer: one before and one after each of its two calls. */
 const boundaries = 4;
 
 const counted = sceneOf(
@@ -42,7 +42,7 @@ const inTheBank = sceneOf(
     const point = await stage.crashPoint('south', { side: 'before', service: 'south-db', words: 'commit' });
     const moving = stage.client('mover').ask('transfer', transfer);
     assert.ok(await point.reached(moving));
-    // What was moved is not committed, and the bank serves others.
+    // The deposit is not committed yet, and the bank still serves other requests.
     assert.equal((await stage.client('south').ask('balance', {}).ok()).value, 10_000);
     point.release();
     await moving.ok();
@@ -51,7 +51,7 @@ const inTheBank = sceneOf(
   all,
 );
 
-const frozenThere = sceneOf(
+const frozenAtPoint = sceneOf(
   'frozen-there',
   async (stage) => {
     const point = await stage.crashPoint('mover', { side: 'after', operation: 'call change', service: 'north' });
@@ -65,7 +65,7 @@ const frozenThere = sceneOf(
   all,
 );
 
-const neverThere = sceneOf(
+const neverReached = sceneOf(
   'never-there',
   async (stage: Stage) => {
     const point = await stage.crashPoint('mover', { words: 'no such words' });
@@ -74,7 +74,7 @@ const neverThere = sceneOf(
   all,
 );
 
-/** The banks in which the transfer was booked, by their databases' word. */
+/** Returns the databases in which the transfer was observed. */
 function booked(events: readonly HistoryEvent[]): string[] {
   const seen = events.filter((event) => event.type === 'state' && event.key === 'change/t-1' && event.value !== null);
   return [...new Set(seen.map((event) => (event.type === 'state' ? event.service : '')))].sort();
@@ -88,19 +88,19 @@ function stopsIn(events: readonly HistoryEvent[]): string[] {
   });
 }
 
-// To a process that stops, a runtime is an address.
+// Crash points do not depend on the runtime, so only the full suite repeats these tests in containers.
 for (const runtime of isFullSuite ? ['processes', 'containers'] : ['processes']) {
-  describe(`a process that stops between two commands, with servers as ${runtime}`, function () {
+  describe(`a process at a crash point, on the ${runtime} runtime`, function () {
     this.timeout(120_000);
     let session: LabSession;
-    const scenes = [counted, ...killedAt, inTheBank, frozenThere, neverThere];
+    const scenes = [counted, ...killedAt, inTheBank, frozenAtPoint, neverReached];
 
     before(async () => {
       session = await openTransfers(scenes, runtime);
     });
     after(() => session.close());
 
-    it('dies at each boundary of a transfer: nothing was done, or half, or all', async () => {
+    it('leaves none, half or all of a transfer applied, depending on where it is killed', async () => {
       const first = await played(session, counted);
       assert.equal(first.verdict.outcome, 'holds', first.verdict.sentence.en);
       const seen: string[][] = [];
@@ -108,13 +108,13 @@ for (const runtime of isFullSuite ? ['processes', 'containers'] : ['processes'])
         const { verdict, events } = await played(session, scene);
         assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
         seen.push(booked(events));
-        assert.equal(stopsIn(events).length, 2, 'it is over with the process');
+        assert.equal(stopsIn(events).length, 2, 'the fault should end when the process is killed');
       }
       const both = ['north-db', 'south-db'];
       assert.deepEqual(seen, [[], ['north-db'], ['north-db'], both]);
     });
 
-    it('serves others while one of its operations stands still, and goes on when it may', async () => {
+    it('serves other requests while one operation is paused, and continues when resumed', async () => {
       const { verdict, events } = await played(session, inTheBank);
       assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
       const where = 'south before postgres.query south-db';
@@ -126,33 +126,33 @@ for (const runtime of isFullSuite ? ['processes', 'containers'] : ['processes'])
   });
 }
 
-describe('a stop', function () {
+describe('a crash point', function () {
   this.timeout(60_000);
   let session: LabSession;
 
   before(async () => {
-    session = await openTransfers([inTheBank, frozenThere, neverThere], 'processes');
+    session = await openTransfers([inTheBank, frozenAtPoint, neverReached], 'processes');
   });
   after(() => session.close());
 
-  it('keeps nobody waiting whose code never comes there', async () => {
-    const { verdict, events } = await played(session, neverThere);
+  it('does not block the scene if the code never reaches it', async () => {
+    const { verdict, events } = await played(session, neverReached);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     assert.deepEqual(stopsIn(events), []);
   });
 
-  it('can be where the process is frozen next', async () => {
-    const { verdict, events } = await played(session, frozenThere);
+  it('allows the waiting process to be frozen', async () => {
+    const { verdict, events } = await played(session, frozenAtPoint);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     const reply = events.findIndex((event) => event.type === 'ok' && event.operation === 'call change');
     const point = events.findIndex((event) => event.type === 'fault' && event.fault === 'stop');
-    assert.ok(reply !== -1 && reply < point, 'the reply had come');
+    assert.ok(reply !== -1 && reply < point, 'the response should arrive before the crash point');
     assert.deepEqual(booked(events), ['north-db', 'south-db']);
   });
 
-  it('is left out with the faults of its scene', async () => {
+  it('is skipped when the scene runs without faults', async () => {
     const never = new AbortController().signal;
-    const { verdict } = await session.run({ scene: neverThere.id, client: 'naive', faultless: true }, never);
+    const { verdict } = await session.run({ scene: neverReached.id, client: 'naive', faultless: true }, never);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
   });
 });

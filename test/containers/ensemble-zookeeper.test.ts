@@ -5,15 +5,15 @@ import { externalRuntime } from '../contract/support/runtimes.ts';
 
 ensembleContract('zookeeper');
 
-describe('an ensemble of servers that are not ours', () => {
-  it('is refused', async () => {
-    const place = await externalRuntime('zookeeper');
+describe('an ensemble of external servers', () => {
+  it('is rejected', async () => {
+    const testRuntime = await externalRuntime('zookeeper');
     try {
-      const starts = startAll(place, 'zookeeper');
+      const starts = startAll(testRuntime, 'zookeeper');
       const isRefused = (error: unknown): boolean => error instanceof HumanError && error.code === 'no-group';
       for (const start of starts) await assert.rejects(start, isRefused);
     } finally {
-      await place.close();
+      await testRuntime.close();
     }
   });
 });

@@ -1,4 +1,4 @@
-/** The servers that are jars, on both runtimes. What they do in a scene, their labs show. */
+/** Tests the servers that ship as JARs, on both runtimes. The lab tests cover their behavior in scenes. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, symlink } from 'node:fs/promises';
@@ -23,14 +23,14 @@ async function deliver(endpoint: Endpoint): Promise<void> {
   broker.close();
 }
 
-const enrol = (endpoint: Endpoint): Promise<void> =>
+const registerInstance = (endpoint: Endpoint): Promise<void> =>
   register({ ...endpoint, signal: AbortSignal.timeout(30_000) }, 'payments', 'one', '主机 42');
 
 after(() => releaseAll());
 
 for (const [kind, put, key, value] of [
   ['rocketmq', deliver, 'messages/1', '{"key":"订单 42"}'],
-  ['eureka', enrol, 'payments', '主机 42'],
+  ['eureka', registerInstance, 'payments', '主机 42'],
 ] as const) {
   describe(kind, function () {
     this.timeout(180_000);
@@ -40,12 +40,12 @@ for (const [kind, put, key, value] of [
       'as a process': processesRuntime,
       'in a container': containersRuntime,
     })) {
-      // Both are started in the same ways, and the lab of RocketMQ has it as a process.
+      // Both servers share their startup code, and the RocketMQ lab tests already run RocketMQ as a process.
       if (!isFullSuite && make !== (kind === 'eureka' ? processesRuntime : containersRuntime)) continue;
-      it(`${name} listens on loopback only, shows what it is given, is reset, and comes back after its death`, async () => {
-        const place = await make();
+      it(`${name} listens only on loopback, and can be observed, reset and restarted`, async () => {
+        const testRuntime = await make();
         try {
-          const node = await place.runtime.start(uniqueId(kind), kind, startOptions());
+          const node = await testRuntime.runtime.start(uniqueId(kind), kind, startOptions());
           assert.match(node.version, /^\d+\.\d+\.\d+$/);
           const sockets = socketsListenedOnBy(pidListeningOn(node.endpoint.port) ?? 0);
           assert.ok(sockets.length > 0 && sockets.every(isLoopback), JSON.stringify(sockets));
@@ -62,15 +62,15 @@ for (const [kind, put, key, value] of [
           await service.reset(node.endpoint);
           assert.equal(await service.fingerprint(node.endpoint), empty);
         } finally {
-          await place.close();
+          await testRuntime.close();
         }
       });
     }
   });
 }
 
-describe('the first start of a server on Java', () => {
-  it('can be cancelled while it is compiled', async () => {
+describe('the first start of a Java server', () => {
+  it('can be canceled during compilation', async () => {
     const cache = await mkdtemp(join(tmpdir(), 'dlab-compile-'));
     await symlink(join(cacheFolder(), 'jars'), join(cache, 'jars'));
     const before = { ...process.env };
@@ -79,14 +79,14 @@ describe('the first start of a server on Java', () => {
       const cancel = new AbortController();
       const preparing = servers.rocketmq.executable.prepare(cache, 1, '', cancel.signal);
       let compilers: Running[] = [];
-      await untilNone('no compiler is at work', 30_000, () => {
+      await untilNone('no compiler is running', 30_000, () => {
         compilers = treeOf(process.pid).filter(({ command }) => command.includes('javac.Main'));
         return compilers.length > 0 ? [] : ['none'];
       });
       cancel.abort(new Error('cancelled'));
       await assert.rejects(preparing, /cancelled/);
       assert.deepEqual(stillRunning(compilers), compilers);
-      // Whoever comes next is given what that compiler makes.
+      // The next caller reuses the output of the compiler that is still running.
       const { args } = await servers.rocketmq.executable.prepare(cache, 1, '', new AbortController().signal);
       assert.ok(args.at(-2)?.startsWith(cache));
     } finally {

@@ -12,21 +12,24 @@ import { type Running, stillRunning, treeOf, untilNone } from '../support/proces
 const run = promisify(execFile);
 const host = join(import.meta.dirname, '../support/hazards/host.ts');
 
-interface Stand {
+interface Fixture {
   readonly host: ChildProcess;
-  /** Process id of the lab process. */
+  /** PID of the lab process. */
   readonly lab: number;
   readonly window: string;
 }
 
-/** Starts a host and its lab process; resolves when ten clients run, three in an endless loop and three frozen. */
-async function tenClients(runtime: 'processes' | 'containers'): Promise<Stand> {
+/**
+ * Starts a host and its lab process. Resolves once ten clients have started, of which three are in an infinite loop and
+ * three are frozen.
+ */
+async function tenClients(runtime: 'processes' | 'containers'): Promise<Fixture> {
   const window = `test-${randomBytes(4).toString('hex')}`;
   const settings = { runtime, images: standInImages };
   const child = fork(host, [JSON.stringify(settings), window], { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
   return new Promise((resolve, reject) => {
     let lab = 0;
-    child.once('exit', (code, signal) => reject(new Error(`the host ended: ${code ?? signal}`)));
+    child.once('exit', (code, signal) => reject(new Error(`the host exited: ${code ?? signal}`)));
     child.on('message', (message: { pid?: number; ready?: true; failed?: string }) => {
       if (message.pid !== undefined) lab = message.pid;
       if (message.failed !== undefined) reject(new Error(message.failed));
@@ -55,66 +58,72 @@ function clientsIn(tree: readonly Running[]): Running[] {
   return tree.filter(({ command }) => command.includes(clientEntry));
 }
 
-/** On a busy machine, ms; it takes one second elsewhere, and some for containers. */
+/**
+ * Cleanup timeout in milliseconds, sized for a busy machine. Cleanup normally takes one second, or a few seconds with
+ * containers.
+ */
 const limit = 20_000;
 
-describe('nothing is left behind', function () {
+describe('cleanup after a crash', function () {
   this.timeout(120_000);
 
-  it('when the host is killed: no process', async () => {
-    const stand = await tenClients('processes');
-    const tree = treeOf(stand.lab);
+  it('leaves no processes when the host is killed', async () => {
+    const fixture = await tenClients('processes');
+    const tree = treeOf(fixture.lab);
     assert.equal(clientsIn(tree).length, 10);
-    assert.ok(tree.length >= 14, `ten clients, three servers and the lab process, found ${tree.length}`);
-    await kill(stand.host);
-    await untilNone('processes are left', limit, () => stillRunning(tree));
+    assert.ok(
+      tree.length >= 14,
+      `expected ten clients, three servers and the lab process, but found ${tree.length} processes`,
+    );
+    await kill(fixture.host);
+    await untilNone('leftover processes', limit, () => stillRunning(tree));
   });
 
-  it('when the host is killed: no process, no container and no network', async () => {
-    const stand = await tenClients('containers');
-    const tree = treeOf(stand.lab);
+  it('leaves no processes, containers or networks when the host is killed', async () => {
+    const fixture = await tenClients('containers');
+    const tree = treeOf(fixture.lab);
     assert.equal(clientsIn(tree).length, 10);
-    assert.equal((await containersOf(stand.window)).length, 3);
-    await kill(stand.host);
-    await untilNone('clients are left', limit, () => stillRunning(clientsIn(tree)));
-    await untilNone('containers are left', limit, () => containersOf(stand.window));
-    await untilNone('networks are left', limit, () => networksOf(stand.window));
-    await untilNone('processes are left', limit, () => stillRunning(tree));
+    assert.equal((await containersOf(fixture.window)).length, 3);
+    await kill(fixture.host);
+    await untilNone('leftover clients', limit, () => stillRunning(clientsIn(tree)));
+    await untilNone('leftover containers', limit, () => containersOf(fixture.window));
+    await untilNone('leftover networks', limit, () => networksOf(fixture.window));
+    await untilNone('leftover processes', limit, () => stillRunning(tree));
   });
 
-  // What a sweep removes of containers and what it spares, its contract shows with less.
+  // sweep.test.ts checks more cheaply which containers a sweep removes and which it keeps.
   for (const runtime of isFullSuite ? (['processes', 'containers'] as const) : (['processes'] as const)) {
-    it(`when the lab process is killed too: clients end by themselves, the next start sweeps the servers (${runtime})`, async () => {
+    it(`stops the clients when the lab process is also killed, and sweeps the servers at the next start (${runtime})`, async () => {
       const dead = await tenClients(runtime);
       const living = await tenClients(runtime);
       try {
         const tree = treeOf(dead.lab);
-        // As one: the host must not have the time to notice.
+        // Kill both at once, so the host has no time to react.
         process.kill(dead.lab, 'SIGKILL');
         await kill(dead.host);
-        await untilNone('clients are left', limit, () => stillRunning(clientsIn(tree)));
+        await untilNone('leftover clients', limit, () => stillRunning(clientsIn(tree)));
         const foreign = runtime === 'containers' ? await startForeign() : undefined;
-        // Its clients and servers; a Postgres has children that come and go.
+        // Include only the lab process, its clients and its servers, because Postgres has short-lived child processes.
         const alive = treeOf(living.lab).filter(({ parent, pid }) => pid === living.lab || parent === living.lab);
 
         const next = await tenClients(runtime);
-        await untilNone('servers are left', limit, () => stillRunning(tree));
+        await untilNone('leftover servers', limit, () => stillRunning(tree));
         if (foreign !== undefined) {
           assert.deepEqual(await containersOf(dead.window), []);
           const { stdout } = await run('docker', ['inspect', '-f', '{{.State.Running}}', foreign]);
-          assert.equal(stdout.trim(), 'true', 'a foreign container is not touched');
+          assert.equal(stdout.trim(), 'true', 'an unrelated container should keep running');
           await run('docker', ['rm', '-f', foreign]);
-          assert.equal((await containersOf(living.window)).length, 3, 'nor one of a living window');
+          assert.equal((await containersOf(living.window)).length, 3, 'a live window should keep its containers');
         }
-        assert.deepEqual(stillRunning(alive), alive, 'a living window loses no process');
+        assert.deepEqual(stillRunning(alive), alive, 'a live window should keep its processes');
         const last = treeOf(next.lab);
         await kill(next.host);
-        await untilNone('processes are left', 15_000, () => stillRunning(last));
+        await untilNone('leftover processes', 15_000, () => stillRunning(last));
       } finally {
         const tree = treeOf(living.lab);
         await kill(living.host);
-        await untilNone('processes are left', 15_000, () => stillRunning(tree));
-        await untilNone('containers are left', 15_000, () =>
+        await untilNone('leftover processes', 15_000, () => stillRunning(tree));
+        await untilNone('leftover containers', 15_000, () =>
           runtime === 'containers' ? containersOf(living.window) : [],
         );
       }
@@ -122,7 +131,7 @@ describe('nothing is left behind', function () {
   }
 });
 
-/** A container that is not ours. */
+/** Starts a container that does not belong to Distributed Lab. */
 async function startForeign(): Promise<string> {
   const { stdout } = await run('docker', ['run', '-d', '--network', 'none', standInImages.redis]);
   return stdout.trim();

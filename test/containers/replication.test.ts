@@ -1,4 +1,4 @@
-/** What a primary of Redis and its replica promise, on processes and in containers. */
+/** Contract tests for a Redis primary and its replica, as processes and in containers. */
 import assert from 'node:assert/strict';
 import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
@@ -26,21 +26,24 @@ interface Pair {
   readonly replica: ServerNode;
 }
 
-/** Asks until it is so: Redis tells nobody when its place in a group changes. */
-async function until(node: ServerNode, what: string, wanted: (told: Replication) => boolean): Promise<void> {
+/** Polls until the replication state matches, because Redis sends no notification when its role changes. */
+async function until(node: ServerNode, what: string, wanted: (replication: Replication) => boolean): Promise<void> {
   const end = performance.now() + 15_000;
   for (;;) {
-    const told = await redis(node.endpoint, replicationOf);
-    if (wanted(told)) return;
-    if (performance.now() > end) throw new Error(`${what}: ${JSON.stringify(told)}`);
+    const replication = await redis(node.endpoint, replicationOf);
+    if (wanted(replication)) return;
+    if (performance.now() > end) throw new Error(`Timed out waiting until ${what}: ${JSON.stringify(replication)}`);
   }
 }
 
 const follows = ({ replica }: Pair): Promise<void> =>
-  until(replica, 'it follows', ({ role, linked }) => role === 'replica' && linked);
+  until(replica, 'the replica is connected', ({ role, linked }) => role === 'replica' && linked);
 
-/** Resolves when the replica has it: the primary waits for its word, which is about the writes of one connection. */
-async function putInStep({ primary }: Pair, value: string): Promise<void> {
+/**
+ * Writes a value and waits for it to replicate. WAIT covers only writes on its own connection, so that connection
+ * writes a marker first.
+ */
+async function putAndReplicate({ primary }: Pair, value: string): Promise<void> {
   await put(primary.endpoint, value);
   await redis(primary.endpoint, async (client) => {
     await client.set('marker', value);
@@ -48,59 +51,64 @@ async function putInStep({ primary }: Pair, value: string): Promise<void> {
   });
 }
 
-const promises: Readonly<Record<string, (pair: Pair) => Promise<void>>> = {
-  'is a pair when it has started: the one has the other for a follower': async (pair) => {
+const cases: Readonly<Record<string, (pair: Pair) => Promise<void>>> = {
+  'starts with the replica following the primary': async (pair) => {
     await follows(pair);
-    await until(pair.primary, 'it leads', ({ role, followers }) => role === 'primary' && followers === 1);
+    await until(
+      pair.primary,
+      'the primary has one replica',
+      ({ role, followers }) => role === 'primary' && followers === 1,
+    );
   },
 
-  'has the replica take over what is written to the primary, and nothing from anybody else': async (pair) => {
-    await putInStep(pair, 'A');
+  'replicates writes from the primary and rejects direct writes to the replica': async (pair) => {
+    await putAndReplicate(pair, 'A');
     assert.equal(await get(pair.replica.endpoint), 'A');
     await assert.rejects(put(pair.replica.endpoint, 'B'), /READONLY/);
   },
 
-  'empties the replica with its primary, by the fingerprint of both': async (pair) => {
+  'restores the empty fingerprint on the replica when both servers are reset': async (pair) => {
     const { primary, replica } = pair;
     const empty = await service.fingerprint(primary.endpoint);
-    await putInStep(pair, 'A');
+    await putAndReplicate(pair, 'A');
     assert.notEqual(await service.fingerprint(replica.endpoint), empty);
     await Promise.all([primary, replica].map(({ endpoint }) => service.reset(endpoint)));
     assert.equal(await service.fingerprint(replica.endpoint), empty);
   },
 
-  'has the replica answer with what it has while its primary is dead': async (pair) => {
+  'serves reads from the replica while the primary is down': async (pair) => {
     const { primary, replica } = pair;
-    await putInStep(pair, 'A');
+    await putAndReplicate(pair, 'A');
     await primary.kill();
-    await until(replica, 'it misses its primary', ({ linked }) => !linked);
+    await until(replica, 'the replica is disconnected from its primary', ({ linked }) => !linked);
     assert.equal(await get(replica.endpoint), 'A');
     await primary.restart();
     await follows(pair);
   },
 
-  'tells an observer who leads and how far the other is, and has the promoted one follow again, from nothing, when it is started anew':
-    async (pair) => {
-      const { primary, replica } = pair;
-      await follows(pair);
-      const seen = new Observations();
-      const observation = await service.observe(replica.endpoint, [replicationKey], seen.saw);
-      const told = (value: string | null): Replication => JSON.parse(value ?? 'null');
-      const before = await seen.next(({ value }) => told(value)?.role === 'replica');
-      await put(primary.endpoint, 'A');
-      await seen.next(({ value }) => told(value).offset > told(before.value).offset);
-      await service.promote?.(replica.endpoint);
-      await seen.next(({ value }) => told(value).role === 'primary');
-      await observation.close();
-      await put(replica.endpoint, 'lost');
-      await put(primary.endpoint, 'kept');
-      await replica.restart({ empty: true });
-      await follows(pair);
-      assert.equal(await get(replica.endpoint), 'kept');
-    },
+  'reports the role and offset to an observer, and resyncs a promoted replica that restarts without data': async (
+    pair,
+  ) => {
+    const { primary, replica } = pair;
+    await follows(pair);
+    const seen = new Observations();
+    const observation = await service.observe(replica.endpoint, [replicationKey], seen.saw);
+    const replication = (value: string | null): Replication => JSON.parse(value ?? 'null');
+    const before = await seen.next(({ value }) => replication(value)?.role === 'replica');
+    await put(primary.endpoint, 'A');
+    await seen.next(({ value }) => replication(value).offset > replication(before.value).offset);
+    await service.promote?.(replica.endpoint);
+    await seen.next(({ value }) => replication(value).role === 'primary');
+    await observation.close();
+    await put(replica.endpoint, 'lost');
+    await put(primary.endpoint, 'kept');
+    await replica.restart({ empty: true });
+    await follows(pair);
+    assert.equal(await get(replica.endpoint), 'kept');
+  },
 };
 
-describe('a primary and its replica, on processes and in containers', () => {
+describe('Redis replication, as processes and in containers', () => {
   const runtimes = { processes: processesRuntime, containers: containersRuntime };
   const places = Object.entries(runtimes).map(([name, make]) => ({ name, place: make() }));
   const pairs: Pair[] = [];
@@ -121,5 +129,5 @@ describe('a primary and its replica, on processes and in containers', () => {
     }),
   );
 
-  for (const [what, prove] of Object.entries(promises)) it(what, () => each(pairs, prove));
+  for (const [what, check] of Object.entries(cases)) it(what, () => each(pairs, check));
 });

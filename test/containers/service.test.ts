@@ -1,4 +1,4 @@
-/** What every service promises on every runtime. */
+/** Contract tests that every server type must pass on every runtime. */
 import assert from 'node:assert/strict';
 import { HumanError } from '../../src/protocol/errors.ts';
 import type { ServerKind } from '../../src/protocol/server-kinds.ts';
@@ -49,19 +49,19 @@ interface Tested {
   readonly name: string;
   readonly place: TestRuntime;
   readonly node: ServerNode;
-  /** Its fingerprint when it had just started. */
+  /** The server's fingerprint immediately after startup. */
   readonly empty: string;
 }
 
-// A Consul is never alone: `ensemble-consul.test.ts`.
+// Consul always runs as a cluster, so `ensemble-consul.test.ts` covers it.
 for (const kind of [...commonKinds, 'mariadb'] as const) {
   const service = adminOf(kind);
   const { put, get, prefix } = serverOperations[kind];
 
-  describe(`${kind} on processes, in containers and elsewhere`, () => {
+  describe(`${kind} on each runtime`, () => {
     const places: { readonly name: string; readonly place: TestRuntime }[] = [];
     const all: Tested[] = [];
-    const ours = (): Tested[] => all.filter(({ name }) => name !== 'external');
+    const managed = (): Tested[] => all.filter(({ name }) => name !== 'external');
 
     before(async () => {
       for (const [name, make] of Object.entries(runtimes)) {
@@ -74,18 +74,18 @@ for (const kind of [...commonKinds, 'mariadb'] as const) {
     });
     after(() => each(places, ({ place }) => place.close()));
 
-    /** A test of it on each runtime, or on those that have started it themselves. */
-    function promises(what: string, prove: (tested: Tested) => Promise<void>, on = (): Tested[] => all): void {
-      it(what, () => each(on(), prove));
+    /** Defines a test that runs on every runtime, or only on those that `on` selects. */
+    function itOnRuntimes(what: string, check: (tested: Tested) => Promise<void>, on = (): Tested[] => all): void {
+      it(what, () => each(on(), check));
     }
 
-    promises('answers and tells its version', async ({ node }) => {
+    itOnRuntimes('responds and reports its version', async ({ node }) => {
       assert.match(node.version, /^\d+\.\d+/);
       const again = await service.ready(node.endpoint, AbortSignal.timeout(5000));
       assert.equal(again.version, node.version);
     });
 
-    promises('listens on loopback only', async ({ node }) => {
+    itOnRuntimes('listens on loopback only', async ({ node }) => {
       const sockets = listening().filter(({ port }) => port === node.endpoint.port);
       assert.notEqual(sockets.length, 0);
       const listened = [...sockets, ...socketsListenedOnBy(pidListeningOn(node.endpoint.port) ?? 0)];
@@ -96,14 +96,14 @@ for (const kind of [...commonKinds, 'mariadb'] as const) {
     });
 
     if (kind !== 'zookeeper') {
-      promises('lets nobody in without the password', async ({ node }) => {
+      itOnRuntimes('rejects a wrong password', async ({ node }) => {
         const signal = AbortSignal.timeout(5000);
         const isDenied = (error: unknown): boolean => error instanceof HumanError && error.code === 'access-denied';
         await assert.rejects(service.ready({ ...node.endpoint, password: 'wrong' }, signal), isDenied);
       });
     }
 
-    promises('is empty after a reset, by its fingerprint', async ({ node, empty }) => {
+    itOnRuntimes('returns to its empty fingerprint after a reset', async ({ node, empty }) => {
       await put(node.endpoint, 'A');
       assert.equal(await get(node.endpoint), 'A');
       const written = await service.fingerprint(node.endpoint);
@@ -117,7 +117,7 @@ for (const kind of [...commonKinds, 'mariadb'] as const) {
       await service.reset(node.endpoint);
     });
 
-    promises('shows an observer what is there, and that it is gone', async ({ node }) => {
+    itOnRuntimes('reports existing data and its deletion to an observer', async ({ node }) => {
       await put(node.endpoint, 'A');
       const seen: string[] = [];
       const observation = await service.observe(node.endpoint, [prefix], ({ key, value }) => {
@@ -130,24 +130,24 @@ for (const kind of [...commonKinds, 'mariadb'] as const) {
       await observation.close();
     });
 
-    promises(
-      'answers nothing while it is paused, goes on afterwards, and keeps its data when it is killed so: nobody is told of an end that was meant',
+    itOnRuntimes(
+      'stops responding while paused, resumes, keeps its data if killed while paused, and reports no deliberate kill as a crash',
       async ({ node }) => {
-        let told = '';
+        let downReason = '';
         node.onDown((reason) => {
-          told = reason;
+          downReason = reason;
         });
         await put(node.endpoint, 'A');
         const before = await service.fingerprint(node.endpoint);
         await node.pause();
         const socket = await connect(node.endpoint);
-        let heard = 0;
+        let bytesReceived = 0;
         socket.on('data', (chunk) => {
-          heard += chunk.length;
+          bytesReceived += chunk.length;
         });
         socket.write(kind === 'zookeeper' ? 'srvr' : 'PING\r\n');
         await assert.rejects(service.ready(node.endpoint, AbortSignal.timeout(500)));
-        assert.equal(heard, 0);
+        assert.equal(bytesReceived, 0);
         socket.destroy();
         await node.resume();
         assert.equal(await get(node.endpoint), 'A');
@@ -158,16 +158,16 @@ for (const kind of [...commonKinds, 'mariadb'] as const) {
         await node.restart();
         assert.equal(await get(node.endpoint), 'A');
         assert.equal(await service.fingerprint(node.endpoint), before);
-        // Of one that runs, too.
+        // Restarting a running server also preserves its data.
         await node.restart();
         assert.equal(await get(node.endpoint), 'A');
-        assert.equal(told, '');
+        assert.equal(downReason, '');
       },
-      ours,
+      managed,
     );
 
     if (isCommon(kind)) {
-      it('is not stopped, frozen or restarted where it is not ours', async () => {
+      it('cannot be killed, frozen or restarted if it is external', async () => {
         const { node } = all.find(({ name }) => name === 'external') ?? assert.fail();
         const isRefused = (error: unknown): boolean => error instanceof HumanError && error.code === 'not-ours';
         await assert.rejects(node.kill(), isRefused);
@@ -178,19 +178,19 @@ for (const kind of [...commonKinds, 'mariadb'] as const) {
       });
     }
 
-    promises('is reported when it dies by itself, once', async ({ node, place }) => {
+    itOnRuntimes('is reported down exactly once when it crashes', async ({ node, place }) => {
       let reports = 0;
       node.onDown(() => {
         reports += 1;
       });
       const down = reportedDown(node);
       await place.murder(node);
-      assert.match(await down, /SIGKILL|signal 9|no answer/);
+      assert.match(await down, /SIGKILL|signal 9|no response|no answer/);
       assert.equal(reports, 1);
     });
 
-    promises(
-      'can be started again after it died, each time it does, and comes back empty when that is asked for',
+    itOnRuntimes(
+      'can be restarted after each crash, without its data if requested',
       async ({ node, place, empty }) => {
         await node.restart();
         await service.reset(node.endpoint);
@@ -203,14 +203,14 @@ for (const kind of [...commonKinds, 'mariadb'] as const) {
         assert.equal(await get(node.endpoint), null);
         assert.equal(await service.fingerprint(node.endpoint), empty);
       },
-      ours,
+      managed,
     );
 
-    promises('leaves nothing when it is stopped', async ({ node, place }) => {
+    itOnRuntimes('leaves nothing behind when stopped', async ({ node, place }) => {
       await node.stop();
       await node.stop();
       assert.deepEqual(foldersOf(node.id), []);
-      await untilNone(`of ${node.id}`, 2000, () => place.left());
+      await untilNone(`leftover resources of ${node.id}`, 2000, () => place.left());
     });
   });
 }

@@ -1,4 +1,4 @@
-/** Starting: side by side, one after the other, and given up half way. */
+/** Tests parallel and interrupted server startup. */
 import assert from 'node:assert/strict';
 import { readlinkSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -13,66 +13,68 @@ import { foldersOf } from '../contract/support/system-probes.ts';
 import { isFullSuite } from '../support/full-suite.ts';
 import { processes, untilNone } from '../support/processes.ts';
 
-const places: Record<string, () => TestRuntime> = { processes: processesRuntime, containers: containersRuntime };
-const reason = new Error('the person has changed their mind');
+const runtimes: Record<string, () => TestRuntime> = { processes: processesRuntime, containers: containersRuntime };
+const reason = new Error('canceled by the user');
 
-/** Processes of this test that name the id on their command line or work in its folder. */
+/** Returns the processes whose command line or working directory contains the ID. */
 function processesOf(id: string): string[] {
   return processes().flatMap(({ pid, command }) =>
     command.includes(id) || folderOf(pid).includes(id) ? [`${pid} ${command}`] : [],
   );
 }
 
-/** Where a process works. */
+/** Returns a process's working directory. */
 function folderOf(pid: number): string {
   try {
     return readlinkSync(`/proc/${pid}/cwd`);
   } catch {
-    // It has ended, or is somebody else's.
+    // The process has exited or belongs to another user.
     return '';
   }
 }
 
 after(() => releaseAll());
 
-for (const [name, make] of Object.entries(places)) {
-  describe(`starting on ${name}`, function () {
+for (const [name, make] of Object.entries(runtimes)) {
+  describe(`server startup on the ${name} runtime`, function () {
     this.timeout(120_000);
-    let place: TestRuntime;
+    let testRuntime: TestRuntime;
     beforeEach(() => {
-      place = make();
+      testRuntime = make();
     });
-    afterEach(() => place.close());
+    afterEach(() => testRuntime.close());
 
-    it('brings up all three side by side, and two of a kind', async () => {
+    it('starts all three common server types and a second Redis in parallel', async () => {
       const kinds = [...commonKinds, 'redis' as const];
-      const nodes = await Promise.all(kinds.map((kind) => place.runtime.start(uniqueId(kind), kind, startOptions())));
+      const nodes = await Promise.all(
+        kinds.map((kind) => testRuntime.runtime.start(uniqueId(kind), kind, startOptions())),
+      );
       const ports = new Set(nodes.map(({ endpoint }) => endpoint.port));
       assert.equal(ports.size, 4);
       const passwords = new Set(nodes.flatMap(({ endpoint }) => endpoint.password ?? []));
       assert.equal(passwords.size, 3);
       for (const node of nodes) await adminOf(node.kind).ready(node.endpoint, AbortSignal.timeout(5000));
-      await place.close();
+      await testRuntime.close();
       assert.deepEqual(
         nodes.flatMap(({ id }) => foldersOf(id)),
         [],
       );
-      await untilNone(`of ${name}`, 2000, () => place.left());
+      await untilNone(`leftover resources of the ${name} runtime`, 2000, () => testRuntime.left());
     });
 
-    // Containers of all kinds are given up in the same way; processes are not.
+    // Cancellation works the same way for all containers, but differs by server type for processes.
     for (const kind of name === 'containers' && !isFullSuite ? (['postgres'] as const) : commonKinds) {
-      it(`leaves nothing when it is given up at once: ${kind}`, async () => {
+      it(`leaves nothing behind when canceled in advance: ${kind}`, async () => {
         const id = uniqueId(kind);
         const options = startOptions({ signal: AbortSignal.abort(reason) });
-        await assert.rejects(place.runtime.start(id, kind, options), reason);
+        await assert.rejects(testRuntime.runtime.start(id, kind, options), reason);
         await nothingLeft(id);
       });
 
-      it(`leaves nothing when it is given up as it begins: ${kind}`, async () => {
+      it(`leaves nothing behind when canceled just after it begins: ${kind}`, async () => {
         const id = uniqueId(kind);
         const abort = new AbortController();
-        const started = place.runtime.start(id, kind, startOptions({ signal: abort.signal }));
+        const started = testRuntime.runtime.start(id, kind, startOptions({ signal: abort.signal }));
         started.catch(() => {});
         await nextTurn();
         abort.abort(reason);
@@ -80,17 +82,17 @@ for (const [name, make] of Object.entries(places)) {
         await nothingLeft(id);
       });
 
-      it(`leaves nothing when it is given up while it runs: ${kind}`, async () => {
+      it(`leaves nothing behind when canceled after the server has launched: ${kind}`, async () => {
         const id = uniqueId(kind);
         await interrupted(id, kind, reason, (abort) => abort.abort(reason));
         await nothingLeft(id);
       });
 
-      it(`leaves nothing when the runtime is closed while it starts: ${kind}`, async () => {
+      it(`leaves nothing behind when the runtime is closed midway: ${kind}`, async () => {
         const id = uniqueId(kind);
         await interrupted(id, kind, /closed/, async () => {
-          const closing = place.close();
-          place = make();
+          const closing = testRuntime.close();
+          testRuntime = make();
           await closing;
         });
         await nothingLeft(id);
@@ -98,8 +100,8 @@ for (const [name, make] of Object.entries(places)) {
     }
 
     /**
-     * Interrupts a start while the server's process or container is there. A server that was faster is stopped, and the
-     * next one started, until one is caught.
+     * Interrupts startup once the server's process or container exists. If the server becomes ready first, stops it and
+     * retries.
      */
     async function interrupted(
       id: string,
@@ -110,11 +112,11 @@ for (const [name, make] of Object.entries(places)) {
       for (let left = 50; left > 0; left -= 1) {
         const abort = new AbortController();
         let node: ServerNode | undefined;
-        const started = place.runtime.start(id, kind, startOptions({ signal: abort.signal })).then((ready) => {
+        const started = testRuntime.runtime.start(id, kind, startOptions({ signal: abort.signal })).then((ready) => {
           node = ready;
         });
-        // A start that fails by itself says why.
-        await Promise.race([untilSomething(id), started.then(() => untilSomething(id))]);
+        // Include `started` so that a startup failure surfaces with its own error.
+        await Promise.race([untilLaunched(id), started.then(() => untilLaunched(id))]);
         if (node === undefined) {
           const refused = assert.rejects(started, expected);
           refused.catch(() => {});
@@ -123,14 +125,14 @@ for (const [name, make] of Object.entries(places)) {
         }
         await (node as ServerNode).stop();
       }
-      assert.fail(`${kind} was always faster`);
+      assert.fail(`${kind} always became ready before it could be interrupted`);
     }
 
-    /** Waits until the server's process or container is there. */
-    async function untilSomething(id: string): Promise<void> {
-      // An engine that was never used before takes its time.
+    /** Waits until the server's process or container exists. */
+    async function untilLaunched(id: string): Promise<void> {
+      // A container engine is slow on first use.
       const limit = AbortSignal.timeout(60_000);
-      while (processesOf(id).length === 0 && (await place.left()).length === 0) {
+      while (processesOf(id).length === 0 && (await testRuntime.left()).length === 0) {
         limit.throwIfAborted();
         await nextTurn();
       }
@@ -139,7 +141,7 @@ for (const [name, make] of Object.entries(places)) {
     async function nothingLeft(id: string): Promise<void> {
       assert.deepEqual(foldersOf(id), []);
       assert.deepEqual(processesOf(id), []);
-      await untilNone(`of ${id}`, 2000, () => place.left());
+      await untilNone(`leftover resources of ${id}`, 2000, () => testRuntime.left());
     }
   });
 }

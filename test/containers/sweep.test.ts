@@ -1,4 +1,4 @@
-/** What a killed owner leaves is ended by the next one; what is anybody else's is not touched. */
+/** The sweep must remove the resources of a killed owner process and leave all other resources alone. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -29,7 +29,7 @@ interface Owner {
   readonly having: Having;
 }
 
-/** Starts an owner and waits until it has what it wants. */
+/** Starts an owner process and waits until its servers and clients have started. */
 async function startOwner(...args: ['processes' | 'containers', ...ServerKind[]]): Promise<Owner> {
   const owner = fork(join(import.meta.dirname, '../contract/support/owner.ts'), args);
   children.push(owner);
@@ -43,14 +43,14 @@ async function kill(child: ChildProcess): Promise<void> {
   await exited;
 }
 
-/** A process of nobody we know. */
-function stranger(): ChildProcess {
+/** Starts a process that is unrelated to Distributed Lab. */
+function unrelatedProcess(): ChildProcess {
   const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], { stdio: 'ignore' });
   children.push(child);
   return child;
 }
 
-/** Labels of ours, as Docker's command is told them. */
+/** Formats Distributed Lab labels as Docker CLI arguments. */
 function labelled(labels: Record<string, string | number>): string[] {
   return Object.entries(labels).flatMap(([name, value]) => ['--label', `distributed-lab.${name}=${value}`]);
 }
@@ -69,11 +69,11 @@ const exists = (id: string): Promise<boolean> =>
 
 describe('leftovers', () => {
   beforeEach(async () => {
-    // What other tests have recorded is in another cache.
+    // Use a separate cache to exclude the records of other tests.
     await releaseAll();
     before = process.env.DISTRIBUTED_LAB_CACHE;
     cache = await mkdtemp(join(tmpdir(), 'distributed-lab-sweep-'));
-    // Postgres's prepared data are none of the sweep's business and take a while to make.
+    // Share the Postgres data template, which is slow to create and irrelevant to the sweep.
     const prepared = join(cacheFolder(), 'postgres');
     await mkdir(prepared, { recursive: true });
     await symlink(prepared, join(cache, 'postgres'));
@@ -90,7 +90,7 @@ describe('leftovers', () => {
   });
 
   describe('the sweep', () => {
-    it('ends the processes and folders of a killed owner, also frozen and looping ones, but not those of a living one', async () => {
+    it('removes the folders and processes of a killed owner, even frozen or looping processes, but not those of a live owner', async () => {
       const [dead, living] = await Promise.all([
         startOwner('processes', ...commonKinds),
         startOwner('processes', 'redis'),
@@ -110,7 +110,7 @@ describe('leftovers', () => {
       assert.equal((await readdir(join(cache, 'run'))).length, 1);
     });
 
-    it('removes the containers of a killed owner and their network, but no foreign one and none of a living owner', async () => {
+    it('removes the containers and network of a killed owner, but keeps unrelated containers and those of a live owner', async () => {
       const [dead, living] = await Promise.all([
         startOwner('containers', 'redis', 'redis'),
         startOwner('containers', 'redis', 'redis'),
@@ -126,7 +126,7 @@ describe('leftovers', () => {
       assert.equal((await containersOf(dead.having.window)).length, 2);
       assert.equal((await networksOf(dead.having.window)).length, 1);
       await kill(dead.owner);
-      // From now on whoever else starts containers on this machine sweeps them as well: how many are left for us is open.
+      // Any other process that starts containers may sweep these first, so the number that this sweep removes varies.
       await sweep();
       assert.deepEqual(await containersOf(dead.having.window), []);
       assert.deepEqual(await networksOf(dead.having.window), []);
@@ -136,28 +136,28 @@ describe('leftovers', () => {
       assert.deepEqual(await Promise.all(foreign.map(exists)), [true, true, true, true]);
     });
 
-    it('keeps nobody from starting when something cannot be removed, such as a network that a container is on', async () => {
-      // Whoever else starts containers on this machine may not remove it before something is on it.
-      const owner = stranger();
+    it('does not block startup when a resource cannot be removed, such as a network that is still in use', async () => {
+      // Keep the owner alive until a container is attached, so that a concurrent sweep cannot remove the network.
+      const owner = unrelatedProcess();
       const labels = labelled({ machine, boot, ...identify(owner.pid ?? 0) });
       const network = await docker('network', 'create', ...labels, uniqueId('left'));
       await docker('network', 'connect', network, await stranded({}));
       await kill(owner);
-      const said: string[] = [];
-      const place = containersRuntime();
+      const logged: string[] = [];
+      const testRuntime = containersRuntime();
       try {
-        await place.runtime.start(uniqueId('redis'), 'redis', startOptions({ log: (line) => said.push(line) }));
+        await testRuntime.runtime.start(uniqueId('redis'), 'redis', startOptions({ log: (line) => logged.push(line) }));
       } finally {
-        await place.close();
+        await testRuntime.close();
         for (const id of containers) await docker('network', 'disconnect', '-f', network, id);
-        // Whoever else starts containers may sweep it first, now that nothing is on it.
+        // The network is no longer in use, so a concurrent sweep may remove it first.
         await docker('network', 'rm', network).catch((error: Error) => assert.match(error.message, /not found/));
       }
-      assert.match(said.join('\n'), /could not be removed: .*active endpoints/);
+      assert.match(logged.join('\n'), /Could not remove leftovers from earlier sessions: .*active endpoints/);
     });
 
-    it('kills no process that has the id of one of ours by now', async () => {
-      const { pid = 0 } = stranger();
+    it('does not kill a process that has reused a recorded PID', async () => {
+      const { pid = 0 } = unrelatedProcess();
       await mkdir(join(cache, 'run'));
       const notes = [
         { note: 'owner', pid: 4_000_000, start: 't1', machine, boot },
@@ -176,8 +176,8 @@ describe('leftovers', () => {
       assert.deepEqual(await readdir(join(cache, 'run')), []);
     });
 
-    it('leaves alone what another machine has recorded, and what happened before the last boot', async () => {
-      const { pid = 0 } = stranger();
+    it('does not kill processes recorded on another machine or before the last boot', async () => {
+      const { pid = 0 } = unrelatedProcess();
       await mkdir(join(cache, 'run'));
       const { start } = identify(pid);
       const record = (owner: object): string =>
@@ -195,7 +195,7 @@ describe('leftovers', () => {
     });
   });
 
-  describe('a record of an engine', () => {
+  describe('a container engine record', () => {
     const record = async (address: string): Promise<void> => {
       await mkdir(join(cache, 'run'));
       const notes = [
@@ -205,26 +205,26 @@ describe('leftovers', () => {
       await writeFile(join(cache, 'run', 'dead.jsonl'), notes.map((note) => `${JSON.stringify(note)}\n`).join(''));
     };
 
-    it('is dropped when the engine is not there any more', async () => {
+    it('is dropped when the engine no longer exists', async () => {
       await record('unix:///nowhere/docker.sock');
       assert.equal((await sweep()).containers, 0);
       assert.deepEqual(await readdir(join(cache, 'run')), []);
     });
 
-    it('is kept while the engine is silent, and the sweep goes on', async () => {
+    it('is kept while the engine is unresponsive, without blocking the sweep', async () => {
       const engine = await silentEngine();
       await record(engine.address);
-      const said: string[] = [];
-      await sweep((line) => said.push(line));
+      const logged: string[] = [];
+      await sweep((line) => logged.push(line));
       await engine.close();
-      assert.equal(said.length, 1);
+      assert.equal(logged.length, 1);
       assert.deepEqual(await readdir(join(cache, 'run')), ['dead.jsonl']);
     });
   });
 
-  describe('the release at exit', () => {
-    it('ends every process and folder that was recorded and not forgotten', async () => {
-      const child = stranger();
+  describe('cleanup on exit', () => {
+    it('removes every process and folder that is still recorded', async () => {
+      const child = unrelatedProcess();
       recordProcess(child.pid ?? 0);
       child.kill('SIGSTOP');
       const folder = await temporaryFolder('release');

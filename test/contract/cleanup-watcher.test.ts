@@ -45,7 +45,7 @@ describe('the cleanup watcher', function () {
   }
 
   async function assertNothingLeft({ tree, folder, record }: Owner): Promise<void> {
-    await untilNone('processes are left', 60_000, () => stillRunning(tree));
+    await untilNone('leftover processes', 60_000, () => stillRunning(tree));
     assert.deepEqual([folder, record].filter(existsSync), []);
   }
 

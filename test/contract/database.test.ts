@@ -1,4 +1,4 @@
-/** A service's own database as its code is handed it: sessions, transactions, and what becomes of them when a connection breaks. */
+/** Tests the database handle that service code receives: sessions, transactions and broken connections. */
 import assert from 'node:assert/strict';
 import { Tracer } from '../../src/instrumentation/tracer.ts';
 import type { Database, Session } from '../../src/learner-api/api.ts';
@@ -11,7 +11,7 @@ import { postgres } from './support/server-operations.ts';
 
 describe('a service’s database', function () {
   this.timeout(30_000);
-  const place = processesRuntime();
+  const testRuntime = processesRuntime();
   let node: ServerNode;
   let link: Link;
   let tracer: Tracer;
@@ -19,9 +19,9 @@ describe('a service’s database', function () {
   let sent: FromClient[] = [];
 
   before(async () => {
-    node = await place.runtime.start(uniqueId('postgres'), 'postgres', startOptions());
+    node = await testRuntime.runtime.start(uniqueId('postgres'), 'postgres', startOptions());
   });
-  after(() => place.close());
+  after(() => testRuntime.close());
   beforeEach(async () => {
     sent = [];
     await postgres(node.endpoint, async (client) => {
@@ -39,7 +39,7 @@ describe('a service’s database', function () {
   });
   afterEach(() => link.close());
 
-  /** Runs it as an operation, which is what makes its commands be told of. */
+  /** Runs `act` as an operation, so that its commands are traced. */
   async function operation(act: () => Promise<unknown>): Promise<void> {
     await tracer.operation({ op: 7, operation: 'act' }, async () => {
       await act();
@@ -47,8 +47,8 @@ describe('a service’s database', function () {
     });
   }
 
-  /** The statements that were told of, with what became of them. */
-  function told(): [statement: string, outcome: string][] {
+  /** Returns the traced statements and their outcomes. */
+  function tracedStatements(): [statement: string, outcome: string][] {
     const events = sent.flatMap((message) => (message.type === 'event' ? [message.event] : []));
     return events.flatMap((event) => {
       if (event.type !== 'invoke') return [];
@@ -66,51 +66,51 @@ describe('a service’s database', function () {
   const backend = async ({ query }: Session): Promise<number> =>
     (await query<{ pid: number }>('SELECT pg_backend_pid() AS pid')).rows[0]?.pid ?? 0;
 
-  it('commits what was done, each statement on record', async () => {
+  it('commits a transaction and traces each statement', async () => {
     await operation(() => database.transaction(take(30)));
     assert.equal(await balance(), 70);
-    assert.deepEqual(told(), [
+    assert.deepEqual(tracedStatements(), [
       ['BEGIN', 'ok'],
       ['UPDATE account SET balance = balance - $1 WHERE id = 1', 'ok'],
       ['COMMIT', 'ok'],
     ]);
   });
 
-  it('takes several statements in one, and answers with what the last one did to rows', async () => {
+  it('accepts a multi-statement query and returns the last row result', async () => {
     const change = 'UPDATE account SET balance = 50 RETURNING balance';
-    let answers: unknown[] = [];
+    let results: unknown[] = [];
     await operation(async () => {
-      answers = [
+      results = [
         await database.query('SELECT 1 AS one; SELECT 2 AS two'),
         await database.query(`BEGIN; ${change}; COMMIT`),
       ];
     });
-    assert.deepEqual(answers, [
+    assert.deepEqual(results, [
       { rows: [{ two: 2 }], rowCount: 1, command: 'SELECT' },
       { rows: [{ balance: 50 }], rowCount: 1, command: 'COMMIT' },
     ]);
     assert.deepEqual(
-      told().map(([, outcome]) => outcome),
+      tracedStatements().map(([, outcome]) => outcome),
       ['ok', 'ok'],
     );
   });
 
-  it('knows that a statement was never sent, over a connection that had broken before', async () => {
+  it('records a statement as failed if the connection broke before it was sent', async () => {
     await operation(() =>
       database.session(async (one) => {
-        const asked = one.query('SELECT pg_sleep(10)');
+        const sleeping = one.query('SELECT pg_sleep(10)');
         link.sever();
-        await assert.rejects(asked);
+        await assert.rejects(sleeping);
         await assert.rejects(one.query('SELECT 1'));
       }),
     );
-    assert.deepEqual(told(), [
+    assert.deepEqual(tracedStatements(), [
       ['SELECT pg_sleep(10)', 'info'],
       ['SELECT 1', 'fail'],
     ]);
   });
 
-  it('rolls back when the work throws, and passes its error on', async () => {
+  it('rolls back and rethrows when the callback throws', async () => {
     await operation(() =>
       assert.rejects(
         database.transaction(async (session) => {
@@ -121,7 +121,7 @@ describe('a service’s database', function () {
       ),
     );
     assert.equal(await balance(), 100);
-    assert.deepEqual(told().at(-1), ['ROLLBACK', 'ok']);
+    assert.deepEqual(tracedStatements().at(-1), ['ROLLBACK', 'ok']);
   });
 
   it('refuses a branch of Promise.all that continues after another has thrown', async () => {
@@ -131,11 +131,11 @@ describe('a service’s database', function () {
       return Promise.all([branch, Promise.reject(new Error('declined'))]);
     });
     await assert.rejects(transaction, /declined/);
-    await assert.rejects(branch, /is over/);
+    await assert.rejects(branch, /This session has ended/);
     assert.equal(await balance(), 100);
   });
 
-  it('does not say that it has committed what the server has rolled back', async () => {
+  it('does not report a commit when the server rolled the transaction back', async () => {
     const swallowing = database.transaction(async (session) => {
       await take(30)(session);
       await take(1000)(session).catch(() => {});
@@ -144,7 +144,7 @@ describe('a service’s database', function () {
     assert.equal(await balance(), 100);
   });
 
-  it('serves several side by side, and gives a session to one at a time', async () => {
+  it('gives each concurrent caller its own session', async () => {
     const gate = Promise.withResolvers<void>();
     const both = [1, 2].map(() =>
       database.session(async (session) => {
@@ -153,20 +153,20 @@ describe('a service’s database', function () {
         return pid;
       }),
     );
-    // A third is not kept by the two.
+    // The two open sessions do not block a third caller.
     await database.query('SELECT 1');
     gate.resolve();
     const [a, b] = await Promise.all(both);
     assert.notEqual(a, b);
   });
 
-  it('lets who comes when all are taken wait, and serves all in the end', async () => {
+  it('queues callers when the pool is exhausted and eventually serves them all', async () => {
     const pids = await Promise.all(Array.from({ length: 30 }, () => database.transaction(backend)));
     assert.equal(pids.length, 30);
     assert.ok(new Set(pids).size <= 8, `${new Set(pids).size} sessions`);
   });
 
-  it('gives nobody a session in which a transaction was left open', async () => {
+  it('does not reuse a session that was left with an open transaction', async () => {
     const pid = await database.session(async (session) => {
       await session.query('BEGIN');
       await take(30)(session);
@@ -176,39 +176,39 @@ describe('a service’s database', function () {
     assert.equal(await balance(), 100);
   });
 
-  it('does not serve a session whose function has returned', async () => {
+  it('rejects queries on a session after its callback has returned', async () => {
     const kept = await database.session(async (session) => session);
-    await assert.rejects(kept.query('SELECT 1'), /is over/);
+    await assert.rejects(kept.query('SELECT 1'), /This session has ended/);
   });
 
-  it('leaves the outcome open when the connection breaks, and never uses that session again', async () => {
+  it('records an unknown outcome and discards the session when the connection breaks', async () => {
     const held = link.held('replies');
     link.hold('replies');
     await operation(async () => {
-      const asking = database.query('UPDATE account SET balance = balance - 30 WHERE id = 1');
+      const updating = database.query('UPDATE account SET balance = balance - 30 WHERE id = 1');
       await held;
       link.sever();
       link.flow('replies');
-      await assert.rejects(asking);
-      // A new session, and the statement was sent once.
+      await assert.rejects(updating);
+      // This query gets a new session, and the UPDATE is not resent.
       await database.query('SELECT 1');
     });
     assert.equal(await balance(), 70);
-    assert.deepEqual(told(), [
+    assert.deepEqual(tracedStatements(), [
       ['UPDATE account SET balance = balance - 30 WHERE id = 1', 'info'],
       ['SELECT 1', 'ok'],
     ]);
   });
 
-  it('does not offer a free session that has broken in the meantime', async () => {
+  it('does not reuse an idle session whose connection has broken', async () => {
     await Promise.all([database.session(backend), database.session(backend)]);
     link.sever();
-    // Another's way to the server and back: by then the resets have been heard of.
+    // A round trip on another connection gives the pool time to detect the resets.
     await balance();
     await database.query('SELECT 1');
   });
 
-  it('is known to the server by the name of its process', async () => {
+  it('sets application_name to the name of its process', async () => {
     const { rows } = await database.query<{ name: string }>(`SELECT current_setting('application_name') AS name`);
     assert.deepEqual(rows, [{ name: 'orders' }]);
   });

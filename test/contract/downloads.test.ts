@@ -132,7 +132,7 @@ describe('downloads', function () {
         assert.deepEqual(authorizations, [basic('user:s3cret/2'), undefined]);
       });
 
-      it('name the cause of a failure without a password', async () => {
+      it('report the cause of a failure without revealing a password', async () => {
         for (const [env, cause] of [
           [{ JAR: 'denied.jar' }, /401.*credentials/],
           [{ JAR: 'away.jar' }, /redirected to http:\/\/cdn\.test.*401/],
@@ -146,7 +146,7 @@ describe('downloads', function () {
           assert.match(await download(env), cause);
       });
 
-      it('can be cancelled while the proxy does not respond', async () => {
+      it('can be canceled while the proxy is unresponsive', async () => {
         const env = { HTTPS_PROXY: `http://127.0.0.1:${portOf(silent)}` };
         assert.match(await download(env, once(silent, 'connection')), /cancelled/);
       });

@@ -1,4 +1,4 @@
-/** The types that come with an exercise, as the editor's compiler sees them: nothing is installed for them. */
+/** Tests an exercise's bundled type declarations as the editor's compiler resolves them, with no packages installed. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { redisLockInfo as lab } from '../support/panel-views.ts';
 
 const labs = join(root, 'src', 'labs');
 
-describe('the types of an exercise', () => {
+describe('exercise type declarations', () => {
   let base: string;
   let types: string;
   let workspace: string;
@@ -30,27 +30,27 @@ describe('the types of an exercise', () => {
 
   after(() => rmSync(base, { recursive: true }));
 
-  /** What the compiler says of the folder, and its exit code. */
+  /** Compiles the exercise folder and returns the compiler's exit code and output. */
   function compile(): { code: number | null; out: string } {
     const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
     const { status, stdout } = spawnSync(process.execPath, [compiler, '-p', at()], { encoding: 'utf8' });
     return { code: status, out: stdout };
   }
 
-  it('let it compile without an install, and the solution too', async () => {
+  it('let the exercise and the solution compile without installing packages', async () => {
     await put();
     cpSync(join(labs, lab.exercise.solution), at('solution.ts'));
     assert.deepEqual(compile(), { code: 0, out: '' });
   });
 
-  it('let it compile after an older version of the extension', async () => {
+  it('let the exercise compile after an extension upgrade', async () => {
     await put();
     writeFileSync(at('node_modules', 'distributed-lab', 'package.json'), '{"version":"0.0.1"}');
     await put();
     assert.deepEqual(compile(), { code: 0, out: '' });
   });
 
-  it('are those of the lab, of ioredis and of Node', async () => {
+  it('cover the lab API, ioredis and Node', async () => {
     const { file } = await put();
     const begin = `import { randomBytes } from 'node:crypto';
 import type { LockFactory } from 'distributed-lab';
@@ -61,21 +61,21 @@ const lock: LockFactory = ({ redis, pause }) => ({
 });
 export default lock;
 `;
-    const wrong: readonly (readonly [line: string, said: string])[] = [
+    const wrong: readonly (readonly [line: string, diagnostic: string])[] = [
       [`await pause('long'); return undefined;`, '5 TS2345'],
       [`await redis.sett(key, 'x'); return undefined;`, '5 TS2551'],
       [`await redis.set(key, { token: 1 }); return undefined;`, '5 TS2353'],
       [`return { token: randomBytes(20) };`, '4 TS2322'],
       [`return { token: randomBytes(20).toStrin('hex') };`, '5 TS2551'],
     ];
-    // One compile for all: each takes a second.
+    // Compile all files together, because each compiler run takes a second.
     for (const [index, [line]] of wrong.entries()) writeFileSync(at(`wrong-${index}.ts`), `${begin}\n${line}\n${end}`);
     const right = `return { token: randomBytes(20).toString('hex'), validUntil: ttl };`;
     writeFileSync(file, `${begin}\n${right}\n${end}`);
-    const told = compile().out.match(/^\S+\(\d+,\d+\): error TS\d+/gm);
+    const diagnostics = compile().out.match(/^\S+\(\d+,\d+\): error TS\d+/gm);
     assert.deepEqual(
-      told?.map((said) => said.replace(/^.*?([\w-]+\.ts)\((\d+),.*(TS\d+)$/, '$1 $2 $3')).sort(),
-      wrong.map(([, said], index) => `wrong-${index}.ts ${said}`),
+      diagnostics?.map((diagnostic) => diagnostic.replace(/^.*?([\w-]+\.ts)\((\d+),.*(TS\d+)$/, '$1 $2 $3')).sort(),
+      wrong.map(([, diagnostic], index) => `wrong-${index}.ts ${diagnostic}`),
     );
   });
 });
@@ -90,7 +90,7 @@ describe('an exercise in a repository', () => {
     mkdirSync(join(repository, 'src'));
     writeFileSync(join(repository, 'src', 'one.ts'), 'export const one = 1;\n');
     writeFileSync(join(repository, 'tsconfig.json'), '{ "compilerOptions": { "noEmit": true } }\n');
-    // As a repository has it that is laid out otherwise than our exercises.
+    // Simulate a repository whose code style differs from that of the exercises.
     const formatter = '"formatter": { "indentStyle": "space", "lineWidth": 80 }';
     const linter = '"linter": { "rules": { "nursery": "error", "style": "error" } }';
     writeFileSync(join(repository, 'biome.json'), `{\n  ${formatter},\n  ${linter}\n}\n`);
@@ -99,7 +99,7 @@ describe('an exercise in a repository', () => {
 
   after(() => rmSync(repository, { recursive: true }));
 
-  it('is no part of its program', () => {
+  it('is excluded from the repository’s TypeScript project', () => {
     const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
     const args = [compiler, '-p', repository, '--listFilesOnly'];
     const { status, stdout } = spawnSync(process.execPath, args, { encoding: 'utf8' });
@@ -107,7 +107,7 @@ describe('an exercise in a repository', () => {
     assert.deepEqual([status, own], [0, [join(repository, 'src', 'one.ts')]]);
   });
 
-  it('is nothing that its linter complains of', () => {
+  it('causes no errors in the repository’s linter', () => {
     const linter = join(root, 'node_modules', '@biomejs', 'biome', 'bin', 'biome');
     const { status, stdout, stderr } = spawnSync(process.execPath, [linter, 'ci', '.'], {
       cwd: repository,

@@ -84,7 +84,7 @@ describe('a claim on an external server', () => {
       cwd: import.meta.dirname,
       env,
     });
-    // Deleting the claims saves the wait for their expiry.
+    // Delete the claims to avoid waiting for them to expire.
     await redis(servers.redis, (client) => client.multi().del('distributed-lab:claim').set('mine', 1).exec());
     await zooKeeper(servers.zookeeper, async (session) => {
       await session.remove('/distributed-lab/claim');

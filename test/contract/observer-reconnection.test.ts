@@ -7,12 +7,12 @@ import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts'
 import { redis, serverOperations } from './support/server-operations.ts';
 
 describe('an observer that loses its connection', () => {
-  const place = processesRuntime();
-  after(() => place.close());
+  const testRuntime = processesRuntime();
+  after(() => testRuntime.close());
 
   for (const kind of ['redis', 'postgres', 'mariadb', 'zookeeper'] as const) {
     it(`reconnects to ${kind} and reports the current state`, async () => {
-      const node = await place.runtime.start(uniqueId(kind), kind, startOptions());
+      const node = await testRuntime.runtime.start(uniqueId(kind), kind, startOptions());
       const { prefix, put } = serverOperations[kind];
       await assertObserverReconnects(node, prefix, 'packed', () => put(node.endpoint, 'packed'));
       await node.stop();
@@ -21,7 +21,7 @@ describe('an observer that loses its connection', () => {
 
   for (const type of ['pubsub', 'normal']) {
     it(`reports deletions and later changes after Redis closes only its ${type} connection`, async () => {
-      const { endpoint } = await place.runtime.start(uniqueId('redis'), 'redis', startOptions());
+      const { endpoint } = await testRuntime.runtime.start(uniqueId('redis'), 'redis', startOptions());
       await serverOperations.redis.put(endpoint, 'A');
       const seen = new Observations();
       const restored = Promise.withResolvers<void>();

@@ -1,4 +1,4 @@
-/** What observers see of each service, with the cause. */
+/** Tests the state changes and causes that each server's observer reports. */
 import assert from 'node:assert/strict';
 import type { ServerKind } from '../../src/protocol/server-kinds.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
@@ -9,7 +9,7 @@ import { Observations } from './support/observations.ts';
 import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
 import { postgres, redis, zooKeeper } from './support/server-operations.ts';
 
-const place = processesRuntime();
+const testRuntime = processesRuntime();
 let node: ServerNode;
 let observation: Observation | undefined;
 let seen: Observations;
@@ -21,7 +21,7 @@ async function observe(kind: ServerKind, ...prefixes: string[]): Promise<void> {
 
 function serve(kind: ServerKind): void {
   before(async () => {
-    node = await place.runtime.start(uniqueId(kind), kind, startOptions());
+    node = await testRuntime.runtime.start(uniqueId(kind), kind, startOptions());
   });
   afterEach(async () => {
     await observation?.close();
@@ -31,10 +31,10 @@ function serve(kind: ServerKind): void {
   after(() => node.stop());
 }
 
-describe('an observer of Redis', () => {
+describe('the Redis observer', () => {
   serve('redis');
 
-  it('sees a lock taken, overwritten, extended and deleted', async () => {
+  it('reports when a lock is acquired, overwritten, extended and deleted', async () => {
     await observe('redis', 'lock:');
     await redis(node.endpoint, async (client) => {
       await client.set('lock:a', 'A', 'PX', 30_000, 'NX');
@@ -57,7 +57,7 @@ describe('an observer of Redis', () => {
     });
   });
 
-  it('tells that a key was there, though it was gone before it could be read', async () => {
+  it('reports a key that was deleted before its value could be read', async () => {
     await observe('redis', 'lock:');
     await redis(node.endpoint, async (client) => {
       await client.multi().set('lock:a', 'A', 'PX', 30_000).del('lock:a').exec();
@@ -66,7 +66,7 @@ describe('an observer of Redis', () => {
     });
   });
 
-  it('sees one change, not two, when a key is set with a lease', async () => {
+  it('reports a single change when a key is set with a lease', async () => {
     await observe('redis', 'lock:');
     await redis(node.endpoint, async (client) => {
       for (let i = 0; i < 50; i += 1) await client.set(`lock:${i}`, 'A', 'PX', 30_000);
@@ -81,7 +81,7 @@ describe('an observer of Redis', () => {
     );
   });
 
-  it('sees a lease run out', async () => {
+  it('reports when a lease expires', async () => {
     await observe('redis', 'lock:');
     await redis(node.endpoint, (client) => client.set('lock:a', 'A', 'PX', 200));
     const taken = await seen.next(({ value }) => value === 'A');
@@ -93,7 +93,7 @@ describe('an observer of Redis', () => {
     assert.ok(took >= left - 20 && took < left + 1000, `${took} ms for a lease of ${left} ms`);
   });
 
-  it('sees a hash, and nothing of other keys', async () => {
+  it('reports a hash and ignores keys that do not match the prefix', async () => {
     await observe('redis', 'lock:[a]');
     await redis(node.endpoint, async (client) => {
       await client.set('lock:a', 'not this');
@@ -104,7 +104,7 @@ describe('an observer of Redis', () => {
     assert.deepEqual(hash, { key: 'lock:[a]', value: '{"A:1":"2"}', left: null, cause: 'hset' });
   });
 
-  it('sees a lock by the name that was asked for, though a library has put something before it', async () => {
+  it('reports a lock under its requested name when a library adds a key prefix', async () => {
     await observe('redis', 'lock:a');
     await redis(node.endpoint, async (client) => {
       await client.set('fence:lock:a', '1');
@@ -123,21 +123,21 @@ describe('an observer of Redis', () => {
     });
   });
 
-  it('tells at once what is there already, and again when it looks', async () => {
+  it('reports existing keys at startup and again on each look()', async () => {
     await redis(node.endpoint, (client) => client.mset('lock:a', 'A', 'lock:b', 'B'));
     await observe('redis', 'lock:');
-    const there = { key: 'lock:a', value: 'A', left: null, cause: 'seen' };
-    assert.deepEqual(seen.all, [there, { ...there, key: 'lock:b', value: 'B' }]);
+    const existing = { key: 'lock:a', value: 'A', left: null, cause: 'seen' };
+    assert.deepEqual(seen.all, [existing, { ...existing, key: 'lock:b', value: 'B' }]);
     await observation?.look();
     assert.equal(seen.all.length, 4);
   });
 
-  it('sees what happened while the server was frozen, afterwards', async () => {
+  it('reports a write that was sent to a frozen server once the server resumes', async () => {
     await observe('redis', 'lock:');
     await node.pause();
     const written = redis(node.endpoint, (client) => client.set('lock:a', 'A'));
     written.catch(() => {});
-    // Longer than any command of ours may take otherwise.
+    // Wait longer than the usual timeout for admin commands.
     await new Promise((resolve) => setTimeout(resolve, 2500));
     assert.deepEqual(seen.all, []);
     await node.resume();
@@ -145,7 +145,7 @@ describe('an observer of Redis', () => {
     assert.equal((await seen.next(({ value }) => value === 'A')).cause, 'set');
   });
 
-  it('looks every 25 ms where the server refuses CONFIG', async () => {
+  it('polls every 25 ms when the server rejects CONFIG', async () => {
     await redis(node.endpoint, async (client) => {
       await client.config('SET', 'notify-keyspace-events', '');
       await client.call('ACL', 'SETUSER', 'managed', 'on', '>secret', 'allkeys', 'allchannels', '+@all', '-config');
@@ -166,7 +166,7 @@ describe('an observer of Redis', () => {
     assert.deepEqual(seen.all, []);
   });
 
-  it('ends quietly when the server is killed', async () => {
+  it('closes cleanly after the server is killed', async () => {
     await observe('redis', 'lock:');
     await redis(node.endpoint, (client) => client.set('lock:a', 'A', 'PX', 100));
     await seen.next(({ value }) => value === 'A');
@@ -177,10 +177,10 @@ describe('an observer of Redis', () => {
   });
 });
 
-describe('an observer of ZooKeeper', () => {
+describe('the ZooKeeper observer', () => {
   serve('zookeeper');
 
-  it('sees nodes made, changed and deleted, however deep', async () => {
+  it('reports created, changed and deleted nodes at any depth', async () => {
     await observe('zookeeper', '/locks');
     await zooKeeper(node.endpoint, async (session) => {
       await session.create('/other', 'x', 'persistent');
@@ -212,24 +212,24 @@ describe('an observer of ZooKeeper', () => {
     });
   });
 
-  it('sees the end of an ephemeral node with its session, and tells it from a deletion', async () => {
+  it('distinguishes an ephemeral node removed with its session from an explicit deletion', async () => {
     await zooKeeper(node.endpoint, (session) => session.create('/locks', '', 'persistent'));
     await observe('zookeeper', '/locks/');
     await zooKeeper(node.endpoint, async (session) => {
       await session.create('/locks/a', 'A', 'ephemeral');
-      const there = await seen.next(() => true);
-      assert.equal(there.value, 'A');
-      assert.match(there.session ?? '', /^0x[0-9a-f]+$/);
+      const existing = await seen.next(() => true);
+      assert.equal(existing.value, 'A');
+      assert.match(existing.session ?? '', /^0x[0-9a-f]+$/);
       await session.remove('/locks/a');
-      assert.deepEqual(await seen.next(() => true), { ...there, value: null, cause: 'delete' });
+      assert.deepEqual(await seen.next(() => true), { ...existing, value: null, cause: 'delete' });
       await session.create('/locks/a', 'A', 'ephemeral');
-      assert.deepEqual(await seen.next(() => true), there);
+      assert.deepEqual(await seen.next(() => true), existing);
     });
     const gone = await seen.next(() => true);
     assert.deepEqual([gone.key, gone.value, gone.cause], ['/locks/a', null, 'closeSession']);
   });
 
-  it('says of a queue whose turn it is, by the order in which the nodes were made', async () => {
+  it('reports the head of a queue, based on node creation order', async () => {
     await observe('zookeeper', '/order');
     await zooKeeper(node.endpoint, async (a) => {
       await a.create('/order', 'a queue', 'persistent');
@@ -244,7 +244,7 @@ describe('an observer of ZooKeeper', () => {
         assert.notEqual(second.session, first.session);
         await b.create('/order/m', 'B', 'ephemeral');
         await seen.next(({ key }) => key === '/order/m');
-        // Somebody in the middle leaves: whose turn it is has not changed.
+        // Removing a node from the middle of the queue does not change the head.
         await b.remove('/order/a');
         await seen.next(({ key, value }) => key === '/order/a' && value === null);
         assert.ok(!seen.all.some(({ key }) => key === '/order'));
@@ -260,7 +260,7 @@ describe('an observer of ZooKeeper', () => {
     });
   });
 
-  it('says of each that it had its turn, where they went faster than it could ask', async () => {
+  it('reports each successive queue head even when nodes are deleted faster than it can read them', async () => {
     await zooKeeper(node.endpoint, async (session) => {
       await session.create('/order', '', 'persistent');
       const line = [...'zaymbxc'].map((name) => `/order/${name}`);
@@ -276,7 +276,7 @@ describe('an observer of ZooKeeper', () => {
     });
   });
 
-  it('tells what is there already, and again when it looks, without watching twice', async () => {
+  it('reports existing nodes at startup and again on each look(), without duplicating watches', async () => {
     await zooKeeper(node.endpoint, async (session) => {
       await session.create('/locks', '', 'persistent');
       await session.create('/locks/a', 'A', 'persistent');
@@ -293,10 +293,10 @@ describe('an observer of ZooKeeper', () => {
   });
 });
 
-describe('an observer of Postgres', () => {
+describe('the Postgres observer', () => {
   serve('postgres');
 
-  it('sees the rows of its tables when it looks', async () => {
+  it('reports the rows of the observed tables on each look()', async () => {
     await postgres(node.endpoint, async (client) => {
       await client.query(
         'CREATE TABLE account (id int PRIMARY KEY, balance int); CREATE TABLE other (id int PRIMARY KEY)',
@@ -315,7 +315,7 @@ describe('an observer of Postgres', () => {
     });
   });
 
-  it('is told by a lab’s trigger of each change, in the order of the commits, before a look comes back', async () => {
+  it('receives each change from a lab’s trigger in commit order, before look() returns', async () => {
     const service = adminOf('postgres');
     await service.fill?.(node.endpoint, orderSchema);
     await observe('postgres', 'orders');
@@ -326,7 +326,7 @@ describe('an observer of Postgres', () => {
         await first.query('COMMIT');
         await waiting;
       });
-      // Refused: the row stays as it is, and there is nothing to tell.
+      // The fencing check rejects this write, so there is no change to report.
       await first.query(`UPDATE orders SET status = 'late', fence = 1 WHERE fence <= 1`);
       await first.query(
         `SELECT pg_notify('distributed_lab', 'no JSON'), pg_notify('distributed_lab', '{"key":"other/1"}')`,
@@ -344,7 +344,7 @@ describe('an observer of Postgres', () => {
     );
   });
 
-  it('rolls back prepared transactions and ends idle ones when it is reset', async () => {
+  it('rolls back prepared transactions and terminates idle ones on reset', async () => {
     const endpoint = node.endpoint;
     const empty = await adminOf('postgres').fingerprint(endpoint);
     await postgres(endpoint, async (client) => {
@@ -361,7 +361,7 @@ describe('an observer of Postgres', () => {
     assert.equal(await adminOf('postgres').fingerprint(endpoint), empty);
   });
 
-  it('drops the databases and roles of a lab when it is reset, whatever is under way in them', async () => {
+  it('drops a lab’s databases and roles on reset, even with unfinished transactions', async () => {
     const { endpoint } = node;
     const empty = await adminOf('postgres').fingerprint(endpoint);
     await postgres(endpoint, async (client) => {

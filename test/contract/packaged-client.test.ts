@@ -1,4 +1,4 @@
-/** The packaged client: compiled once, and started from that. */
+/** Tests that the packaged client is compiled once and then starts from the compile cache. */
 import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
 import { mkdtemp, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises';
@@ -20,25 +20,27 @@ describe('a packaged client', () => {
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  /** Resolves with the reply when the client has ended. */
+  /** Runs the client and resolves with its reply after it exits. */
   function greet(cache: string | undefined): Promise<unknown> {
     const child = fork(entry, [], {
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
       execArgv: [],
       env: { ...process.env, ...(cache ? { NODE_COMPILE_CACHE: cache } : { NODE_DISABLE_COMPILE_CACHE: '1' }) },
     });
-    const tell = (message: ToClient): boolean => child.send(message);
+    const send = (message: ToClient): boolean => child.send(message);
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     let reply: unknown;
-    child.once('exit', (code) => (code === 0 ? resolve(reply) : reject(new Error(`it ended: ${code}`))));
+    child.once('exit', (code) =>
+      code === 0 ? resolve(reply) : reject(new Error(`the client exited with code ${code}`)),
+    );
     child.on('message', (message: FromClient) => {
-      if (message.type === 'loaded') tell({ type: 'invoke', name: 'A', op: 0, operation: 'greet', value: 'B' });
+      if (message.type === 'loaded') send({ type: 'invoke', name: 'A', op: 0, operation: 'greet', value: 'B' });
       else if (message.type === 'done') {
         reply = message.outcome.value;
         child.disconnect();
       } else reject(new Error(JSON.stringify(message)));
     });
-    tell({
+    send({
       type: 'load',
       name: 'A',
       ordinal: 0,
@@ -53,24 +55,24 @@ describe('a packaged client', () => {
     return promise;
   }
 
-  it('keeps what was compiled of it, uses that, and makes it anew where it is spoilt', async () => {
+  it('caches its compiled code, reuses the cache and rebuilds it if it is corrupted', async () => {
     const cache = join(folder, 'cache');
-    const kept = async (): Promise<string> => {
+    const findCacheFile = async (): Promise<string> => {
       const found = (await readdir(cache, { recursive: true })).filter((name) => /[0-9a-f]{40}-$/.test(name));
       assert.equal(found.length, 1, found.join());
       return join(cache, found[0] ?? '');
     };
     assert.equal(await greet(cache), 'Hello, B');
-    const made = await kept();
-    const { ino, size } = await stat(made);
+    const cacheFile = await findCacheFile();
+    const { ino, size } = await stat(cacheFile);
     assert.equal(await greet(cache), 'Hello, B');
-    assert.equal((await stat(made)).ino, ino, 'it was not made again');
-    await truncate(made, size / 2);
+    assert.equal((await stat(cacheFile)).ino, ino, 'the cache should be reused');
+    await truncate(cacheFile, size / 2);
     assert.equal(await greet(cache), 'Hello, B');
-    assert.ok((await stat(await kept())).size > size / 2, 'it was made anew');
+    assert.ok((await stat(await findCacheFile())).size > size / 2, 'the cache should be rebuilt');
   });
 
-  it('starts without a cache, too', async () => {
+  it('starts without a cache', async () => {
     assert.equal(await greet(undefined), 'Hello, B');
   });
 });

@@ -1,4 +1,4 @@
-/** Postgres's data: prepared once, used again and again, and each time as new. */
+/** Tests that the Postgres data directory is initialized once and restored to its initial state for each reuse. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -15,7 +15,7 @@ import { foldersOf } from './support/system-probes.ts';
 
 const run = promisify(execFile);
 
-describe('the data of Postgres', () => {
+describe('the Postgres data directory', () => {
   let cache: string;
   let cacheBefore: string | undefined;
   const runtime = new ProcessRuntime();
@@ -42,13 +42,13 @@ describe('the data of Postgres', () => {
   }
   const spares = async (): Promise<string[]> => readdir(join(await folder(), 'spare')).catch(() => []);
 
-  /** Ids of all segments of shared memory on this machine. */
+  /** Returns the IDs of all shared memory segments on this machine. */
   async function segments(): Promise<string[]> {
     const { stdout } = await run('ipcs', ['-m']);
     return stdout.split('\n').map((line) => line.split(/\s+/)[1] ?? '');
   }
 
-  /** Every file with its owner, mode and content. */
+  /** Lists every file with its owner, mode and checksum. */
   async function listing(path: string): Promise<string> {
     const { stdout } = await run(
       'sh',
@@ -61,7 +61,7 @@ describe('the data of Postgres', () => {
     return stdout;
   }
 
-  it('is prepared once by two that start at the same time', async () => {
+  it('is initialized only once when two servers start concurrently', async () => {
     const nodes = await Promise.all([start(), start()]);
     const [one, other] = nodes.map(({ endpoint }) => endpoint);
     assert.equal(one?.password, other?.password);
@@ -70,7 +70,7 @@ describe('the data of Postgres', () => {
     await Promise.all(nodes.map((node) => node.stop()));
   });
 
-  it('is put back as it was when a server has ended', async () => {
+  it('is restored to its initial state after a server stops', async () => {
     const node = await start();
     const empty = await adminOf('postgres').fingerprint(node.endpoint);
     await serverOperations.postgres.put(node.endpoint, 'A secret of the learner');
@@ -89,13 +89,13 @@ describe('the data of Postgres', () => {
     await again.stop();
   });
 
-  it('is kept three times at the most, however many servers end at once', async () => {
+  it('has at most three spare copies, however many servers stop at once', async () => {
     const nodes = await Promise.all(Array.from({ length: 5 }, start));
     await Promise.all(nodes.map((node) => node.stop()));
     assert.equal((await spares()).length, 3);
   });
 
-  it('is not called empty where its password was changed, though a connection was kept', async () => {
+  it('fails to reset after a password change, even if an earlier connection is still open', async () => {
     const node = await start();
     const service = adminOf('postgres');
     await service.fill?.(node.endpoint, "ALTER ROLE lab PASSWORD 'another'");
@@ -103,7 +103,7 @@ describe('the data of Postgres', () => {
     await node.stop();
   });
 
-  it('is copied again when no spare one can be had', async () => {
+  it('is copied from the template when no spare copy is available', async () => {
     for (const name of await spares()) await rm(join(await folder(), 'spare', name), { recursive: true });
     const node = await start();
     await node.kill();
@@ -114,7 +114,7 @@ describe('the data of Postgres', () => {
     await (await start()).stop();
   });
 
-  it('has another fingerprint when a sequence has given a number, as that of a lab’s journal does', async () => {
+  it('changes its fingerprint when a sequence advances, as the sequence of a lab’s journal does', async () => {
     const node = await start();
     const digestAfter = async (statement: string): Promise<string> => {
       await postgres(node.endpoint, (client) => client.query(statement));
@@ -126,10 +126,10 @@ describe('the data of Postgres', () => {
     await node.stop();
   });
 
-  it('leaves no shared memory behind, however the server ends', async () => {
+  it('leaves no shared memory behind, whether the server is stopped or killed', async () => {
     const seen: string[] = [];
     const node = await start();
-    /** The id of the server's segment, which has to be there now. */
+    /** Checks that the server's shared memory segment exists and records its ID. */
     const segment = async (): Promise<void> => {
       const [name = ''] = foldersOf(node.id);
       const lock = await readFile(join(tmpdir(), name, 'data', 'postmaster.pid'), 'utf8');

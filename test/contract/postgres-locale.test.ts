@@ -27,16 +27,16 @@ describe('Postgres without a valid locale in the environment', () => {
     return withEnvironment(
       { PATH, LANG: '', LC_ALL: 'zz_ZZ', DISTRIBUTED_LAB_CACHE: join(folder, 'cache') },
       async () => {
-        const place = processesRuntime();
+        const testRuntime = processesRuntime();
         try {
-          const { endpoint } = await place.runtime.start(uniqueId('postgres'), 'postgres', startOptions());
+          const { endpoint } = await testRuntime.runtime.start(uniqueId('postgres'), 'postgres', startOptions());
           const { rows } = await postgres(endpoint, async (client) => {
             await client.query('CREATE TABLE 订单 (状态 varchar(4))');
             return client.query('INSERT INTO 订单 VALUES ($1) RETURNING 状态, length(状态)', ['已发货📦']);
           });
           assert.deepEqual(rows, [{ 状态: '已发货📦', length: 4 }]);
         } finally {
-          await place.close();
+          await testRuntime.close();
           await releaseAll();
         }
       },

@@ -1,4 +1,4 @@
-/** Roles of a lab's own in a Postgres: they may do what they were granted, the server says what they own, and a reset removes them. */
+/** Tests the Postgres roles that a lab creates: their privileges, their table ownership and their removal on reset. */
 import assert from 'node:assert/strict';
 import { HumanError } from '../../src/protocol/errors.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
@@ -10,14 +10,14 @@ import { postgres } from './support/server-operations.ts';
 
 const service = adminOf('postgres');
 
-describe('a login of a Postgres', function () {
+describe('a Postgres login role', function () {
   this.timeout(60_000);
-  const place = processesRuntime();
+  const testRuntime = processesRuntime();
   let node: ServerNode;
   let orders: Endpoint;
 
   before(async () => {
-    node = await place.runtime.start(uniqueId('postgres'), 'postgres', startOptions());
+    node = await testRuntime.runtime.start(uniqueId('postgres'), 'postgres', startOptions());
   });
   beforeEach(async () => {
     await service.createLogin?.(node.endpoint, { user: 'orders', password: "it's a secret" });
@@ -26,7 +26,7 @@ describe('a login of a Postgres', function () {
   afterEach(() => service.reset(node.endpoint));
   after(() => node.stop());
 
-  it('may read what is its own, and nothing else', async () => {
+  it('can read only its own tables', async () => {
     await service.fill?.(
       node.endpoint,
       `CREATE SCHEMA orders AUTHORIZATION orders; CREATE TABLE orders.own (id int PRIMARY KEY);
@@ -39,7 +39,7 @@ describe('a login of a Postgres', function () {
     });
   });
 
-  it('is not let in by another password', async () => {
+  it('cannot log in with a wrong password', async () => {
     const wrong = { ...orders, password: 'another' };
     await assert.rejects(
       postgres(wrong, async () => {}),
@@ -47,7 +47,7 @@ describe('a login of a Postgres', function () {
     );
   });
 
-  it('is gone after a reset, and leaves no trace', async () => {
+  it('is completely removed by a reset', async () => {
     await service.reset(node.endpoint);
     const empty = await service.fingerprint(node.endpoint);
     await service.createLogin?.(node.endpoint, { user: 'orders', password: 'x' });
@@ -64,7 +64,7 @@ describe('a login of a Postgres', function () {
     );
   });
 
-  it('is named as the owner of its tables, by the server', async () => {
+  it('is reported as the owner of its tables', async () => {
     await service.fill?.(
       node.endpoint,
       'CREATE SCHEMA orders AUTHORIZATION orders; CREATE TABLE public.book (id int PRIMARY KEY);',
@@ -89,14 +89,14 @@ describe('a login of a Postgres', function () {
   });
 });
 
-describe('a login of a Postgres that is not ours', () => {
-  it('is not made', async () => {
-    const place = await externalRuntime('postgres');
+describe('a login role on an external Postgres server', () => {
+  it('cannot be created', async () => {
+    const testRuntime = await externalRuntime('postgres');
     try {
-      const start = place.runtime.start(uniqueId('postgres'), 'postgres', { ...startOptions(), logins: true });
+      const start = testRuntime.runtime.start(uniqueId('postgres'), 'postgres', { ...startOptions(), logins: true });
       await assert.rejects(start, (error) => error instanceof HumanError && error.code === 'no-logins');
     } finally {
-      await place.close();
+      await testRuntime.close();
     }
   });
 });

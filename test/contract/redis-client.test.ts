@@ -1,4 +1,4 @@
-/** The connection to Redis that a client's code is handed, and the second one that it makes of it. */
+/** Tests the Redis connection that client code receives, and the connections created from it with `duplicate()`. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
@@ -10,26 +10,26 @@ import type { ServerNode } from '../../src/runtimes/runtime.ts';
 import { connectRedis } from '../../src/servers/redis/connector.ts';
 import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
 
-/** Resolves when a connection has broken and is there again. */
-function comeback(connection: Redis): Promise<void> {
+/** Resolves when a connection has closed and reconnected. */
+function reconnected(connection: Redis): Promise<void> {
   return new Promise((resolve) => connection.once('close', () => connection.once('ready', () => resolve())));
 }
 
 describe('a client’s connection to Redis', function () {
   this.timeout(20_000);
-  const place = processesRuntime();
+  const testRuntime = processesRuntime();
   let node: ServerNode;
   let link: Link;
   let tracer: Tracer;
   let redis: Redis;
-  let twin: Redis | undefined;
+  let duplicate: Redis | undefined;
   let sent: FromClient[] = [];
-  /** A rejection that nobody could have caught would be told of the code as its own. */
+  /** Unhandled rejections. These would be blamed on the client's code even if it had no way to catch them. */
   let uncaught: unknown[] = [];
-  const hear = (error: unknown): void => void uncaught.push(error);
+  const onUnhandled = (error: unknown): void => void uncaught.push(error);
 
-  /** The commands that were told of, with what they were commands of. */
-  const told = (): [operation: string, parent: number | undefined][] =>
+  /** Returns the traced commands and their parent operations. */
+  const tracedCommands = (): [operation: string, parent: number | undefined][] =>
     sent.flatMap((message) =>
       message.type === 'event' && message.event.type === 'invoke'
         ? [[message.event.operation, message.event.parent]]
@@ -37,13 +37,13 @@ describe('a client’s connection to Redis', function () {
     );
 
   before(async () => {
-    node = await place.runtime.start(uniqueId('redis'), 'redis', startOptions());
+    node = await testRuntime.runtime.start(uniqueId('redis'), 'redis', startOptions());
   });
-  after(() => place.close());
+  after(() => testRuntime.close());
   beforeEach(async () => {
     sent = [];
     uncaught = [];
-    process.on('unhandledRejection', hear);
+    process.on('unhandledRejection', onUnhandled);
     link = await Link.open('A>redis', () => node.endpoint);
     tracer = new Tracer({ name: 'A', labs: import.meta.dirname, ordinal: 0 }, (message) => sent.push(message));
     const { password } = node.endpoint;
@@ -51,13 +51,13 @@ describe('a client’s connection to Redis', function () {
     redis = await connectRedis(to, tracer, 'redis');
   });
   afterEach(async () => {
-    process.off('unhandledRejection', hear);
-    twin?.disconnect();
+    process.off('unhandledRejection', onUnhandled);
+    duplicate?.disconnect();
     redis.disconnect();
     await link.close();
   });
 
-  it('keeps a MULTI whole where one of its commands has to stand', async () => {
+  it('keeps a MULTI intact when one of its commands pauses at a crash point', async () => {
     tracer.points.arm(1, { side: 'before', operation: 'redis.set', nth: 1 });
     let replies: unknown;
     await tracer.operation({ op: 7, operation: 'act' }, async () => {
@@ -70,7 +70,7 @@ describe('a client’s connection to Redis', function () {
     assert.deepEqual(replies, ['OK', 2]);
   });
 
-  it('stands after a MULTI, which is carried out by then, and hands over its replies when it is let go', async () => {
+  it('pauses after a MULTI has executed and returns its replies when resumed', async () => {
     tracer.points.arm(1, { side: 'after', operation: 'redis.exec', nth: 1 });
     const seen: unknown[] = [];
     await tracer.operation({ op: 7, operation: 'act' }, async () => {
@@ -85,7 +85,7 @@ describe('a client’s connection to Redis', function () {
     assert.deepEqual(seen, ['2', 'PONG', ['OK', 2]]);
   });
 
-  it('tells a command that was never sent from one whose reply was lost, and comes back under a client that asks without a pause', async () => {
+  it('distinguishes an unsent command from a lost reply, and reconnects while the client retries in a tight loop', async () => {
     let refused = 0;
     await tracer.operation({ op: 7, operation: 'act' }, async () => {
       const waiting = redis.blpop('nothing', 0);
@@ -100,7 +100,7 @@ describe('a client’s connection to Redis', function () {
         }
       }
     });
-    assert.ok(refused > 0 && refused < 100, `${refused} were refused`);
+    assert.ok(refused > 0 && refused < 100, `${refused} commands were rejected`);
     const ends = sent.flatMap((message) =>
       message.type === 'event' && 'op' in message.event && message.event.type !== 'invoke'
         ? [`${message.event.operation} ${message.event.type}`]
@@ -109,70 +109,70 @@ describe('a client’s connection to Redis', function () {
     assert.deepEqual([...new Set(ends)], ['redis.blpop info', 'redis.set fail', 'redis.set ok']);
   });
 
-  it('breaks in a transaction that stands still between two commands, and who asked for it hears of that once', async () => {
+  it('reports one error to the caller if it breaks while a transaction is paused between commands', async () => {
     tracer.points.arm(1, { side: 'before', operation: 'redis.set', nth: 1 });
-    const heard: unknown[] = [];
+    const received: unknown[] = [];
     await tracer.operation({ op: 7, operation: 'act' }, async () => {
       const done = redis.multi().set('lock', 'A').get('lock').exec();
-      const stood = (): boolean => sent.some(({ type }) => type === 'crash-point');
-      while (!stood()) await setImmediate();
+      const isPaused = (): boolean => sent.some(({ type }) => type === 'crash-point');
+      while (!isPaused()) await setImmediate();
       const closed = new Promise<void>((resolve) => redis.once('close', resolve));
       link.sever();
       await closed;
       tracer.points.release(1);
-      await done.catch((error) => heard.push(error));
+      await done.catch((error) => received.push(error));
       await setImmediate();
       return { type: 'ok' };
     });
-    assert.deepEqual([heard.length, uncaught], [1, []]);
+    assert.deepEqual([received.length, uncaught], [1, []]);
   });
 
-  it('has a second one, which can be asked at once, and each of its commands is told of, but not its greetings', async () => {
+  it('creates a duplicate that is usable immediately, and traces its commands but not its handshake', async () => {
     await tracer.operation({ op: 7, operation: 'act' }, async () => {
-      twin = redis.duplicate();
-      await twin.subscribe('wake');
+      duplicate = redis.duplicate();
+      await duplicate.subscribe('wake');
       return { type: 'ok' };
     });
-    assert.deepEqual(told(), [['redis.subscribe', 7]]);
+    assert.deepEqual(tracedCommands(), [['redis.subscribe', 7]]);
   });
 
-  it('has a second one, which breaks under a command that has waited for it, and who asked hears of that once', async () => {
-    twin = redis.duplicate();
-    twin.once('ready', () => link.sever());
-    await assert.rejects(twin.get('lock'));
+  it('reports one error to the caller if a duplicate disconnects with a queued command', async () => {
+    duplicate = redis.duplicate();
+    duplicate.once('ready', () => link.sever());
+    await assert.rejects(duplicate.get('lock'));
     await setImmediate();
     assert.deepEqual(uncaught, []);
   });
 
-  it('has a second one, which breaks again while it subscribes anew by itself, and nobody is blamed', async () => {
+  it('causes no unhandled rejection if a duplicate disconnects again while resubscribing', async () => {
     const subscriber = redis.duplicate();
-    twin = subscriber;
+    duplicate = subscriber;
     await subscriber.subscribe('wake');
     link.sever();
     await new Promise<void>((resolve) => subscriber.once('ready', resolve));
     link.sever();
-    await comeback(subscriber);
+    await reconnected(subscriber);
     assert.deepEqual(uncaught, []);
   });
 
-  it('has a second one, which hears what is published while the first one sends', async () => {
-    twin = redis.duplicate();
-    await twin.subscribe('wake');
-    const heard = once(twin, 'message');
+  it('delivers the messages that it publishes to a subscribed duplicate', async () => {
+    duplicate = redis.duplicate();
+    await duplicate.subscribe('wake');
+    const received = once(duplicate, 'message');
     await redis.publish('wake', 'yours');
-    assert.deepEqual(await heard, ['wake', 'yours']);
+    assert.deepEqual(await received, ['wake', 'yours']);
   });
 
-  it('has a second one, which goes through the same link, and comes back with its subscriptions', async () => {
-    twin = redis.duplicate();
-    await twin.subscribe('wake');
-    const back = [comeback(twin), comeback(redis)];
+  it('routes a duplicate through the same link and restores its subscriptions after reconnecting', async () => {
+    duplicate = redis.duplicate();
+    await duplicate.subscribe('wake');
+    const back = [reconnected(duplicate), reconnected(redis)];
     link.sever();
     await Promise.all(back);
-    // What it sends comes after its subscriptions.
-    await twin.subscribe('another');
-    const heard = once(twin, 'message');
+    // This command is sent after the automatic resubscription, so awaiting it waits for both.
+    await duplicate.subscribe('another');
+    const received = once(duplicate, 'message');
     await redis.publish('wake', 'yours');
-    assert.deepEqual(await heard, ['wake', 'yours']);
+    assert.deepEqual(await received, ['wake', 'yours']);
   });
 });

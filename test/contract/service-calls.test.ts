@@ -1,4 +1,6 @@
-/** Calls between processes: over a link that can fail, answered or not, each told of on both sides. */
+/**
+ * Tests calls between processes over an unreliable link. Both sides trace each call, whether or not a response arrives.
+ */
 import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { text as read } from 'node:stream/consumers';
@@ -15,20 +17,20 @@ type Event = Extract<FromClient, { type: 'event' }>['event'];
 
 const token = 'of this run';
 
-describe('a call', function () {
+describe('a service call', function () {
   this.timeout(20_000);
   let link: Link;
   let call: Call;
   let caller: Tracer;
   let port = 0;
   let events: Event[] = [];
-  /** What the callee was asked for, and what lets it reply. */
-  let asked: unknown[] = [];
+  /** Requests that the callee has received. Its `wait` operation responds only after `gate` resolves. */
+  let received: unknown[] = [];
   let gate = Promise.withResolvers<void>();
 
   const role: Role = {
     async add(_key, value) {
-      asked.push(value);
+      received.push(value);
       const { a, b } = value as { a: number; b: number };
       return { type: 'ok', value: { sum: a + b } };
     },
@@ -36,14 +38,14 @@ describe('a call', function () {
       throw new RangeError('not enough');
     },
     async wait(_key, value) {
-      asked.push(value);
+      received.push(value);
       await gate.promise;
       return { type: 'ok' };
     },
   };
 
   beforeEach(async () => {
-    [events, asked, gate] = [[], [], Promise.withResolvers<void>()];
+    [events, received, gate] = [[], [], Promise.withResolvers<void>()];
     const note = (message: FromClient): void => {
       if (message.type === 'event') events.push(message.event);
     };
@@ -59,13 +61,13 @@ describe('a call', function () {
     await link.close();
   });
 
-  /** Calls as the operation 7, with a shorter limit where one is given. */
+  /** Makes a call within operation 7 and returns its error. `limit` is the timeout in milliseconds. */
   async function failure(operation: string, limit = 5000): Promise<CallFailure> {
     const calling = createCall({ ports: { accounts: link.port }, serves: false, token, limit }, caller);
     let failed: CallFailure | undefined;
     await caller.operation({ op: 7, operation: 'act' }, async () => {
       failed = await calling('accounts', operation, {}).then(
-        () => assert.fail('was answered'),
+        () => assert.fail('expected the call to fail'),
         (error: CallFailure) => error,
       );
       return { type: 'ok' };
@@ -75,8 +77,8 @@ describe('a call', function () {
   }
 
   const ofCaller = (): Event | undefined => events.findLast(({ process }) => process === 'orders');
-  /** Sends a request as somebody else would. */
-  async function foreign(headers: Record<string, string>, body = '{}', method = 'POST'): Promise<[number, string]> {
+  /** Sends a raw HTTP request, as an unrelated program would. */
+  async function rawRequest(headers: Record<string, string>, body = '{}', method = 'POST'): Promise<[number, string]> {
     const { promise, resolve, reject } = Promise.withResolvers<[number, string]>();
     const sent = request({ host: '127.0.0.1', port, method, path: '/add', agent: false, headers });
     sent.once('error', reject);
@@ -85,17 +87,17 @@ describe('a call', function () {
     return promise;
   }
 
-  it('brings the reply', async () => {
+  it('returns the response', async () => {
     assert.deepEqual(await call('accounts', 'add', { a: 1, b: 2 }), { sum: 3 });
   });
 
-  it('is a command of the one and an operation of the other, joined', async () => {
+  it('is traced as a command of the caller and a child operation of the callee', async () => {
     await caller.operation({ op: 7, operation: 'act' }, async () => ({
       type: 'ok',
       value: await call('accounts', 'add', { a: 1, b: 2 }),
     }));
-    const told = events.map((event) => ('operation' in event ? [event.process, event.type, event.operation] : []));
-    assert.deepEqual(told, [
+    const traced = events.map((event) => ('operation' in event ? [event.process, event.type, event.operation] : []));
+    assert.deepEqual(traced, [
       ['orders', 'invoke', 'call add'],
       ['accounts', 'invoke', 'add'],
       ['accounts', 'ok', 'add'],
@@ -107,84 +109,84 @@ describe('a call', function () {
     assert.deepEqual(reply?.value, { sum: 3 });
   });
 
-  it('that the other’s code refuses is answered, with its words', async () => {
+  it('receives an error response with the message that the callee threw', async () => {
     const error = await failure('refuse');
     assert.equal(error.answered, true);
-    assert.match(error.message, /accounts answered 'refuse' with an error: RangeError: not enough/);
+    assert.match(error.message, /accounts responded to 'refuse' with an error: RangeError: not enough/);
     assert.equal(ofCaller()?.type, 'fail');
   });
 
-  it('of what the other cannot do is answered, too', async () => {
+  it('receives an error response for an unknown operation', async () => {
     for (const operation of ['toString', 'constructor', 'nothing/such']) {
       const error = await failure(operation);
       assert.equal(error.answered, true);
-      assert.match(error.message, /There is no operation/);
+      assert.match(error.message, /Unknown operation/);
     }
   });
 
-  it('whose reply does not come in time leaves the outcome open, and is done once', async () => {
+  it('has an unknown outcome and is not retried when it times out', async () => {
     const error = await failure('wait', 150);
     assert.equal(error.answered, false);
-    assert.match(error.message, /did not answer 'wait' \(no reply within 150 ms\): nobody knows/);
+    assert.match(error.message, /did not respond to 'wait' \(no reply within 150 ms\), so the outcome is unknown/);
     assert.equal(ofCaller()?.type, 'info');
-    assert.equal(asked.length, 1);
-    // The other side does not know that nobody listens, and comes to its end.
+    assert.equal(received.length, 1);
+    // The callee finishes the operation even though the caller has stopped waiting.
     gate.resolve();
     await new Promise(setImmediate);
     assert.deepEqual([events.at(-1)?.process, (events.at(-1) as { type: string }).type], ['accounts', 'ok']);
   });
 
-  it('whose connection breaks before the reply leaves the outcome open', async () => {
+  it('has an unknown outcome when the connection breaks before the response', async () => {
     link.hold('replies');
     const failing = failure('wait');
     gate.resolve();
     await link.held('replies');
     link.sever();
     assert.equal((await failing).answered, false);
-    assert.equal(asked.length, 1);
+    assert.equal(received.length, 1);
   });
 
-  it('to a process that is not there leaves the outcome open: the caller cannot know how far it came', async () => {
+  it('has an unknown outcome when the callee is down, because the caller cannot tell whether the request arrived', async () => {
     port = 0;
     assert.equal((await failure('add')).answered, false);
   });
 
-  it('waits in a link that is cut, and goes on when that is healed', async () => {
+  it('waits during a partition and completes after it heals', async () => {
     link.cut();
     const calling = call('accounts', 'add', { a: 1, b: 1 });
     await link.held('requests');
-    assert.deepEqual(asked, []);
+    assert.deepEqual(received, []);
     link.flow();
     assert.deepEqual(await calling, { sum: 2 });
   });
 
-  it('does not keep another from being served', async () => {
+  it('does not block other calls', async () => {
     const slow = call('accounts', 'wait', {});
     assert.deepEqual(await call('accounts', 'add', { a: 2, b: 2 }), { sum: 4 });
     gate.resolve();
     assert.equal(await slow, null);
   });
 
-  it('has a request of bounded length', async () => {
+  it('fails if the request is too large', async () => {
     await assert.rejects(call('accounts', 'add', 'x'.repeat(maxBodyBytes)), /longer than 65536 bytes/);
-    assert.deepEqual(asked, []);
+    assert.deepEqual(received, []);
   });
 
-  it('goes only where a link leads', async () => {
-    await assert.rejects(call('inventory', 'add', {}), /no link to a process inventory/);
+  it('fails if there is no link to the callee', async () => {
+    await assert.rejects(call('inventory', 'add', {}), /no link to a process named inventory/);
   });
 
-  it('is not served to who has not the run’s token, nor to a page of a browser, nor without a body', async () => {
+  it('is rejected if it lacks the run’s token, comes from a web page or has no valid body', async () => {
     const authorization = `Bearer ${token}`;
-    assert.equal((await foreign({}))[0], 401);
-    assert.equal((await foreign({ authorization: 'Bearer of another run' }))[0], 401);
-    assert.equal((await foreign({ authorization, origin: 'https://example.org' }))[0], 403);
-    assert.equal((await foreign({ authorization }, '', 'GET'))[0], 405);
-    assert.equal((await foreign({ authorization }, '{'))[0], 400);
-    // Before it is read to its end: the answer may come, or the connection break first.
-    const tooLong = foreign({ authorization }, JSON.stringify('x'.repeat(maxBodyBytes)));
+    assert.equal((await rawRequest({}))[0], 401);
+    assert.equal((await rawRequest({ authorization: 'Bearer of another run' }))[0], 401);
+    assert.equal((await rawRequest({ authorization, origin: 'https://example.org' }))[0], 403);
+    assert.equal((await rawRequest({ authorization }, '', 'GET'))[0], 405);
+    assert.equal((await rawRequest({ authorization }, '{'))[0], 400);
+    // The server rejects the body before reading all of it, so the connection may break before the response arrives.
+    const tooLong = rawRequest({ authorization }, JSON.stringify('x'.repeat(maxBodyBytes)));
     assert.equal((await tooLong.catch(() => [400]))[0], 400);
-    assert.deepEqual(asked, []);
-    assert.equal((await foreign({ authorization }, '{"a":1,"b":2}'))[1], '{"sum":3}');
+    assert.deepEqual(received, []);
+    assert.equal((await rawRequest({ authorization }, '{"a":1,"b":2}'))[1], '{"sum":3}');
   });
 });

@@ -1,4 +1,4 @@
-/** Which Java and Python run a learner's file, and what is reported when they cannot. */
+/** Tests how the toolchain for a learner's file is chosen, and the errors reported when it cannot run the file. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
@@ -51,7 +51,7 @@ describe('toolchains', function () {
   describe('Java', () => {
     const source = (value: string): string =>
       `public class Lock { public static void main(String[] args) { System.out.println(${value}); } }`;
-    /** Rejects module options, as Java 8 does. */
+    /** Creates a fake `java` that rejects module options, as Java 8 does. */
     const oldJava = (): Promise<string> =>
       save('old/bin/java', '#!/bin/sh\necho "Unrecognized option: $1" >&2\nexit 1\n');
 
@@ -112,7 +112,7 @@ describe('toolchains', function () {
       assert.notEqual(await outputOf(file, { workspace: join(workspace, 'project') }), '.venv');
     });
 
-    it('knows the Windows layouts', () => {
+    it('supports the Windows directory layouts', () => {
       assert.deepEqual(interpretersAt('C:\\env', 'win32').slice(2), [
         'C:\\env\\Scripts\\python.exe',
         'C:\\env\\python.exe',

@@ -1,4 +1,7 @@
-/** The judges of transactions on what real servers tell: rows of a journal, prepared transactions, waits, streams. */
+/**
+ * Runs the transaction checkers on state from real servers: journal rows, prepared transactions, lock waits and
+ * streams.
+ */
 import assert from 'node:assert/strict';
 import pg from 'pg';
 import { checkExactlyOnce } from '../../src/checkers/messaging/exactly-once.ts';
@@ -17,7 +20,7 @@ import { postgresJournal } from '../../src/workloads/services/postgres-journal.t
 import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
 import { redis } from './support/server-operations.ts';
 
-const place = processesRuntime();
+const testRuntime = processesRuntime();
 const nodes: Record<'accounts' | 'broker', ServerNode> = {} as never;
 const content = `
 CREATE TABLE account (owner text PRIMARY KEY, balance bigint NOT NULL);
@@ -31,7 +34,7 @@ let observations: Observation[] = [];
 const sessions: pg.Client[] = [];
 let ops = 0;
 
-/** A session of a process. */
+/** Opens a session on behalf of a process. */
 async function session(process: string): Promise<pg.Client> {
   const client = new pg.Client({ ...nodes.accounts.endpoint, application_name: process });
   client.on('error', () => {});
@@ -40,7 +43,7 @@ async function session(process: string): Promise<pg.Client> {
   return client;
 }
 
-/** An operation of a process, as the lab records it, whose statements are told as commands. */
+/** Runs the statements and records them as the commands of one operation, as a lab would. */
 async function operation(
   process: string,
   name: string,
@@ -70,7 +73,7 @@ const add = (owner: string, amount: number): string =>
   `UPDATE account SET balance = balance + ${amount} WHERE owner = '${owner}'`;
 const set = (owner: string, balance: number): string =>
   `UPDATE account SET balance = ${balance} WHERE owner = '${owner}'`;
-const log = (kind: 'take' | 'give back', amount: number): string =>
+const log = (kind: 'take' | 'refund', amount: number): string =>
   `INSERT INTO step VALUES ('s-1', '${kind}', ${amount})`;
 const transaction = (...statements: readonly string[]): string[] => ['BEGIN', ...statements, 'COMMIT'];
 
@@ -82,14 +85,14 @@ const isolation = {
   value: money.held,
   step(state: ServerState) {
     const { saga = '', kind = '', amount = 0 } = state.key.startsWith('step/') ? row(state) : {};
-    return kind === '' ? undefined : { saga, compensation: kind === 'give back', change: amount };
+    return kind === '' ? undefined : { saga, compensation: kind === 'refund', change: amount };
   },
 };
 
-describe('what real servers tell of transactions, judged', () => {
+describe('transaction checkers on real servers', () => {
   before(async () => {
-    nodes.accounts = await place.runtime.start(uniqueId('postgres'), 'postgres', startOptions());
-    nodes.broker = await place.runtime.start(uniqueId('redis'), 'redis', startOptions());
+    nodes.accounts = await testRuntime.runtime.start(uniqueId('postgres'), 'postgres', startOptions());
+    nodes.broker = await testRuntime.runtime.start(uniqueId('redis'), 'redis', startOptions());
   });
   beforeEach(async () => {
     recorder = new Recorder(() => {});
@@ -108,36 +111,36 @@ describe('what real servers tell of transactions, judged', () => {
     await Promise.all(sessions.splice(0).map((client) => client.end()));
     for (const node of Object.values(nodes)) await adminOf(node.kind).reset(node.endpoint);
   });
-  after(() => place.close());
+  after(() => testRuntime.close());
 
-  it('misses no cent, although looks see the end only', async () => {
+  it('detect a temporarily lost cent even though the final balances add up', async () => {
     await operation('payer', 'pay', transaction(add('ann', -2500), add('shop', 2500)));
     assert.equal(checkMoneyConserved(await look(), { ...money, throughout: true }).name, 'money-conserved');
     const wrong = await operation('payer', 'pay', transaction(add('ann', -2500), add('shop', 2499)));
-    await operation('payer', 'mend', transaction(add('shop', 1)));
+    await operation('payer', 'fix', transaction(add('shop', 1)));
     assert.equal(checkMoneyConserved(await look(), money).outcome, 'holds');
     const result = checkMoneyConserved(await look(), { ...money, throughout: true });
     assert.equal(result.name, 'money-lost');
     assert.deepEqual(result.operations, [wrong]);
   });
 
-  it('finds an update that a compensation has overwritten', async () => {
+  it('detect an update that a compensation overwrote', async () => {
     await operation('payer', 'take', transaction(add('ann', -2500), log('take', -2500)));
     const other = await operation('other', 'deposit', [add('ann', 1000)]);
-    const back = await operation('payer', 'give back', transaction(set('ann', 10_000), log('give back', 2500)));
+    const back = await operation('payer', 'refund', transaction(set('ann', 10_000), log('refund', 2500)));
     const result = checkIsolation(await look(), isolation);
     assert.equal(result.name, 'lost-update');
     assert.deepEqual(result.operations, [other, back]);
   });
 
-  it('finds no fault with a compensation that adds', async () => {
+  it('accept a compensation that adds to the current balance', async () => {
     await operation('payer', 'take', transaction(add('ann', -2500), log('take', -2500)));
     await operation('other', 'deposit', [add('ann', 1000)]);
-    await operation('payer', 'give back', transaction(add('ann', 2500), log('give back', 2500)));
+    await operation('payer', 'refund', transaction(add('ann', 2500), log('refund', 2500)));
     assert.equal(checkIsolation(await look(), isolation).outcome, 'holds');
   });
 
-  it('finds what took effect twice', async () => {
+  it('detect a message that took effect twice', async () => {
     await operation('payer', 'promise', [`INSERT INTO outbox VALUES ('m-1')`]);
     const pay = `INSERT INTO payment (message) VALUES ('m-1')`;
     const both = [await operation('other', 'consume', [pay]), await operation('other', 'consume', [pay])];
@@ -149,19 +152,19 @@ describe('what real servers tell of transactions, judged', () => {
     assert.deepEqual(result.operations, both);
   });
 
-  it('finds a transaction in doubt, and who waits behind it', async () => {
+  it('detect an in-doubt transaction and the client that it blocks', async () => {
     const op = await operation('payer', 'pay', ['BEGIN', add('ann', -2500), `PREPARE TRANSACTION 'o-1'`]);
     const waiting = (await session('other')).query(add('ann', 1));
     waiting.catch(() => {});
     await recorder.until((event) => event.type === 'state' && event.key === 'waiting/other', {
-      what: 'other waits',
+      what: 'the other client is blocked',
       limit: 3000,
       signal: new AbortController().signal,
       after: 0,
     });
     const result = checkUnfinished(await look());
     assert.equal(result.name, 'left-open');
-    // Who waits behind it.
+    // The cause names the blocked client.
     assert.match(result.cause?.en ?? '', /\bother\b/);
     assert.deepEqual(result.operations, [op]);
     await (await session('payer')).query(`ROLLBACK PREPARED 'o-1'`);
@@ -169,7 +172,7 @@ describe('what real servers tell of transactions, judged', () => {
     assert.equal(checkUnfinished(await look()).outcome, 'holds');
   });
 
-  it('finds a message that was taken and never acknowledged', async () => {
+  it('detect a message that was delivered but never acknowledged', async () => {
     await operation('payer', 'consume', []);
     await redis(nodes.broker.endpoint, async (client) => {
       await client.xgroup('CREATE', 'messages', 'payments', '0', 'MKSTREAM');

@@ -1,4 +1,4 @@
-/** What observers say of transactions: the journal of a Postgres, its prepared transactions, who waits, and streams of a Redis. */
+/** Tests how observers report the Postgres journal, prepared transactions, lock waits and Redis streams. */
 import assert from 'node:assert/strict';
 import pg from 'pg';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
@@ -9,7 +9,7 @@ import { Observations } from './support/observations.ts';
 import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
 import { redis } from './support/server-operations.ts';
 
-const place = processesRuntime();
+const testRuntime = processesRuntime();
 let node: ServerNode;
 let observation: Observation | undefined;
 let seen: Observations;
@@ -20,9 +20,9 @@ async function observe(...prefixes: string[]): Promise<void> {
   observation = await adminOf(node.kind).observe(node.endpoint, prefixes, seen.saw);
 }
 
-describe('an observer of transactions in Postgres', () => {
+describe('the Postgres transaction observer', () => {
   before(async () => {
-    node = await place.runtime.start(uniqueId('postgres'), 'postgres', startOptions());
+    node = await testRuntime.runtime.start(uniqueId('postgres'), 'postgres', startOptions());
   });
   afterEach(async () => {
     await observation?.close();
@@ -31,7 +31,7 @@ describe('an observer of transactions in Postgres', () => {
   });
   after(() => node.stop());
 
-  /** A session of the process `name`. */
+  /** Opens a session on behalf of the process `name`. */
   async function session(name: string): Promise<pg.Client> {
     const client = new pg.Client({ ...node.endpoint, application_name: name });
     client.on('error', () => {});
@@ -53,7 +53,7 @@ describe('an observer of transactions in Postgres', () => {
     client.query('UPDATE accounts SET balance = balance + $2 WHERE id = $1', [id, by]);
   const balance = ({ value }: ObservedState): number => JSON.parse(value ?? '{}').balance;
 
-  it('tells of every change between two looks, with who made it and in which transaction', async () => {
+  it('reports every change between snapshots, with its client and transaction', async () => {
     await fill();
     await observe('accounts', 'steps');
     assert.deepEqual(
@@ -70,9 +70,9 @@ describe('an observer of transactions in Postgres', () => {
     await add(accounts, 'bob', 1000);
     await accounts.query('ROLLBACK');
     await accounts.query(`DELETE FROM steps`);
-    const told: ObservedState[] = [];
-    while (told.at(-1)?.cause !== 'delete') told.push(await seen.next(() => true));
-    const [take, step, ...others] = told;
+    const reported: ObservedState[] = [];
+    while (reported.at(-1)?.cause !== 'delete') reported.push(await seen.next(() => true));
+    const [take, step, ...others] = reported;
     assert.deepEqual(
       [take?.key, step?.key, ...others.map(({ key, cause }) => `${key} ${cause}`)],
       ['accounts/alice', 'steps/s-1,1', 'accounts/alice update', 'steps/s-1,1 delete'],
@@ -80,10 +80,10 @@ describe('an observer of transactions in Postgres', () => {
     assert.ok(take?.transaction);
     assert.equal(take.transaction, step?.transaction);
     assert.deepEqual(
-      told.map(({ by }) => by),
+      reported.map(({ by }) => by),
       Array(4).fill('accounts'),
     );
-    // A row that takes another key.
+    // Change a row's primary key.
     await accounts.query(`UPDATE accounts SET id = 'carol' WHERE id = 'bob'`);
     const left = await seen.next(() => true);
     assert.deepEqual([left.key, left.value, left.cause], ['accounts/bob', null, 'delete']);
@@ -94,7 +94,7 @@ describe('an observer of transactions in Postgres', () => {
     assert.deepEqual([[...ids], seen.all.map(balance)], [['seen'], [100, 50]]);
   });
 
-  it('follows two transactions that are prepared with none ending between them', async () => {
+  it('tracks two prepared transactions when no transaction finishes between them', async () => {
     await fill();
     await observe('prepared/');
     const accounts = await session('accounts');
@@ -109,7 +109,7 @@ describe('an observer of transactions in Postgres', () => {
     assert.deepEqual([{ transaction }], rows);
   });
 
-  it('tells each change once, in the order of each row, and before the rows of a look', async () => {
+  it('reports each change once, in order for each row, and before the next snapshot', async () => {
     await fill();
     await observe('accounts');
     seen.all.length = 0;
@@ -120,9 +120,9 @@ describe('an observer of transactions in Postgres', () => {
     await observation?.look();
     await add(accounts, 'alice', 30);
     await observation?.look();
-    const told = seen.all.filter(({ key }) => key === 'accounts/alice');
+    const reported = seen.all.filter(({ key }) => key === 'accounts/alice');
     assert.deepEqual(
-      told.map((one) => [one.cause, balance(one), one.by]),
+      reported.map((one) => [one.cause, balance(one), one.by]),
       [
         ['update', 70, 'accounts'],
         ['update', 75, 'orders'],
@@ -131,7 +131,7 @@ describe('an observer of transactions in Postgres', () => {
         ['seen', 105, undefined],
       ],
     );
-    const numbers = told.flatMap(({ transaction }) => transaction ?? []);
+    const numbers = reported.flatMap(({ transaction }) => transaction ?? []);
     assert.equal(new Set(numbers).size, 3);
   });
 
@@ -154,7 +154,7 @@ describe('an observer of transactions in Postgres', () => {
     assert.ok((taken.age ?? 0) > (prepared.age ?? 0) && (prepared.age ?? 0) > 0, `${taken.age}, ${prepared.age}`);
   });
 
-  it('tells each change once, by transaction and in the order of its row, of many at once', async () => {
+  it('reports concurrent changes once each, grouped by transaction and in order for each row', async () => {
     await fill();
     await observe('accounts', 'steps');
     seen.all.length = 0;
@@ -162,7 +162,7 @@ describe('an observer of transactions in Postgres', () => {
       const client = await session(`worker-${i}`);
       for (let n = 0; n < 25; n++) {
         await client.query('BEGIN');
-        // Before it waits for a row that all change: so the changes of several transactions are numbered in between.
+        // Insert before waiting for the contended row, so that the transactions' journal entries interleave.
         await client.query(`INSERT INTO steps VALUES ('${i}', ${n}, 'take')`);
         await add(client, 'alice', 1);
         if ((i + n) % 2) await add(client, 'bob', -1);
@@ -177,21 +177,21 @@ describe('an observer of transactions in Postgres', () => {
     };
     await Promise.all(Array.from({ length: 6 }, (_, i) => worker(i)));
     await observation?.look();
-    const told = seen.all.filter(({ cause }) => cause !== 'seen');
+    const reported = seen.all.filter(({ cause }) => cause !== 'seen');
     const { rows } = await (await session('reader')).query<{ key: string; value: string; xid: string }>(
       'SELECT key, after::text AS value, xid::text FROM distributed_lab.journal ORDER BY seq',
     );
     assert.ok(rows.length > 100, `${rows.length} changes`);
     for (const id of ['accounts/alice', 'accounts/bob']) {
       assert.deepEqual(
-        told.filter(({ key }) => key === id).map(({ value, transaction }) => [value, transaction]),
+        reported.filter(({ key }) => key === id).map(({ value, transaction }) => [value, transaction]),
         rows.filter(({ key }) => key === id).map(({ value, xid }) => [value, xid]),
       );
     }
-    const inOrder = told.map(({ transaction }) => transaction);
+    const inOrder = reported.map(({ transaction }) => transaction);
     const begins = inOrder.filter((number, i) => number !== inOrder[i - 1]);
-    assert.equal(begins.length, new Set(begins).size, 'changes of a transaction are told together');
-    // No look tells of a row what a change that is told later makes of it.
+    assert.equal(begins.length, new Set(begins).size, 'the changes of one transaction should be reported together');
+    // A snapshot must never include a change that has not been reported yet.
     let last = '';
     for (const one of seen.all.filter(({ key }) => key === 'accounts/alice')) {
       if (one.cause === 'seen') assert.equal(one.value, last || one.value);
@@ -199,7 +199,7 @@ describe('an observer of transactions in Postgres', () => {
     }
   });
 
-  it('tells what became of a prepared transaction, by the server’s word', async () => {
+  it('reads the outcome of a prepared transaction from the server', async () => {
     await fill();
     const accounts = await session('accounts');
     const prepare = async (gid: string, id: string): Promise<void> => {
@@ -224,7 +224,7 @@ describe('an observer of transactions in Postgres', () => {
     assert.equal((await seen.next(({ value }) => value === null)).cause, 'aborted');
   });
 
-  it('tells who waits for whom and for what: a session, a prepared transaction, a table', async () => {
+  it('reports row and table lock waits, with the blocking session or prepared transaction', async () => {
     await fill();
     await observe('waiting/');
     const [coordinator, accounts, orders] = [
@@ -266,31 +266,31 @@ describe('an observer of transactions in Postgres', () => {
     );
     await coordinator.query(`INSERT INTO steps VALUES ('s-2', 1, 'take'); COMMIT`);
     await third;
-    // A number that another is about to take: the row is not there yet, the table is known.
+    // Another transaction is inserting the same key. The row is not visible yet, so only the table is reported.
     await coordinator.query(`BEGIN; INSERT INTO steps VALUES ('s-3', 1, 'take')`);
     const fourth = orders.query(`INSERT INTO steps VALUES ('s-3', 1, 'take') ON CONFLICT DO NOTHING`);
-    const unborn = await seen.next(({ key, value }) => key === 'waiting/orders' && value !== null);
-    assert.equal(waits(unborn)[0]?.for, 'steps');
+    const insertWait = await seen.next(({ key, value }) => key === 'waiting/orders' && value !== null);
+    assert.equal(waits(insertWait)[0]?.for, 'steps');
     await coordinator.query('COMMIT');
     await fourth;
   });
 
-  it('asks nothing again and again where nobody wants to know', async () => {
+  it('does not poll when no observed key requires it', async () => {
     await adminOf('postgres').fill?.(node.endpoint, 'CREATE TABLE accounts (id text PRIMARY KEY, balance int)');
     await observe('accounts');
     const idle = await session('idle');
-    const asked = async (): Promise<unknown> => {
+    const lastQueryTime = async (): Promise<unknown> => {
       const { rows } = await idle.query(
         `SELECT max(query_start) AS last FROM pg_stat_activity WHERE application_name LIKE 'distributed%'`,
       );
       return rows[0].last?.getTime();
     };
-    const before = await asked();
+    const before = await lastQueryTime();
     await new Promise((resolve) => setTimeout(resolve, 350));
-    assert.equal(await asked(), before);
+    assert.equal(await lastQueryTime(), before);
   });
 
-  it('goes on after its server was frozen, and ends quietly when it is killed', async () => {
+  it('continues after a frozen server resumes, and closes cleanly after the server is killed', async () => {
     await fill();
     await observe('accounts', 'prepared/');
     await node.pause();
@@ -306,9 +306,9 @@ describe('an observer of transactions in Postgres', () => {
   });
 });
 
-describe('an observer of streams in Redis', () => {
+describe('the Redis stream observer', () => {
   before(async () => {
-    node = await place.runtime.start(uniqueId('redis'), 'redis', startOptions());
+    node = await testRuntime.runtime.start(uniqueId('redis'), 'redis', startOptions());
   });
   afterEach(async () => {
     await observation?.close();
@@ -319,7 +319,7 @@ describe('an observer of streams in Redis', () => {
   const groupOf = ({ value }: ObservedState): { pending: unknown[]; consumers: string[] } =>
     JSON.parse(value ?? '{}').groups[0];
 
-  it('tells of each entry, and of what a group has taken, handed on and acknowledged', async () => {
+  it('reports each entry, and when a consumer group reads, claims and acknowledges it', async () => {
     await observe('messages');
     await redis(node.endpoint, async (client) => {
       await client.xgroup('CREATE', 'messages', 'stock', '0', 'MKSTREAM');
@@ -340,7 +340,7 @@ describe('an observer of streams in Redis', () => {
       await client.xreadgroup('GROUP', 'stock', 'one', 'STREAMS', 'messages', '>');
       const taken = await seen.next((one) => one.key === 'messages' && groupOf(one).pending.length > 0);
       assert.deepEqual(groupOf(taken).pending, [{ id: first, consumer: 'one', deliveries: 1 }]);
-      // The consumer is there already: nothing but the reading tells of what it does from here on.
+      // The consumer already exists, so only polling can detect its further activity.
       await client.xclaim('messages', 'stock', 'one', 0, first as string);
       await seen.next(({ value }) => value?.includes('"deliveries":2') ?? false);
       await client.xack('messages', 'stock', first as string);
@@ -352,7 +352,7 @@ describe('an observer of streams in Redis', () => {
     });
   });
 
-  it('tells all entries when it looks, and that they are gone with the stream', async () => {
+  it('reports all entries on look(), and reports their removal when the stream is deleted', async () => {
     await redis(node.endpoint, async (client) => {
       await client.xadd('messages', '1-1', 'id', 'm-1');
       await client.xadd('messages', '1-2', 'id', 'm-2');

@@ -1,4 +1,4 @@
-/** What a program says to a real server is on the history as if a client of ours had said it. */
+/** A program's traffic to a real server must produce the same history as the commands of a built-in client. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -16,39 +16,41 @@ import { preparationCases } from '../support/postgres-messages.ts';
 import { relayed, traced } from '../support/wire-relay.ts';
 import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
 
-const place = processesRuntime();
+const testRuntime = processesRuntime();
 let server: ClientLink;
 
 function serve(kind: ServerKind): void {
   let node: ServerNode;
   before(async () => {
-    node = await place.runtime.start(uniqueId(kind), kind, startOptions());
+    node = await testRuntime.runtime.start(uniqueId(kind), kind, startOptions());
     server = { ...node.endpoint, kind, sessionTimeout: 10_000 };
   });
   after(() => node.stop());
 }
 
-/** A client of ours goes through a relay: what it tells itself, and what is read of its bytes. */
-async function toldTwice(use: (link: ClientLink, tracer: Tracer) => Promise<unknown>): Promise<[string[], string[]]> {
-  let told: string[] = [];
-  const read = await relayed(server, async (link) => {
-    told = await traced((tracer) => use(link, tracer));
+/** Runs a built-in client through a relay. Returns the client's own trace and the trace decoded from its traffic. */
+async function traceBothWays(
+  use: (link: ClientLink, tracer: Tracer) => Promise<unknown>,
+): Promise<[string[], string[]]> {
+  let clientTrace: string[] = [];
+  const wireTrace = await relayed(server, async (link) => {
+    clientTrace = await traced((tracer) => use(link, tracer));
   });
-  return [told, read];
+  return [clientTrace, wireTrace];
 }
 
-describe('what is read on the way to Postgres', () => {
+describe('Postgres wire tracing', () => {
   serve('postgres');
 
-  /** Has psycopg run these lines, with the connection `db`. */
+  /** Runs Python code with a psycopg connection named `db`. */
   const python = (lines: string): Promise<string[]> =>
     relayed(server, (link) => {
       const code = `import sys, psycopg\ndb = psycopg.connect(sys.argv[1], autocommit=True, sslmode="prefer")\n${lines}`;
       return promisify(execFile)('/usr/bin/python3', ['-c', code, addresses(link, 'A').URL ?? '']);
     });
 
-  it('is what a client of ours tells, a commit that fails at the Sync too', async () => {
-    const [told, read] = await toldTwice(async (link, tracer) => {
+  it('matches the built-in client’s trace, including a commit that fails at Sync', async () => {
+    const [clientTrace, wireTrace] = await traceBothWays(async (link, tracer) => {
       const { query } = await connectPostgres(link, tracer, 'postgres');
       await query('CREATE TEMP TABLE t (n int, name text UNIQUE INITIALLY DEFERRED)');
       await query('INSERT INTO t VALUES (1, $1), (2, $2)', ['张三', null]);
@@ -56,21 +58,23 @@ describe('what is read on the way to Postgres', () => {
       await query('BEGIN; SELECT * FROM t ORDER BY n; COMMIT');
       await assert.rejects(query('SELEC'), /syntax/);
     });
-    assert.equal(told.length, 10);
-    assert.deepEqual(read, told);
+    assert.equal(clientTrace.length, 10);
+    assert.deepEqual(wireTrace, clientTrace);
   });
 
-  it('has the words of a statement that was prepared before, and binary values', async () => {
-    const read = await python('for n in (7, 2**40, 8): db.execute("SELECT %b AS n", [n], prepare=True, binary=True)');
+  it('records the SQL of a previously prepared statement, and decodes binary values', async () => {
+    const wireTrace = await python(
+      'for n in (7, 2**40, 8): db.execute("SELECT %b AS n", [n], prepare=True, binary=True)',
+    );
     assert.deepEqual(
-      read.filter((line) => line.startsWith('invoke')),
+      wireTrace.filter((line) => line.startsWith('invoke')),
       ['7', '"1099511627776"', '8'].map((n) => `invoke postgres.query ["SELECT $1 AS n",${n}]`),
     );
-    assert.equal(read.at(-1), 'ok postgres.query {"rowCount":1,"rows":["{\\"n\\":8}"]}');
+    assert.equal(wireTrace.at(-1), 'ok postgres.query {"rowCount":1,"rows":["{\\"n\\":8}"]}');
   });
 
-  it('has each statement of a pipeline, and none that the server skips', async () => {
-    const read = await python(`
+  it('records each statement in a pipeline, except those that the server skips', async () => {
+    const wireTrace = await python(`
 pg = db.pgconn
 pg.enter_pipeline_mode()
 for sql in (b"SELECT 1", b"SELECT 1/0", b"SELECT 3", b"SELECT 4"): pg.send_query_params(sql, [])
@@ -79,18 +83,18 @@ for _ in range(9): pg.get_result()
 pg.exit_pipeline_mode()
 db.execute("SELECT 5")`);
     assert.deepEqual(
-      read.map((line) => line.replace(/ postgres.query| \{.*/g, '')),
+      wireTrace.map((line) => line.replace(/ postgres.query| \{.*/g, '')),
       ['invoke ["SELECT 1"]', 'ok', 'invoke ["SELECT 1/0"]', 'fail division by zero', 'invoke ["SELECT 5"]', 'ok'],
     );
   });
 
-  it('lets the rows of a COPY pass', async () => {
-    const read = await python(`
+  it('forwards COPY data', async () => {
+    const wireTrace = await python(`
 db.execute("CREATE TEMP TABLE t (n int)")
 with db.cursor().copy("COPY t FROM STDIN") as copy: copy.write("1\\n2\\n")
 db.execute("DELETE FROM t")`);
-    assert.equal(read.at(-1), 'ok postgres.query {"rowCount":2,"rows":[]}');
-    assert.equal(read[3], 'ok postgres.query {"rowCount":2,"rows":[]}');
+    assert.equal(wireTrace.at(-1), 'ok postgres.query {"rowCount":2,"rows":[]}');
+    assert.equal(wireTrace[3], 'ok postgres.query {"rowCount":2,"rows":[]}');
   });
 
   for (const { title, run, history } of preparationCases) {
@@ -98,20 +102,20 @@ db.execute("DELETE FROM t")`);
   }
 
   it("delivers the server's final error", async () => {
-    const read = await relayed(server, async (link) => {
+    const wireTrace = await relayed(server, async (link) => {
       const client = new pg.Client(link).on('error', () => {});
       await client.connect();
       await assert.rejects(client.query('SELECT pg_terminate_backend(pg_backend_pid())'), { code: '57P01' });
     });
-    assert.equal(read.at(-1), 'fail postgres.query terminating connection due to administrator command');
+    assert.equal(wireTrace.at(-1), 'fail postgres.query terminating connection due to administrator command');
   });
 });
 
-describe('what is read on the way to ZooKeeper', () => {
+describe('ZooKeeper wire tracing', () => {
   serve('zookeeper');
 
-  it('is what a client of ours tells, with its watches', async () => {
-    const [told, read] = await toldTwice(async (link, tracer) => {
+  it('matches the built-in client’s trace, including watches', async () => {
+    const [clientTrace, wireTrace] = await traceBothWays(async (link, tracer) => {
       const zookeeper = await connectZooKeeper(link, tracer, 'zookeeper');
       const gone = Promise.withResolvers();
       await zookeeper.exists('/queue');
@@ -124,39 +128,39 @@ describe('what is read on the way to ZooKeeper', () => {
       await Promise.all([zookeeper.delete(node), gone.promise]);
       await zookeeper.close();
     });
-    assert.equal(told.length, 17);
-    // Our client asks for the root by itself, to know that it is heard.
-    const own = read.filter((line, i) => ![line, read[i - 1]].includes('invoke zookeeper.exists ["/"]'));
-    assert.deepEqual(own.sort(), told.sort());
+    assert.equal(clientTrace.length, 17);
+    // Ignore the built-in client's heartbeats, which query the root node.
+    const own = wireTrace.filter((line, i) => ![line, wireTrace[i - 1]].includes('invoke zookeeper.exists ["/"]'));
+    assert.deepEqual(own.sort(), clientTrace.sort());
   });
 });
 
-describe('what is read on the way to Redis', () => {
+describe('Redis wire tracing', () => {
   serve('redis');
 
   it('records commands after SUBSCRIBE, and delivers messages during a blocking command', async () => {
-    const read = await relayed(server, async ({ host, port, password }) => {
+    const wireTrace = await relayed(server, async ({ host, port, password }) => {
       const client = await createClient({ socket: { host, port }, password, RESP: 3 }).connect();
       const other = new Redis({ host: server.host, port: server.port, password });
       await client.subscribe(['a', 'b'], () => void other.lpush('list', 'x'));
       await Promise.all([client.blPop('list', 0), other.publish('a', 'now')]);
       await Promise.all([client.close(), other.quit()]);
     });
-    assert.deepEqual(read.slice(2), ['invoke redis.blpop ["list","0"]', 'ok redis.blpop ["list","x"]']);
+    assert.deepEqual(wireTrace.slice(2), ['invoke redis.blpop ["list","0"]', 'ok redis.blpop ["list","x"]']);
   });
 
   for (const protocol of [2, 3] as const) {
-    it(`lets a subscriber of RESP ${protocol} hear its messages`, async () => {
-      const read = await relayed(server, async ({ host, port, password }) => {
+    it(`delivers messages to a RESP${protocol} subscriber`, async () => {
+      const wireTrace = await relayed(server, async ({ host, port, password }) => {
         const connect = (): Redis => new Redis({ host, port, password, protocol });
         const [waiter, holder] = [connect(), connect()];
-        const heard = new Promise((resolve) => waiter.once('message', (_, message) => resolve(message)));
+        const received = new Promise((resolve) => waiter.once('message', (_, message) => resolve(message)));
         await waiter.subscribe('free');
         await holder.publish('free', 'now');
-        assert.equal(await heard, 'now');
+        assert.equal(await received, 'now');
         await Promise.all([waiter.quit(), holder.quit()]);
       });
-      assert.equal(read[1], 'ok redis.subscribe ["subscribe","free",1]');
+      assert.equal(wireTrace[1], 'ok redis.subscribe ["subscribe","free",1]');
     });
   }
 });

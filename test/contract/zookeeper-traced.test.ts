@@ -1,4 +1,7 @@
-/** What the history has of a client of ZooKeeper: its requests, and what its watches tell, compared with the server's own count. */
+/**
+ * Tests that the history records a ZooKeeper client's requests and watch events, and compares the event count with the
+ * server's.
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import * as v from 'valibot';
@@ -8,36 +11,36 @@ import { type FromClient, fromClient } from '../../src/protocol/client-messages.
 import { connectZooKeeper } from '../../src/servers/zookeeper/connector.ts';
 import { Ensemble, until } from './support/zookeeper.ts';
 
-type Told = Extract<FromClient, { type: 'event' }>['event'];
+type TracedEvent = Extract<FromClient, { type: 'event' }>['event'];
 
 const ensemble = new Ensemble();
 const connected: ZooKeeper[] = [];
-/** The folder of the labs: lines are told of files beside it, so this file's own is not. */
+/** The labs folder. Source lines are recorded only for files next to it, which excludes this test file. */
 const labs = join(import.meta.dirname, '../../src/labs');
 
-/** A client as a scene has it, and what it tells. */
+/** Connects a traced client, as a scene would, and collects its events. */
 async function traced(ordinal: number): Promise<{
   readonly zookeeper: ZooKeeper;
-  readonly told: Told[];
+  readonly recorded: TracedEvent[];
   as(op: number, act: () => Promise<void>): Promise<void>;
 }> {
-  const told: Told[] = [];
+  const recorded: TracedEvent[] = [];
   const tracer = new Tracer({ name: 'ABC'[ordinal] ?? '', labs, ordinal }, (message) => {
-    // As the lab process gets it.
+    // Serialize and parse the message to match what the lab process receives.
     const read = v.parse(fromClient, JSON.parse(JSON.stringify(message)));
-    if (read.type === 'event') told.push(read.event);
+    if (read.type === 'event') recorded.push(read.event);
   });
   const { host, port } = ensemble.node.endpoint;
   const zookeeper = await connectZooKeeper({ kind: 'zookeeper', host, port }, tracer, 'zk');
   connected.push(zookeeper);
   return {
     zookeeper,
-    told,
+    recorded,
     as: (op, act) => tracer.operation({ op, operation: 'act' }, () => act().then(() => ({ type: 'ok' }))),
   };
 }
 
-const summary = (event: Told): unknown[] =>
+const summary = (event: TracedEvent): unknown[] =>
   event.type === 'watch'
     ? ['watch', event.key, event.event]
     : [
@@ -47,7 +50,7 @@ const summary = (event: Told): unknown[] =>
         event.type === 'invoke' || event.type === 'ok' ? event.value : event.error,
       ];
 
-describe('the history of a client of ZooKeeper', () => {
+describe('ZooKeeper client tracing', () => {
   before(() => ensemble.start());
   after(() => ensemble.close());
   afterEach(async () => {
@@ -55,8 +58,8 @@ describe('the history of a client of ZooKeeper', () => {
     await ensemble.clear();
   });
 
-  it('has each request with its answer, and what a watch tells', async () => {
-    const { zookeeper, told, as } = await traced(0);
+  it('records each request, response and watch event', async () => {
+    const { zookeeper, recorded, as } = await traced(0);
     await as(7, async () => {
       await zookeeper.create('/a', 'A', 'ephemeral');
       const { promise, resolve } = Promise.withResolvers<void>();
@@ -70,7 +73,7 @@ describe('the history of a client of ZooKeeper', () => {
       await zookeeper.create('no slash', '', 'persistent').catch(() => {});
     });
     const stat = (version: number): object => ({ czxid: '4', version, ephemeralOwner: zookeeper.session });
-    const events = told.map(summary);
+    const events = recorded.map(summary);
     assert.deepEqual(
       events.filter(([type]) => type !== 'watch').map(([, , , value]) => withoutZxid(value)),
       [
@@ -107,26 +110,26 @@ describe('the history of a client of ZooKeeper', () => {
       events.slice(-3).map(([type]) => type),
       ['fail', 'invoke', 'fail'],
     );
-    const exists = told.find((event) => event.type === 'invoke' && event.operation === 'zookeeper.exists');
-    const watch = told.find((event) => event.type === 'watch');
+    const exists = recorded.find((event) => event.type === 'invoke' && event.operation === 'zookeeper.exists');
+    const watch = recorded.find((event) => event.type === 'watch');
     assert.ok(exists?.type === 'invoke' && watch?.type === 'watch');
     assert.deepEqual([watch.setBy, watch.parent, watch.process, watch.service], [exists.op, 7, 'A', 'zk']);
   });
 
-  it('has what a watch itself asks for in the operation that has set it', async () => {
-    const { zookeeper, told, as } = await traced(0);
-    const asked = Promise.withResolvers<unknown>();
+  it('attributes a watch callback’s requests to the operation that set the watch', async () => {
+    const { zookeeper, recorded, as } = await traced(0);
+    const listed = Promise.withResolvers<unknown>();
     await as(7, async () => {
       await zookeeper.create('/a', '', 'ephemeral');
-      await zookeeper.exists('/a', () => asked.resolve(zookeeper.children('/')));
+      await zookeeper.exists('/a', () => listed.resolve(zookeeper.children('/')));
       await zookeeper.delete('/a');
     });
-    await asked.promise;
-    const last = told.find((event) => event.type === 'invoke' && event.operation === 'zookeeper.children');
+    await listed.promise;
+    const last = recorded.find((event) => event.type === 'invoke' && event.operation === 'zookeeper.children');
     assert.equal(last?.parent, 7);
   });
 
-  it('has as many events of watches as the server has sent', async () => {
+  it('records as many watch events as the server sent', async () => {
     const before = await ensemble.watchEvents();
     const clients = await Promise.all([0, 1, 2].map(traced));
     const [first] = clients;
@@ -142,8 +145,9 @@ describe('the history of a client of ZooKeeper', () => {
       });
     }
     await first.as(3, () => first.zookeeper.delete('/herd/lock'));
-    const count = (): number => clients.flatMap(({ told }) => told).filter(({ type }) => type === 'watch').length;
-    await until(() => count() === 6, 'each is told of both');
+    const count = (): number =>
+      clients.flatMap(({ recorded }) => recorded).filter(({ type }) => type === 'watch').length;
+    await until(() => count() === 6, 'every client receives both events');
     assert.equal((await ensemble.watchEvents()) - before, 6);
   });
 });

@@ -51,7 +51,7 @@ describe('attaching to MariaDB', () => {
     await Promise.all(clients.map(disconnect));
   });
 
-  it('tells an idle blocker from attached and detached XA branches with only PROCESS', () =>
+  it('distinguishes an idle blocker from attached and detached XA branches with only the PROCESS privilege', () =>
     whileAttached(url, async (session) => {
       const blockerOf = async (row: number): Promise<TransactionRecord | undefined> => {
         const waiter = await connect();

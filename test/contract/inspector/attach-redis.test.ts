@@ -54,7 +54,7 @@ describe('attaching to Redis', () => {
   afterEach(() => admin.disconnect());
   after(() => server?.close());
 
-  it('follows locks with the documented ACL', () =>
+  it('tracks locks with the documented ACL', () =>
     whileAttached(url, async (session) => {
       const first = session.inspector.snapshot();
       assert.deepEqual(names(first), ['lock:order', 'stock']);
@@ -114,7 +114,7 @@ describe('attaching to Redis', () => {
     assert.ok(names(await inspectOnce(url)).some((name) => name.endsWith('lock:java')));
   });
 
-  it('scans a large database gradually, or completely with once', async () => {
+  it('scans a large database gradually, or completely with --once', async () => {
     await admin.call('DEBUG', 'POPULATE', 50_000);
     // Without INFO the scan never speeds up, so a fast machine cannot finish it within one sample.
     await allow(...samplerAcl, '-info');
@@ -126,13 +126,13 @@ describe('attaching to Redis', () => {
     assert.equal(limitation(complete, 'incomplete-scan'), '');
   });
 
-  it('keeps the gradual pace with once unless the server is known to be idle', async () => {
+  it('throttles the scan with --once unless the server is known to be idle', async () => {
     await admin.call('DEBUG', 'POPULATE', 50_000);
     await allow(...samplerAcl, '-info');
     assert.match(limitation(await inspectOnce(url, { scanLimitMs: 1500 }), 'incomplete-scan'), /did not finish/);
   });
 
-  it('warns with once about a lock without expiry that is found late in the scan', async () => {
+  it('warns about a lock without expiry that is found late in a --once scan', async () => {
     await admin.call('DEBUG', 'POPULATE', 25_000);
     await allow(...samplerAcl, '-info');
     await admin.mset(Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`lock:forever:${i}`, token])));
@@ -224,7 +224,7 @@ describe('attaching to Redis', () => {
     await assertRefused(secure.replace('rediss', 'redis'), 'tls-mismatch', /rediss:/);
   });
 
-  it('says that a cluster node shows only its own keys', async () => {
+  it('reports that a cluster node shows only its own keys', async () => {
     const busPort = String(await freePort());
     const node = await startOwnServer('redis', (args) => [
       ...args,

@@ -87,7 +87,7 @@ describe('attaching to ZooKeeper', () => {
     await server?.close();
   });
 
-  it('follows a queue under a chroot', () =>
+  it('tracks a queue under a chroot', () =>
     whileAttached(`${url}/app`, async (session) => {
       assert.deepEqual(
         session.inspector.snapshot().locks.map(({ name, waiters }) => [name, waiters.length]),
@@ -146,7 +146,7 @@ describe('attaching to ZooKeeper', () => {
     await assertRefused(`${url}?sslmode=verify-full`, 'tls-mismatch', /sslmode=disable/);
   });
 
-  it('walks a large tree gradually, or completely with once', async () => {
+  it('walks a large tree gradually, or completely with --once', async () => {
     await application.create('/wide', '', 'persistent');
     await inBatches([...Array(520).keys()], (i) => application.create(`/wide/${i}`, '', 'persistent'));
     await queue('/wide/7/job', 1);

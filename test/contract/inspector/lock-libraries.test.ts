@@ -115,7 +115,7 @@ describe('Lock libraries in the sandbox', function () {
     assert.deepEqual(await warningsAbout(sandbox, '/killed'), []);
   });
 
-  it('follows single nodes and the queue pattern, and warns when another session deletes a lock', async () => {
+  it('tracks single-node and queue locks, and warns when another session deletes a lock', async () => {
     const open = () => openZooKeeper(sandbox.url('zookeeper'), 30_000);
     const [a, b] = [await open(), await open()];
     try {

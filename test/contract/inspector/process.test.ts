@@ -35,7 +35,7 @@ describe('the inspector process', function () {
   });
 
   for (const how of ['its signal', 'stopping the session']) {
-    it(`leaves nothing running when a start is cancelled by ${how}`, async () => {
+    it(`leaves nothing running when startup is canceled by ${how}`, async () => {
       const abort = new AbortController();
       const starting = session.start(request('redis', 'zookeeper'), { signal: abort.signal });
       await once(session, 'status');

@@ -214,7 +214,7 @@ db.execute("SELECT 5")`);
     assert.deepEqual(outcomes(), ['SELECT 1 undefined', '22012 undefined', 'skipped idle', 'SELECT 1 idle']);
   });
 
-  it('passes COPY in both directions, a failed COPY and large values', async () => {
+  it('forwards COPY in both directions, a failed COPY and large values', async () => {
     await psycopg(`
 db.execute("CREATE TEMP TABLE t (n int)")
 with db.cursor().copy("COPY t FROM STDIN") as copy: copy.write("1\\n" * 5000)
@@ -234,7 +234,7 @@ assert db.execute(f"SELECT '{big}'", prepare=True).fetchone() == (big,)`);
     ]);
   });
 
-  it('passes a cancellation', async () => {
+  it('forwards a cancel request', async () => {
     await psycopg(`
 db.add_notice_handler(lambda _: db.cancel())
 try: db.execute("DO $$ BEGIN RAISE NOTICE 'running'; PERFORM pg_sleep(40); END $$")
@@ -242,7 +242,7 @@ except psycopg.errors.QueryCanceled: pass`);
     assert.deepEqual([outcomes(), via.sink.gaps], [['57014 idle'], []]);
   });
 
-  it('passes the answers to GSS and SSL requests', async () => {
+  it('forwards the responses to GSS and SSL requests', async () => {
     for (const request of ['0000000804d21630', '0000000804d2162f']) {
       const sockets = [via.port, node.endpoint.port].map((port) => dial(port).setDefaultEncoding('hex'));
       const [actual, expected] = await Promise.all(sockets.map((socket) => roundTrip(socket, request)));
@@ -276,7 +276,7 @@ except psycopg.errors.QueryCanceled: pass`);
 describe('sandbox proxy: ZooKeeper', () => {
   serve('zookeeper');
 
-  it('passes four-letter words', async () => {
+  it('forwards four-letter words', async () => {
     assert.match(await converse(via.port, 'srvr'), /Zookeeper version/);
     assert.deepEqual([via.sink.commands, via.sink.gaps], [[], []]);
   });

@@ -74,7 +74,7 @@ describe('Redis locks in the sandbox', () => {
     });
   }
 
-  it('publishes a lock that a script takes and releases within one pipeline', async () => {
+  it('publishes a lock that is acquired by a script and released in the same pipeline', async () => {
     const script = "return redis.call('set', KEYS[1], ARGV[1], 'nx', 'ex', 30) and 1 or 0";
     await connect().pipeline().eval(script, 1, 'seat:7', randomUUID()).del('seat:7').exec();
     assert.deepEqual(await warningsAbout(sandbox, 'seat:7'), []);
@@ -100,7 +100,7 @@ describe('Redis locks in the sandbox', () => {
     assert.deepEqual(await warningsAbout(sandbox, 'pool'), []);
   });
 
-  it('recognizes the main shapes in attach mode', async () => {
+  it('recognizes the common lock formats in attach mode', async () => {
     const redis = connect();
     await redis.flushall();
     await redis.set('lock:leased', 'a', 'PX', ttl);
@@ -146,7 +146,7 @@ describe('Redis locks in the sandbox', () => {
     },
   };
   for (const [name, create] of Object.entries(patterns)) {
-    it(`follows the ${name} lock pattern under contention`, async () => {
+    it(`tracks the ${name} lock pattern under contention`, async () => {
       const key = `invoice:${name}`;
       const first = await create(connect())(key);
       const waiting = create(connect())(key);

@@ -72,7 +72,7 @@ describe('starting a sandbox', function () {
   });
 
   for (const step of ['Choosing', 'Starting', 'Connecting']) {
-    it(`leaves nothing running when cancelled at '${step}'`, async () => {
+    it(`leaves nothing running when canceled at '${step}'`, async () => {
       const cancel = new AbortController();
       const starting = startSandbox({
         kinds: ['redis'],

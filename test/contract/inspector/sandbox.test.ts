@@ -38,7 +38,7 @@ describe('a running sandbox', function () {
     });
     afterEach(() => redis.disconnect());
 
-    it('cuts only that client, until the cut is healed', async () => {
+    it('partitions only that client until the partition is healed', async () => {
       await sandbox.inject({ kind: 'cut', client, on: true });
       const written = redis.set('cut', '1');
       assert.equal(await query(sandbox, 'redis', 'EXISTS cut'), '0');

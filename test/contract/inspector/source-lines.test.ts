@@ -50,7 +50,7 @@ describe('source lines of Node programs', function () {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  /** The program must exit by itself and print no errors. */
+  /** Runs a program and returns its output. The program must exit on its own and print no errors. */
   async function run(...args: string[]): Promise<string> {
     commands = [];
     const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { env, timeout: 120_000 });
@@ -152,7 +152,7 @@ describe('source lines of Node programs', function () {
     );
   });
 
-  it('has the lines of a blocked statement and a lock while the program is paused', async () => {
+  it('shows the source lines of a blocked statement and a lock while the program is paused', async () => {
     const file = fixture('paused.mjs');
     const program = spawn(process.execPath, [file], { env, stdio: 'inherit' });
     const exited = once(program, 'exit');

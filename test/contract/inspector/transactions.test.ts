@@ -114,7 +114,7 @@ describe('transactions in the Inspector', () => {
     await Promise.all([a.sql('COMMIT'), blocked]);
   });
 
-  it('does not warn about an idle transaction that blocks nobody, or a blocker that is working', async () => {
+  it('does not warn about an idle transaction that blocks no other session, or about an active blocker', async () => {
     await b.sql(`BEGIN; ${update(2)}`);
     await a.sql('SELECT pg_sleep(2.3)');
     await a.sql(`BEGIN; ${update()}`);

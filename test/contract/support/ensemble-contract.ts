@@ -1,4 +1,4 @@
-/** What several servers that are one promise, of ZooKeeper and of Consul, on processes and in containers, whatever is done to one of its servers. */
+/** Contract tests for ZooKeeper and Consul ensembles under server faults, as processes and in containers. */
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { releaseAll } from '../../../src/runtimes/cleanup/sweep.ts';
@@ -25,7 +25,7 @@ export function startAll(place: TestRuntime, kind: EnsembleKind): Promise<Server
 
 const runtimes = { processes: processesRuntime, containers: containersRuntime } as const;
 
-/** An ensemble under test, and who writes to it all the time. */
+/** An ensemble under test and its background writer. */
 interface Tested {
   readonly name: keyof typeof runtimes;
   readonly place: TestRuntime;
@@ -34,10 +34,13 @@ interface Tested {
   journal?: Journal;
 }
 
-/** Ensembles of processes are struck in the scenes of their labs, too. */
+/** Runtimes to test. The lab scenes already inject faults into ensembles that run as processes. */
 const tested = isFullSuite ? (['processes', 'containers'] as const) : (['containers'] as const);
 
-/** Call in a test file, once for a kind. What it promises is proven on the runtimes side by side: most of it is waiting. */
+/**
+ * Defines the contract tests for one server type. Call it once per type, from a test file. The runtimes are tested in
+ * parallel because the tests mostly wait.
+ */
 export function ensembleContract(kind: EnsembleKind): void {
   const service = adminOf(kind);
   const { put, get, prefix } = serverOperations[kind];
@@ -48,10 +51,10 @@ export function ensembleContract(kind: EnsembleKind): void {
     const place = processesRuntime();
     after(() => place.close());
 
-    it('has no way around our links, and listens on loopback only', async () => {
+    it('routes all peer traffic through links and listens only on loopback', async () => {
       const nodes = await Promise.all(startAll(place, kind));
       const [first = assert.fail()] = nodes;
-      // The one with the lowest id calls the others, and these call it back at the address that it tells them.
+      // The server with the lowest ID contacts its peers, which connect back to the address that it advertises.
       await first.kill();
       await first.restart();
       await whole(nodes);
@@ -59,9 +62,9 @@ export function ensembleContract(kind: EnsembleKind): void {
       assert.deepEqual(connectionsBetween(pids, pids), []);
       assert.ok(connectionsBetween(pids, [process.pid]).length >= 4);
       const sockets = (): ReturnType<typeof socketsListenedOnBy> => pids.flatMap(socketsListenedOnBy);
-      // The kernel's list may lack some that are there while others come and go.
+      // The kernel's list can omit existing sockets while other sockets are being opened and closed.
       for (const began = performance.now(); sockets().length < 7; await delay(20)) {
-        assert.ok(performance.now() - began < 10_000, `they listen on ${sockets().length} ports only`);
+        assert.ok(performance.now() - began < 10_000, `the servers are listening on only ${sockets().length} ports`);
       }
       assert.deepEqual(
         sockets().filter((socket) => !isLoopback(socket)),
@@ -90,21 +93,25 @@ export function ensembleContract(kind: EnsembleKind): void {
     );
     after(() => each(places, ({ place }) => place.close()));
 
-    /** A test of each of them. */
-    function promises(what: string, prove: (ensemble: Tested) => Promise<unknown>): void {
-      it(what, () => each(ensembles, prove));
+    /** Defines a test that runs on each ensemble. */
+    function itOnRuntimes(what: string, check: (ensemble: Tested) => Promise<unknown>): void {
+      it(what, () => each(ensembles, check));
     }
 
-    /** The same of what the servers do by themselves: nothing of ours is in it that a server alone does not show. */
-    const promisesInProof: typeof promises = (what, prove) => itInFullSuite(what, () => each(ensembles, prove));
+    /**
+     * Defines a test for the full suite only. These tests check the servers' own behavior, and the single-server tests
+     * already cover the project code involved.
+     */
+    const itOnRuntimesInFullSuite: typeof itOnRuntimes = (what, check) =>
+      itInFullSuite(what, () => each(ensembles, check));
 
-    /** Somebody writes all the time. */
+    /** Starts a background writer. */
     async function writing(ensemble: Tested): Promise<Journal> {
       ensemble.journal = await Journal.begin(kind, ensemble.nodes);
       return ensemble.journal;
     }
 
-    promises('is ready when one leads and two follow', async ({ nodes }) => {
+    itOnRuntimes('is ready when it has one leader and two followers', async ({ nodes }) => {
       const roles = await Promise.all(nodes.map(roleOf));
       assert.deepEqual([...roles].sort(), ['follower', 'follower', 'leader']);
       const versions = new Set(nodes.map(({ version }) => version));
@@ -112,7 +119,7 @@ export function ensembleContract(kind: EnsembleKind): void {
       assert.match([...versions].join(), /^\d+\.\d+/);
     });
 
-    promises('is one: written through one, read, emptied and compared through the others', async ({ nodes, first }) => {
+    itOnRuntimes('replicates writes and resets to every server', async ({ nodes, first }) => {
       const empty = await agreed(nodes);
       await put(first.endpoint, 'A');
       const written = await agreed(nodes);
@@ -122,12 +129,12 @@ export function ensembleContract(kind: EnsembleKind): void {
       assert.equal(await agreed(nodes), empty);
     });
 
-    promises('has observers that reconnect after losing their connection', async ({ nodes, first }) => {
+    itOnRuntimes('has observers that reconnect after losing their connection', async ({ nodes, first }) => {
       await agreed(nodes);
       await assertObserverReconnects(first, prefix, 'packed', () => put(first.endpoint, 'packed'));
     });
 
-    promises('tells its observers the same, through whichever server', async ({ nodes, first }) => {
+    itOnRuntimes('reports the same changes to observers on every server', async ({ nodes, first }) => {
       const watched = await observed(nodes, prefix);
       await put(first.endpoint, 'A');
       for (const { seen } of watched) await seen.next(({ value }) => value === 'A');
@@ -136,8 +143,8 @@ export function ensembleContract(kind: EnsembleKind): void {
       for (const { observation } of watched) await observation.close();
     });
 
-    promises(
-      'elects another when the leader is killed, tells an observer what has changed meanwhile, and fills the dead one that comes back empty',
+    itOnRuntimes(
+      'replaces a killed leader, reports changes to an observer across the election, and resyncs the old leader when it restarts without data',
       async (ensemble) => {
         const { leader, followers } = await whole(ensemble.nodes);
         await put(leader.endpoint, 'A');
@@ -145,7 +152,7 @@ export function ensembleContract(kind: EnsembleKind): void {
         const [{ seen, observation }] = (await observed([through], prefix)) as [Watched];
         await seen.next(({ value }) => value === 'A');
         await leader.kill();
-        await until(followers, 'one of the others leads', (roles) => [...roles].sort().join() === 'follower,leader');
+        await until(followers, 'a new leader is elected', (roles) => [...roles].sort().join() === 'follower,leader');
         await service.reset(other.endpoint);
         await seen.next(({ key, value }) => key.endsWith('42') && value === null);
         await put(other.endpoint, 'B');
@@ -161,48 +168,45 @@ export function ensembleContract(kind: EnsembleKind): void {
       },
     );
 
-    promisesInProof(
-      'elects another when the leader is frozen, which steps down when it is thawed',
-      async (ensemble) => {
-        const writer = await writing(ensemble);
-        const { leader, followers } = await whole(ensemble.nodes);
-        await leader.pause();
-        await until(followers, 'one of the others leads', (roles) => roles.includes('leader'));
-        await writer.next();
-        await leader.resume();
-        await until([leader], 'the old one follows', ([role]) => role === 'follower');
-        await whole(ensemble.nodes);
-        await writer.agreed();
-      },
-    );
+    itOnRuntimesInFullSuite('replaces a frozen leader, which steps down when it resumes', async (ensemble) => {
+      const writer = await writing(ensemble);
+      const { leader, followers } = await whole(ensemble.nodes);
+      await leader.pause();
+      await until(followers, 'a new leader is elected', (roles) => roles.includes('leader'));
+      await writer.next();
+      await leader.resume();
+      await until([leader], 'the old leader becomes a follower', ([role]) => role === 'follower');
+      await whole(ensemble.nodes);
+      await writer.agreed();
+    });
 
-    promises(
-      'refuses where the leader is cut off from the others, elects among these, says so of each to who asks, and agrees when that is healed',
+    itOnRuntimes(
+      'rejects writes on a partitioned leader, elects a new leader, reports each role change, and converges after the partition heals',
       async (ensemble) => {
         const { nodes } = ensemble;
         const writer = await writing(ensemble);
         const { leader, followers } = await whole(nodes);
         const watched = await observed([leader, ...followers], 'standing');
         const [old, ...others] = watched.map(({ seen }) => seen) as [Observations, ...Observations[]];
-        const says = (role: string) => (one: { key: string; value: string | null }) =>
+        const hasRole = (role: string) => (one: { key: string; value: string | null }) =>
           one.key === 'standing' && one.value === role;
-        await old.next(says('leader'));
-        for (const seen of others) await seen.next(says('follower'));
+        await old.next(hasRole('leader'));
+        for (const seen of others) await seen.next(hasRole('follower'));
         const ledger = ledgers[kind];
         const session = await ledger.open(leader.endpoint);
         await leader.peers?.cut();
         const refused = assert.rejects(session.write('from-the-minority'));
         await refused.finally(() => session.close());
-        await until(nodes, 'one of the others leads, and the old one does not', (roles) =>
+        await until(nodes, 'a new leader is elected and the old leader steps down', (roles) =>
           nodes.every((node, i) => (node === leader ? roles[i] === 'undecided' : roles[i] !== 'undecided')),
         );
-        await old.next(says('undecided'));
-        await Promise.any(others.map((seen) => seen.next(says('leader'))));
+        await old.next(hasRole('undecided'));
+        await Promise.any(others.map((seen) => seen.next(hasRole('leader'))));
         await writer.next();
         await assert.rejects(ledger.open(leader.endpoint).then((another) => another.write('from-the-minority')));
         await leader.peers?.heal();
-        await until([leader], 'the old one follows', ([role]) => role === 'follower');
-        await old.next(says('follower'));
+        await until([leader], 'the old leader becomes a follower', ([role]) => role === 'follower');
+        await old.next(hasRole('follower'));
         for (const { observation } of watched) await observation.close();
         await whole(nodes);
         await writer.agreed();
@@ -210,27 +214,30 @@ export function ensembleContract(kind: EnsembleKind): void {
       },
     );
 
-    promisesInProof('refuses when most of it is gone, and is there again when that comes back', async (ensemble) => {
-      const writer = await writing(ensemble);
-      const { leader, followers } = await whole(ensemble.nodes);
-      await Promise.all(followers.map((node) => node.kill()));
-      await until([leader], 'the last one refuses', ([role]) => role === 'undecided');
-      await Promise.all(followers.map((node) => node.restart()));
-      await writer.next();
-      await whole(ensemble.nodes);
-      await writer.agreed();
-    });
+    itOnRuntimesInFullSuite(
+      'becomes unavailable without a quorum and recovers when the quorum returns',
+      async (ensemble) => {
+        const writer = await writing(ensemble);
+        const { leader, followers } = await whole(ensemble.nodes);
+        await Promise.all(followers.map((node) => node.kill()));
+        await until([leader], 'the remaining server steps down', ([role]) => role === 'undecided');
+        await Promise.all(followers.map((node) => node.restart()));
+        await writer.next();
+        await whole(ensemble.nodes);
+        await writer.agreed();
+      },
+    );
 
-    promises(
-      'goes on without one that is cut off, keeps it out when it is started again, and tells it all when that is healed',
+    itOnRuntimes(
+      'stays available without a partitioned server, keeps that server isolated across a restart, and resyncs it after the partition heals',
       async (ensemble) => {
         const { nodes, first } = ensemble;
         const writer = await writing(ensemble);
         await first.peers?.cut();
         const restarted = first.restart();
         restarted.catch(() => {});
-        await until([first], 'it runs, and knows of no leader', ([role]) => role === 'undecided');
-        // It asks the others again and again, each second at the latest; they go on meanwhile.
+        await until([first], 'the server is running without a leader', ([role]) => role === 'undecided');
+        // The isolated server tries to reach its peers at least once a second. Meanwhile, they keep accepting writes.
         for (const began = performance.now(); performance.now() - began < 1500; await writer.next()) {
           assert.match(await roleOf(first), /undecided|silent/);
         }
@@ -241,24 +248,24 @@ export function ensembleContract(kind: EnsembleKind): void {
       },
     );
 
-    promises('leaves nothing when its start is given up half-way', async ({ name }) => {
+    itOnRuntimes('leaves nothing behind when startup is canceled midway', async ({ name }) => {
       const place = runtimes[name]();
-      const reason = new Error('given up');
+      const reason = new Error('canceled');
       const abort = new AbortController();
-      const heard = Promise.withResolvers<void>();
+      const logged = Promise.withResolvers<void>();
       const group = newIds(kind);
-      const options = startOptions({ group, signal: abort.signal, log: () => heard.resolve() });
-      // Without the others it is never ready, and says so.
+      const options = startOptions({ group, signal: abort.signal, log: () => logged.resolve() });
+      // Without its peers, the server writes log output but never becomes ready.
       const start = place.runtime.start(group[0] ?? '', kind, options);
       start.catch(() => {});
-      await Promise.race([heard.promise, start]);
+      await Promise.race([logged.promise, start]);
       abort.abort(reason);
       await assert.rejects(start, reason);
       await place.close();
       await leftNothing(place, group);
     });
 
-    promises('leaves nothing', async ({ place, nodes }) => {
+    itOnRuntimes('leaves nothing behind when closed', async ({ place, nodes }) => {
       await place.close();
       await leftNothing(
         place,
@@ -273,7 +280,7 @@ interface Watched {
   readonly observation: Observation;
 }
 
-/** What an observer of each of these sees of keys that begin like this. */
+/** Starts an observer on each server for the keys with the given prefix. */
 function observed(nodes: readonly ServerNode[], prefix: string): Promise<Watched[]> {
   return Promise.all(
     nodes.map(async ({ kind, endpoint }) => {
@@ -285,5 +292,5 @@ function observed(nodes: readonly ServerNode[], prefix: string): Promise<Watched
 
 async function leftNothing(place: TestRuntime, ids: readonly string[]): Promise<void> {
   assert.deepEqual(ids.flatMap(foldersOf), []);
-  await untilNone('of the ensemble', 2000, () => place.left());
+  await untilNone('leftover ensemble resources', 2000, () => place.left());
 }

@@ -1,4 +1,4 @@
-/** An ensemble as a test uses it: who leads, who writes to it all the time, and whether all of it agrees. */
+/** Helpers for ensemble tests: finding the leader, writing in the background and checking convergence. */
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
@@ -8,14 +8,14 @@ import { adminOf } from '../../../src/servers/registry.ts';
 import { errorName, ZooKeeperSession } from '../../../src/servers/zookeeper/connection.ts';
 import { zooKeeper } from './server-operations.ts';
 
-/** Kinds of which several are one. */
+/** Server types that run as an ensemble. */
 export type EnsembleKind = 'zookeeper' | 'consul';
 
-/** How names are written into an ensemble, one after the other, and read from each of its servers. */
+/** Writes names to an ensemble sequentially and reads them back from individual servers. */
 interface Ledger {
-  /** @throws when the server serves nobody */
+  /** @throws if the server is not serving clients. */
   open(endpoint: Endpoint): Promise<{ write(name: string): Promise<void>; close(): Promise<void> }>;
-  /** All names, as this very server has them. */
+  /** Returns all names in this server's local copy of the data. */
   names(endpoint: Endpoint): Promise<readonly string[]>;
 }
 
@@ -50,7 +50,7 @@ export const ledgers: Record<EnsembleKind, Ledger> = {
 
 export type Role = 'leader' | 'follower' | 'undecided' | 'silent';
 
-/** What a server says of itself, within a second. */
+/** Returns the role that a server reports, or 'silent' if it does not respond within a second. */
 export async function roleOf({ endpoint, kind }: ServerNode): Promise<Role> {
   return (
     (
@@ -61,19 +61,22 @@ export async function roleOf({ endpoint, kind }: ServerNode): Promise<Role> {
   );
 }
 
-/** Resolves with the digest of what all of them have, once they have the same. @throws AssertionError after a minute */
+/**
+ * Waits until all servers have the same fingerprint, and returns it.
+ * @throws AssertionError if they have not converged after a minute.
+ */
 export async function agreed(nodes: readonly ServerNode[]): Promise<string> {
   for (const began = performance.now(); ; await delay(10)) {
     const states = await Promise.all(nodes.map(({ kind, endpoint }) => adminOf(kind).fingerprint(endpoint)));
     const [first = ''] = states;
     if (new Set(states).size === 1) return first;
-    assert.ok(performance.now() - began < 60_000, 'they do not agree');
+    assert.ok(performance.now() - began < 60_000, 'the servers did not converge');
   }
 }
 
 /**
- * Asks all of them until their roles are as wanted: there is no other way to hear of an election than to ask.
- * @throws after `limit` ms, with the last roles
+ * Polls the servers until their roles satisfy `wanted`. Polling is the only way to detect an election.
+ * @throws Error with the latest roles after `limit` milliseconds.
  */
 export async function until(
   nodes: readonly ServerNode[],
@@ -85,20 +88,21 @@ export async function until(
   for (;;) {
     const roles = await Promise.all(nodes.map(roleOf));
     if (wanted(roles)) return roles;
-    if (performance.now() - began > limit) throw new Error(`${what}, after ${limit} ms: ${roles.join(', ')}`);
+    if (performance.now() - began > limit)
+      throw new Error(`Timed out after ${limit} ms waiting until ${what}. Roles: ${roles.join(', ')}`);
     await delay(20);
   }
 }
 
-/** Resolves with the leader and the others when one leads and all others follow. */
+/** Waits until the ensemble has one leader and two followers, and returns them. */
 export async function whole(nodes: readonly ServerNode[]): Promise<{ leader: ServerNode; followers: ServerNode[] }> {
   const isWhole = (roles: readonly Role[]): boolean => [...roles].sort().join() === 'follower,follower,leader';
-  const roles = await until(nodes, 'one leads and two follow', isWhole);
+  const roles = await until(nodes, 'there is one leader and two followers', isWhole);
   const leader = nodes[roles.indexOf('leader')] as ServerNode;
   return { leader, followers: nodes.filter((node) => node !== leader) };
 }
 
-/** A client that writes all the time, through whichever server takes it, and remembers what was acknowledged. */
+/** A client that writes continuously through any available server and records which writes were acknowledged. */
 export class Journal {
   readonly acknowledged: string[] = [];
   readonly #nodes: readonly ServerNode[];
@@ -121,14 +125,14 @@ export class Journal {
   }
 
   /**
-   * Resolves when a write is acknowledged that is sent from now on.
-   * @returns how long that took, ms
-   * @throws after a minute
+   * Waits until a write sent after this call is acknowledged.
+   * @returns the elapsed time in milliseconds.
+   * @throws Error if no such write is acknowledged within a minute.
    */
   async next(): Promise<number> {
     const since = performance.now();
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const limit = setTimeout(() => reject(new Error('no write is acknowledged any more')), 60_000);
+    const limit = setTimeout(() => reject(new Error('no write was acknowledged within a minute')), 60_000);
     const waiting = { since, resolve };
     this.#waiting.add(waiting);
     await promise.finally(() => {
@@ -138,16 +142,16 @@ export class Journal {
     return performance.now() - since;
   }
 
-  /** Stops writing and proves that each of the servers has all that was acknowledged, and the same as the others. */
+  /** Stops writing, then checks that the servers converge and that each has every acknowledged write. */
   async agreed(): Promise<void> {
     this.#stopped = true;
     await this.#writing;
-    // Some write that nobody waits for any more may still arrive.
+    // An abandoned write may still be in flight.
     await agreed(this.#nodes);
     for (const { id, endpoint } of this.#nodes) {
-      const there = new Set(await this.#ledger.names(endpoint));
-      const lost = this.acknowledged.filter((name) => !there.has(name));
-      assert.deepEqual(lost, [], `${id} has lost what was acknowledged`);
+      const stored = new Set(await this.#ledger.names(endpoint));
+      const lost = this.acknowledged.filter((name) => !stored.has(name));
+      assert.deepEqual(lost, [], `${id} lost acknowledged writes`);
     }
   }
 
@@ -165,7 +169,10 @@ export class Journal {
     }
   }
 
-  /** Writes through one server until that fails. What was not acknowledged is never written again: it may be there or not. */
+  /**
+   * Writes through one server until a write fails. An unacknowledged write is never retried, because it may have been
+   * applied.
+   */
   async #writeTo({ endpoint }: ServerNode): Promise<void> {
     const session = await this.#ledger.open(endpoint);
     try {

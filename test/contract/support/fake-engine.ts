@@ -1,4 +1,4 @@
-/** An engine that misbehaves in one way: it answers everything as Docker would, until it is asked to pull. */
+/** A fake container engine that responds like Docker, except that the test controls image pulls. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createTcpServer, type Socket } from 'node:net';
@@ -9,7 +9,7 @@ export type Pull = (response: ServerResponse) => void;
 
 export interface FakeEngine {
   readonly address: string;
-  /** Paths that were asked for. */
+  /** The requested paths. */
   readonly asked: readonly string[];
   close(): Promise<void>;
 }
@@ -19,7 +19,7 @@ async function socketPath(): Promise<{ folder: string; path: string }> {
   return { folder, path: join(folder, 'engine.sock') };
 }
 
-/** Answers as an engine without images does; a pull is answered by `pull`, and the paths in `routes` with their JSON. */
+/** Starts an engine that has no images. `pull` handles image pulls, and `routes` maps paths to JSON responses. */
 export async function fakeEngine(
   pull: Pull,
   routes: Readonly<Record<string, readonly [status: number, body: object]>> = {},
@@ -49,7 +49,7 @@ export async function fakeEngine(
   };
 }
 
-/** Accepts connections and never says a word. */
+/** Starts an engine that accepts connections but never responds. */
 export async function silentEngine(): Promise<FakeEngine> {
   const sockets = new Set<Socket>();
   const server = createTcpServer((socket) => {
@@ -69,7 +69,7 @@ export async function silentEngine(): Promise<FakeEngine> {
   };
 }
 
-/** A line of a pull's report. */
+/** Formats one line of a pull's progress stream. */
 export function line(content: object): string {
   return `${JSON.stringify(content)}\r\n`;
 }

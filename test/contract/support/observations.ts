@@ -1,4 +1,4 @@
-/** What an observer has seen, and waiting for it to see more. */
+/** Collects the states that an observer reports, and lets tests wait for a specific state. */
 import type { ObservedState } from '../../../src/servers/core/admin.ts';
 
 export class Observations {
@@ -12,13 +12,15 @@ export class Observations {
   };
 
   /**
-   * The first sighting, from now on or before, that `is` accepts and that comes after those already taken.
-   * @throws after 15 s, with all that was seen
+   * Returns the first state that matches `is`, waiting for it if necessary. Consumes that state and all earlier ones.
+   * @throws Error with the unconsumed states if none matches within 15 s.
    */
   async next(is: (seen: ObservedState) => boolean): Promise<ObservedState> {
     const limit = AbortSignal.timeout(15_000);
     const { promise: late, reject } = Promise.withResolvers<never>();
-    limit.addEventListener('abort', () => reject(new Error(`not seen; seen were ${JSON.stringify(this.all)}`)));
+    limit.addEventListener('abort', () =>
+      reject(new Error(`Timed out waiting for a matching state. Observed: ${JSON.stringify(this.all)}`)),
+    );
     late.catch(() => {});
     for (;;) {
       const found = this.all.findIndex(is);

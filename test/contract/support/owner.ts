@@ -1,4 +1,7 @@
-/** A process that starts servers and is then killed by a test. Run with the runtime and kinds; tells its parent what it has. */
+/**
+ * A process that starts servers, reports its resources to its parent and waits for the test to kill it. The arguments
+ * are the runtime and the server types.
+ */
 
 import { spawn } from 'node:child_process';
 import { recordProcess } from '../../../src/platform/processes/owned-resources.ts';
@@ -7,25 +10,25 @@ import { ContainerRuntime } from '../../../src/runtimes/containers/container-run
 import { ProcessRuntime } from '../../../src/runtimes/processes/process-runtime.ts';
 import { settingsFor, startOptions, uniqueId } from './runtimes.ts';
 
-/** What the parent is told. */
+/** The resources reported to the parent process. */
 export interface Having {
   readonly window: string;
   readonly ids: readonly string[];
   readonly ports: readonly number[];
-  /** A client in an endless loop, and one that is frozen. */
+  /** PIDs of a client in an infinite loop and a frozen client. */
   readonly clients: readonly number[];
 }
 
-const [place, ...kinds] = process.argv.slice(2) as ['processes' | 'containers', ...ServerKind[]];
+const [runtimeKind, ...kinds] = process.argv.slice(2) as ['processes' | 'containers', ...ServerKind[]];
 const window = uniqueId('window');
 const runtime =
-  place === 'containers' ? new ContainerRuntime(settingsFor('containers'), { window }) : new ProcessRuntime();
+  runtimeKind === 'containers' ? new ContainerRuntime(settingsFor('containers'), { window }) : new ProcessRuntime();
 const wanted = kinds.map((kind) => ({ id: uniqueId(kind), kind }));
-// Several of one kind work together.
+// Multiple servers of the same type form a group.
 const isGroup = kinds.length > 1 && new Set(kinds).size === 1;
 const options = startOptions({ group: isGroup ? wanted.map(({ id }) => id) : undefined });
 const nodes = await Promise.all(wanted.map(({ id, kind }) => runtime.start(id, kind, options)));
-// One of them frozen: its children do not notice that their parent is gone.
+// Freeze Postgres, so that its child processes cannot detect that their parent has exited.
 await nodes.find(({ kind }) => kind === 'postgres')?.pause();
 
 const clients = ['for (;;) {}', 'setInterval(() => {}, 1000)'].map((code) => {
@@ -35,10 +38,10 @@ const clients = ['for (;;) {}', 'setInterval(() => {}, 1000)'].map((code) => {
 });
 process.kill(clients[1] ?? 0, 'SIGSTOP');
 
-const having: Having = {
+const resources: Having = {
   window,
   clients,
   ids: nodes.map(({ id }) => id),
   ports: nodes.map(({ endpoint }) => endpoint.port),
 };
-process.send?.(having);
+process.send?.(resources);

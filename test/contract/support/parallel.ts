@@ -1,15 +1,15 @@
-/** The same proven of several at once, as of servers on each runtime: most of it is waiting. */
+/** Runs the same check on several subjects in parallel, such as one server per runtime. These checks mostly wait. */
 
 /**
- * Resolves when it is done with each of them.
- * @throws what went wrong first, with the name of the one it went wrong with
+ * Runs `check` on every subject and waits for all of them to finish.
+ * @throws Error with the name and error of the first subject in the list that failed.
  */
-export async function each<One extends { readonly name: string }>(
-  all: readonly One[],
-  prove: (one: One) => Promise<unknown>,
+export async function each<Subject extends { readonly name: string }>(
+  all: readonly Subject[],
+  check: (subject: Subject) => Promise<unknown>,
 ): Promise<void> {
-  const ends = await Promise.allSettled(all.map(prove));
-  for (const [i, end] of ends.entries()) {
-    if (end.status === 'rejected') throw new Error(`${all[i]?.name}: ${end.reason}`, { cause: end.reason });
+  const results = await Promise.allSettled(all.map(check));
+  for (const [i, result] of results.entries()) {
+    if (result.status === 'rejected') throw new Error(`${all[i]?.name}: ${result.reason}`, { cause: result.reason });
   }
 }

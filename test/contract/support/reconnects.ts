@@ -1,4 +1,4 @@
-/** The contract that every kind of observer keeps when it loses its connection. */
+/** The contract that every observer must satisfy when it loses its connection. */
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { Link } from '../../../src/network/link.ts';
@@ -35,7 +35,10 @@ export async function assertObserverReconnects(
     await next('restored');
     await seen.next(({ value }) => value?.includes(expected) ?? false);
     link.sever();
-    await assert.doesNotReject(observation.look(), 'a read on a broken connection is repeated on a new one');
+    await assert.doesNotReject(
+      observation.look(),
+      'a read on a broken connection should be retried on a new connection',
+    );
   } finally {
     await observation.close();
     await link.close();

@@ -15,7 +15,7 @@ const host = '127.0.0.1';
 
 interface Node {
   readonly port: number;
-  /** Of the bus, by which the nodes talk to one another. */
+  /** Port of the cluster bus, which carries node-to-node traffic. */
   readonly bus: number;
   readonly process: ChildProcess;
   readonly admin: Redis;
@@ -44,12 +44,14 @@ export class RedisCluster {
     while (!(await Promise.all(all.map(joined))).every(Boolean)) await pause(20);
   }
 
-  /** Where its nodes listen. */
+  /** The nodes' client ports. */
   get ports(): readonly number[] {
     return this.#nodes.map(({ port }) => port);
   }
 
-  /** A client as people make it, with the defaults of ioredis; by links, one for each node, where some are given. */
+  /**
+   * Creates a client with the ioredis defaults. If `links` are given, one per node, the client connects through them.
+   */
   async client(links: readonly Link[] = []): Promise<Cluster> {
     const byLink = links.map((link, i) => [`${host}:${this.ports[i]}`, { host, port: link.port }] as const);
     const nodes = this.ports.map((port) => ({ host, port }));
@@ -84,7 +86,7 @@ async function startNode(folder: string): Promise<Node> {
   const process = spawn(path, args, { stdio: 'ignore' });
   const admin = new Redis({ host, port });
   admin.on('error', () => {});
-  // It is refused until the server listens, and comes again.
+  // ioredis retries refused connections until the server is listening.
   await new Promise((resolve) => admin.once('ready', resolve));
   return { port, bus, process, admin };
 }

@@ -1,4 +1,4 @@
-/** The runtimes that every service has to keep its contract on. */
+/** The runtimes on which the server contract tests run. */
 import { randomBytes } from 'node:crypto';
 import type { ServerKind } from '../../../src/protocol/server-kinds.ts';
 import type { Settings } from '../../../src/protocol/settings.ts';
@@ -11,12 +11,12 @@ import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import { standInImages } from '../../support/images.ts';
 import { containersOf, endContainer, networksOf, pidListeningOn } from './system-probes.ts';
 
-/** One runtime with what a test needs to know of it. */
+/** A runtime with additional operations for tests. */
 export interface TestRuntime {
   readonly runtime: Runtime;
-  /** Ends the server behind the runtime's back. */
+  /** Kills the server without going through the runtime, to simulate a crash. */
   murder(node: ServerNode): Promise<void>;
-  /** What of this place is there: ports, containers, networks. Empty after `close`. */
+  /** Lists the runtime's remaining ports, containers and networks. The list is empty after `close`. */
   left(): Promise<string[]>;
   close(): Promise<void>;
 }
@@ -25,7 +25,7 @@ export function startOptions(more: Partial<StartOptions> = {}): StartOptions {
   return { signal: new AbortController().signal, progress: () => {}, log: () => {}, ...more };
 }
 
-/** An id that no other test has, so that what is left can be told apart. */
+/** Returns a unique ID, so that leftover resources can be attributed to one test. */
 export function uniqueId(kind: string): string {
   return `${kind}-${randomBytes(4).toString('hex')}`;
 }
@@ -34,15 +34,15 @@ export function settingsFor(runtime: Settings['runtime'], more: Partial<Settings
   return parseSettings({ runtime, images: standInImages, ...more });
 }
 
-/** Servers as processes. */
+/** Creates a runtime that runs servers as processes. */
 export function processesRuntime(): TestRuntime {
   const runtime = new ProcessRuntime();
   const ports = new Set<number>();
   return {
-    runtime: remembering(runtime, ports),
+    runtime: trackingPorts(runtime, ports),
     murder: async ({ endpoint }) => {
       const pid = pidListeningOn(endpoint.port);
-      if (pid === undefined) throw new Error(`nobody listens on ${endpoint.port}`);
+      if (pid === undefined) throw new Error(`no process is listening on port ${endpoint.port}`);
       process.kill(pid, 'SIGKILL');
     },
     left: () => Promise.resolve([...ports].filter((port) => pidListeningOn(port) !== undefined).map(String)),
@@ -50,7 +50,7 @@ export function processesRuntime(): TestRuntime {
   };
 }
 
-function remembering(runtime: Runtime, ports: Set<number>): Runtime {
+function trackingPorts(runtime: Runtime, ports: Set<number>): Runtime {
   return {
     kind: runtime.kind,
     start: async (id, kind, options) => {
@@ -62,7 +62,7 @@ function remembering(runtime: Runtime, ports: Set<number>): Runtime {
   };
 }
 
-/** Servers in containers. */
+/** Creates a runtime that runs servers in containers. */
 export function containersRuntime(): TestRuntime {
   const window = uniqueId('window');
   const runtime = new ContainerRuntime(settingsFor('containers'), { window });
@@ -74,7 +74,7 @@ export function containersRuntime(): TestRuntime {
   };
 }
 
-/** Servers at given addresses: those of the process runtime, as if they were somebody else's. */
+/** Creates an external runtime, with a local process standing in for the user's server. */
 export async function externalRuntime(kind: ServerKind): Promise<TestRuntime> {
   const theirs = processesRuntime();
   const server = await theirs.runtime.start(uniqueId(`theirs-${kind}`), kind, startOptions());
@@ -93,7 +93,7 @@ export async function externalRuntime(kind: ServerKind): Promise<TestRuntime> {
   };
 }
 
-/** A server's address as a person would write it in the settings. */
+/** Formats a server's address as a user would enter it in the settings. */
 export function addressFor(kind: ServerKind, { host, port, user = '', password = '', database }: Endpoint): string {
   const access = password === '' ? '' : `${user}:${encodeURIComponent(password)}@`;
   if (kind === 'zookeeper') return `${host}:${port}`;

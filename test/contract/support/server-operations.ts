@@ -1,4 +1,4 @@
-/** What a lab does to a service, done by hand. */
+/** Direct reads and writes that simulate a lab's use of each server type. */
 
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
@@ -11,14 +11,14 @@ import { rowsOf, withMariaDb } from '../../../src/servers/mariadb/connection.ts'
 import { ZooKeeperSession } from '../../../src/servers/zookeeper/connection.ts';
 
 export interface ServerOperations {
-  /** What an observer is given to see what `put` writes. */
+  /** Key prefix that an observer needs in order to report the writes of `put`. */
   readonly prefix: string;
   put(endpoint: Endpoint, value: string): Promise<void>;
-  /** null where there is nothing. */
+  /** Returns the stored value, or null if there is none. */
   get(endpoint: Endpoint): Promise<string | null>;
 }
 
-/** Runs a command of Redis over a connection of its own. */
+/** Runs Redis commands on a dedicated connection. */
 export async function redis<T>(endpoint: Endpoint, use: (client: Redis) => Promise<T>): Promise<T> {
   const { host, port, password } = endpoint;
   const client = new Redis({ host, port, password, lazyConnect: true, retryStrategy: null, maxRetriesPerRequest: 0 });
@@ -31,7 +31,7 @@ export async function redis<T>(endpoint: Endpoint, use: (client: Redis) => Promi
   }
 }
 
-/** Runs queries over a connection of its own. */
+/** Runs Postgres queries on a dedicated connection. */
 export async function postgres<T>(endpoint: Endpoint, use: (client: pg.Client) => Promise<T>): Promise<T> {
   const client = new pg.Client({ ...endpoint, connectionTimeoutMillis: 5000 });
   client.on('error', () => {});
@@ -43,7 +43,7 @@ export async function postgres<T>(endpoint: Endpoint, use: (client: pg.Client) =
   }
 }
 
-/** Runs requests in a session of its own. */
+/** Runs ZooKeeper requests in a dedicated session. */
 export async function zooKeeper<T>(endpoint: Endpoint, use: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
   const session = await ZooKeeperSession.open(endpoint);
   try {

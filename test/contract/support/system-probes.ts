@@ -1,4 +1,4 @@
-/** What is true of this machine, asked of the kernel and of the engine rather than of the code under test. */
+/** Reads system state from the kernel and the container engine, independently of the code under test. */
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,11 +13,11 @@ interface Listening {
 }
 
 interface Connected extends Listening {
-  /** The port of the other end. */
+  /** The remote port. */
   readonly remote: number;
 }
 
-/** TCP sockets in a state ('0A': they listen, '01': they are connected), from /proc/net/tcp and tcp6. */
+/** Returns the TCP sockets in a state ('0A' is listening, '01' is established), from /proc/net/tcp and tcp6. */
 function sockets(state: '0A' | '01'): Connected[] {
   const port = (address: string): number => Number.parseInt(address.split(':')[1] ?? '', 16);
   return ['tcp', 'tcp6'].flatMap((family) =>
@@ -33,12 +33,12 @@ function sockets(state: '0A' | '01'): Connected[] {
   );
 }
 
-/** All TCP sockets that listen. */
+/** Returns all listening TCP sockets. */
 export function listening(): Listening[] {
   return sockets('0A');
 }
 
-/** Connections that one of these processes has with one of those, as 'port-port'. */
+/** Returns the connections between two sets of processes, formatted as 'port-port'. */
 export function connectionsBetween(these: readonly number[], those: readonly number[]): string[] {
   const all = sockets('01');
   const endsOf = (pids: readonly number[]): Connected[] => {
@@ -51,7 +51,7 @@ export function connectionsBetween(these: readonly number[], those: readonly num
     .filter((ends) => others.has(ends));
 }
 
-/** 127.0.0.0/8 as /proc writes it, alone and as IPv6 addresses; and ::1. */
+/** Matches 127.0.0.0/8, its IPv4-mapped IPv6 form and ::1 in the notation of /proc. */
 const loopback = /^(0{16}FFFF0000)?[0-9A-F]{6}7F$|^0{24}01000000$/;
 
 export function isLoopback({ address }: Listening): boolean {
@@ -66,13 +66,14 @@ function socketsOf(pid: number): Set<string> {
       return otherwise;
     }
   };
-  // A file may be closed while we look, as the list itself is when the process is our own.
+  // A descriptor may close before it is read. For the current process, that includes the one used to list the
+  // directory.
   const files = tried(() => readdirSync(`/proc/${pid}/fd`), []);
   const links = files.map((fd) => tried(() => readlinkSync(`/proc/${pid}/fd/${fd}`), ''));
   return new Set(links.flatMap((link) => /^socket:\[(\d+)\]$/.exec(link)?.[1] ?? []));
 }
 
-/** The process that listens on a port; the oldest, where children have inherited the socket. */
+/** Returns the PID that is listening on a port, or the lowest PID if child processes have inherited the socket. */
 export function pidListeningOn(port: number): number | undefined {
   const inodes = new Set(
     listening()
@@ -85,13 +86,13 @@ export function pidListeningOn(port: number): number | undefined {
   return found.length > 0 ? Math.min(...found) : undefined;
 }
 
-/** Everything a process listens on. */
+/** Returns a process's listening sockets. */
 export function socketsListenedOnBy(pid: number): Listening[] {
   const inodes = socketsOf(pid);
   return listening().filter(({ inode }) => inodes.has(inode));
 }
 
-/** Our temporary folders of a server with this id. */
+/** Returns the temporary folders of the server with this ID. */
 export function foldersOf(id: string): string[] {
   return readdirSync(tmpdir()).filter((name) => name.startsWith(`distributed-lab-${id}-`));
 }
@@ -102,19 +103,19 @@ export async function docker(...args: string[]): Promise<string> {
   return stdout.trim();
 }
 
-/** Ids of a window's containers, running or not. */
+/** Returns the IDs of a window's containers, including stopped ones. */
 export async function containersOf(window: string): Promise<string[]> {
   const ids = await docker('ps', '-aq', '--no-trunc', '--filter', `label=distributed-lab.window=${window}`);
   return ids === '' ? [] : ids.split('\n');
 }
 
-/** Ids of a window's networks. */
+/** Returns the IDs of a window's networks. */
 export async function networksOf(window: string): Promise<string[]> {
   const ids = await docker('network', 'ls', '-q', '--no-trunc', '--filter', `label=distributed-lab.window=${window}`);
   return ids === '' ? [] : ids.split('\n');
 }
 
-/** Kills that container of a window that publishes this port. */
+/** Kills the window's container that publishes the given port. */
 export async function endContainer(window: string, port: number): Promise<void> {
   // Podman has no `publish` filter.
   const listing = await docker(

@@ -1,4 +1,6 @@
-/** Clients of one ZooKeeper for tests, by each library, through links or directly; and what the server says of itself. */
+/**
+ * Test helpers that connect ZooKeeper clients with either library, directly or through links, and read server metrics.
+ */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ZooKeeper } from '../../../src/learner-api/api.ts';
@@ -12,13 +14,14 @@ import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open-ses
 import { fourLetterWord } from '../../../src/servers/zookeeper/four-letter-word.ts';
 import { processesRuntime, startOptions, uniqueId } from './runtimes.ts';
 
-/** Both of them; the native one is made by the script that runs the tests, and a machine without it fails them. */
+/** Both client libraries. The test runner builds the native one, and its tests fail if it is missing. */
 export const libraries: Readonly<Record<string, () => Promise<Library>>> = {
   'node-zookeeper-client': javascriptLibrary,
-  zookeeper: async () => nativeLibrary() ?? assert.fail('the native client is not made: npm test makes it'),
+  zookeeper: async () =>
+    nativeLibrary() ?? assert.fail('The native client has not been built. Run npm test to build it.'),
 };
 
-/** A ZooKeeper with its clients. */
+/** A ZooKeeper server and its clients. */
 export class Ensemble {
   readonly #place = processesRuntime();
   readonly #clients: { readonly client: ZooKeeper; readonly link: { close(): Promise<void> } | undefined }[] = [];
@@ -29,23 +32,23 @@ export class Ensemble {
   }
 
   get node(): ServerNode {
-    return this.#node ?? assert.fail('it is not started');
+    return this.#node ?? assert.fail('The server has not been started.');
   }
 
-  /** A client that nothing disturbs. */
+  /** Connects a client directly, so that link faults do not affect it. */
   async client(library: Library, sessionTimeout = 10_000): Promise<ZooKeeper> {
     const client = await openZooKeeper(`127.0.0.1:${this.node.endpoint.port}`, sessionTimeout, library);
     this.#clients.push({ client, link: undefined });
     return client;
   }
 
-  /** A client behind a link of its own. */
+  /** Connects a client through its own link. */
   async linked(library: Library, sessionTimeout = 10_000): Promise<{ client: ZooKeeper; link: Link }> {
     const link = await Link.open('A>zookeeper', () => this.node.endpoint);
     return { client: await this.by(link, library, sessionTimeout), link };
   }
 
-  /** A client behind a link of the test's own, which is closed before it. */
+  /** Connects a client through a link that the test provides. Cleanup closes the link before the client. */
   async by(
     link: { readonly port: number; close(): Promise<void> },
     library: Library,
@@ -56,20 +59,21 @@ export class Ensemble {
     return client;
   }
 
-  /** A number that the server counts. Source: ZooKeeper's `mntr`. */
+  /** Returns a server metric from ZooKeeper's `mntr` command. */
   async counted(name: string): Promise<number> {
-    const answer = await fourLetterWord(this.node.endpoint, 'mntr', 5000);
+    const response = await fourLetterWord(this.node.endpoint, 'mntr', 5000);
     return Number(
-      new RegExp(`^zk_${name}\\s+(\\d+)`, 'm').exec(answer)?.[1] ?? assert.fail(`the server counts no ${name}`),
+      new RegExp(`^zk_${name}\\s+(\\d+)`, 'm').exec(response)?.[1] ??
+        assert.fail(`The server has no metric named ${name}.`),
     );
   }
 
-  /** The last transaction of the server. Source: ZooKeeper's `srvr`. */
+  /** Returns the server's latest transaction ID from ZooKeeper's `srvr` command. */
   async zxid(): Promise<number> {
     return Number(/^Zxid: (\S+)/m.exec(await fourLetterWord(this.node.endpoint, 'srvr', 5000))?.[1]);
   }
 
-  /** Watch events that the server has sent since it began. */
+  /** Returns the number of watch events that the server has sent since it started. */
   async watchEvents(): Promise<number> {
     let sum = 0;
     for (const change of ['created', 'deleted', 'changed', 'children']) {
@@ -78,12 +82,13 @@ export class Ensemble {
     return sum;
   }
 
-  /** Ends all clients and removes all nodes. */
+  /** Closes all clients and removes all nodes. */
   async clear(): Promise<void> {
     for (const { client, link } of this.#clients.splice(0)) {
-      // The native client stands still until the server has answered its farewell, and a link of this process with it.
+      // Close the link first. The native client blocks this process, including its links, until the server responds to
+      // the close request.
       await link?.close();
-      if (link) await until(() => client.state !== 'connected', 'the broken connection is noticed');
+      if (link) await until(() => client.state !== 'connected', 'the client detects the broken connection');
       await client.close();
     }
     await adminOf('zookeeper').reset(this.node.endpoint);
@@ -94,20 +99,20 @@ export class Ensemble {
   }
 }
 
-/** Resolves when a condition holds; fails the test when that takes longer than `limit` ms. */
-export async function until(holds: () => boolean | Promise<boolean>, what: string, limit = 15_000): Promise<void> {
+/** Waits until a condition is true. Fails the test after `limit` milliseconds. */
+export async function until(condition: () => boolean | Promise<boolean>, what: string, limit = 15_000): Promise<void> {
   const end = performance.now() + limit;
-  while (!(await holds())) {
-    assert.ok(performance.now() < end, `it never came to this: ${what}`);
+  while (!(await condition())) {
+    assert.ok(performance.now() < end, `Timed out waiting until ${what}`);
     await pause(5);
   }
 }
 
-/** The promise's outcome; fails the test when that takes longer than `limit` ms. */
+/** Awaits a promise. Fails the test if it has not settled after `limit` milliseconds. */
 export async function soon<T>(promise: Promise<T>, what: string, limit = 15_000): Promise<T> {
   const over = new AbortController();
   const late = pause(limit, undefined, { signal: over.signal }).then(() =>
-    assert.fail(`it never came to this: ${what}`),
+    assert.fail(`Timed out waiting until ${what}`),
   );
   late.catch(() => {});
   return Promise.race([promise, late]).finally(() => over.abort());

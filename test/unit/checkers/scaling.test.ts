@@ -35,7 +35,7 @@ describe('checkers on long histories', () => {
 
   const acquire: Invoke = { type: 'invoke', index: 0, time: 0, process: 'A', operation: 'acquire', op: 0, key: 'k' };
 
-  it('handles more operations than a function call takes arguments', () => {
+  it('handles more operations than the argument limit of a function call', () => {
     const events = Array.from({ length: 200_000 }, (_, op) => ({ ...acquire, op }));
     assert.equal(checkFailFast(events, 'k', 1).name, 'nobody-refused');
   });

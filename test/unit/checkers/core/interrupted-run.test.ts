@@ -1,12 +1,17 @@
-/** A run that was killed: its history lacks the end, as those of recorded runs do that are cut here. */
+/** A killed run leaves an incomplete history. These tests simulate that by truncating recorded runs. */
 import assert from 'node:assert/strict';
 import type { CheckResult } from '../../../../src/checkers/core/check-result.ts';
 import { checkInterruptedRun } from '../../../../src/checkers/core/interrupted-run.ts';
 import { labs } from '../../../../src/labs/index.ts';
 import { recorded, recordedNames } from '../../../support/read-recording.ts';
 
-/** What is said of a run that was killed after each of so many parts of it, and of all of it. */
-function* saidOf(name: string, parts: number): Generator<{ readonly soFar: CheckResult; readonly whole: CheckResult }> {
+/**
+ * Splits a recording into `parts` equal parts, and yields the result for each prefix along with that of the full run.
+ */
+function* prefixResults(
+  name: string,
+  parts: number,
+): Generator<{ readonly soFar: CheckResult; readonly whole: CheckResult }> {
   const { header, events } = recorded(name);
   const scene = labs.find(({ id }) => id === header.lab)?.scenes.find(({ id }) => id === header.scene);
   assert.ok(scene, name);
@@ -18,20 +23,20 @@ function* saidOf(name: string, parts: number): Generator<{ readonly soFar: Check
   }
 }
 
-describe('a run that was killed', function () {
+describe('checkInterruptedRun', function () {
   this.timeout(60_000);
 
-  it('is not blamed for what it had yet to do', () => {
+  it('neither passes a killed run nor fails it for unfinished work', () => {
     for (const name of recordedNames()) {
-      for (const { soFar, whole } of saidOf(name, 12)) {
+      for (const { soFar, whole } of prefixResults(name, 12)) {
         assert.notEqual(soFar.outcome, 'holds', name);
         if (soFar.outcome === 'violated') assert.equal(whole.outcome, 'violated', `${name}: ${soFar.sentence.en}`);
       }
     }
   });
 
-  it('is blamed for what had happened', () => {
-    const said = Array.from(saidOf('redis-lock/naive/wrong-release', 12), ({ soFar }) => soFar.name);
-    assert.deepEqual([said[0], said.at(-1)], ['broken-off', 'held-by-two']);
+  it('reports a violation that occurred before the run was killed', () => {
+    const names = Array.from(prefixResults('redis-lock/naive/wrong-release', 12), ({ soFar }) => soFar.name);
+    assert.deepEqual([names[0], names.at(-1)], ['broken-off', 'held-by-two']);
   });
 });

@@ -8,8 +8,8 @@ function state(service: string, value: string, index: number): HistoryEvent {
   return { type: 'state', index, time: index, service, key: 'k', value, owner: null, left: null, cause: 'set' };
 }
 
-describe('the word of a group’s leader', () => {
-  it('is the first’s, then that of who was promoted; and servers outside of it speak for themselves', () => {
+describe('byLeader', () => {
+  it('follows the current leader across a promotion, and keeps the states of servers outside the group', () => {
     const promoted = {
       type: 'fault',
       index: 3,
@@ -29,7 +29,7 @@ describe('the word of a group’s leader', () => {
       { ...promoted, index: 6, phase: 'end' },
       state('primary', 'c', 7),
     ];
-    const heard = byLeader(events, pair).flatMap((event) => (event.type === 'state' ? event.value : []));
-    assert.deepEqual(heard, ['a', 'x', 'b', 'c']);
+    const values = byLeader(events, pair).flatMap((event) => (event.type === 'state' ? event.value : []));
+    assert.deepEqual(values, ['a', 'x', 'b', 'c']);
   });
 });

@@ -11,8 +11,8 @@ type Unfinished = typeof import('../../../../src/checkers/transactions/unfinishe
 
 const runs = { numRuns: 1_500, seed: 42 };
 
-/** What one word of a server says; `asked`: an operation begins instead. */
-const word = fc.oneof(
+/** A row state reported by a server, or 'asked' for the start of an operation. */
+const entry = fc.oneof(
   { weight: 1, arbitrary: fc.constant('asked' as const) },
   {
     weight: 9,
@@ -24,72 +24,72 @@ const word = fc.oneof(
     }),
   },
 );
-type Word = typeof word extends fc.Arbitrary<infer W> ? W : never;
-const plan = fc.array(word, { maxLength: 12, size: 'max' });
+type Entry = typeof entry extends fc.Arbitrary<infer W> ? W : never;
+const plan = fc.array(entry, { maxLength: 12, size: 'max' });
 
-function write(words: readonly Word[]): ServicesScript {
+function write(entries: readonly Entry[]): ServicesScript {
   const script = new ServicesScript();
-  for (const [i, one] of words.entries()) {
+  for (const [i, one] of entries.entries()) {
     if (one === 'asked') script.operation([i], 'A', 'transfer', {});
     else script.state(i, one.service, one.key, one.value, { cause: one.cause });
   }
   return script;
 }
 
-type Said = Exclude<Word, 'asked'>;
-const isOf = (one: Word, other: Said): one is Said =>
+type RowState = Exclude<Entry, 'asked'>;
+const isSameRow = (one: Entry, other: RowState): one is RowState =>
   one !== 'asked' && one.service === other.service && one.key === other.key;
 
-/** Straight from the words: those that differ from the word before on the same row, once anybody was asked. */
-function changedIn(words: readonly Word[]): number[] {
-  return words.flatMap((one, i) => {
-    if (one === 'asked' || !words.slice(0, i).includes('asked')) return [];
-    const before = words.slice(0, i).findLast((earlier): earlier is Said => isOf(earlier, one));
+/** Returns the indexes of the entries that change a row's value after the first operation has started. */
+function changedIn(entries: readonly Entry[]): number[] {
+  return entries.flatMap((one, i) => {
+    if (one === 'asked' || !entries.slice(0, i).includes('asked')) return [];
+    const before = entries.slice(0, i).findLast((earlier): earlier is RowState => isSameRow(earlier, one));
     return (before?.value ?? null) !== one.value ? [i] : [];
   });
 }
 
-/** Rows that are there at the end, by the place of the word since which they are as they are. */
-function thereIn(words: readonly Word[]): number[] {
+/** Returns, for each row that exists at the end, the index of the entry that gave the row its final value. */
+function remainingIn(entries: readonly Entry[]): number[] {
   const since = new Set<number>();
-  words.forEach((last, i) => {
-    if (last === 'asked' || last.value === null || words.slice(i + 1).some((later) => isOf(later, last))) return;
-    const others = words.flatMap((one, j) => (j < i && isOf(one, last) && one.value !== last.value ? j : []));
-    since.add(words.findIndex((one, j) => j > (others.at(-1) ?? -1) && isOf(one, last)));
+  entries.forEach((last, i) => {
+    if (last === 'asked' || last.value === null || entries.slice(i + 1).some((later) => isSameRow(later, last))) return;
+    const others = entries.flatMap((one, j) => (j < i && isSameRow(one, last) && one.value !== last.value ? j : []));
+    since.add(entries.findIndex((one, j) => j > (others.at(-1) ?? -1) && isSameRow(one, last)));
   });
   return [...since].sort((a, b) => a - b);
 }
 
-const agrees = (checker: Pick<Changes, 'changesOf' | 'lastStates'>, words: readonly Word[]): boolean => {
-  const { events } = write(words);
+const agrees = (checker: Pick<Changes, 'changesOf' | 'lastStates'>, entries: readonly Entry[]): boolean => {
+  const { events } = write(entries);
   const changed = checker.changesOf(events).map(({ state }) => state.time / 1e6);
-  const there = checker.lastStates(events).map(({ time }) => time / 1e6);
-  return changed.join() === changedIn(words).join() && there.join() === thereIn(words).join();
+  const remaining = checker.lastStates(events).map(({ time }) => time / 1e6);
+  return changed.join() === changedIn(entries).join() && remaining.join() === remainingIn(entries).join();
 };
 
-/** The row is open while its value is x: since the first of the words at the end that all say so. */
-function openIn(words: readonly Word[]): number[] {
-  return thereIn(words)
-    .filter((i) => (words[i] as Said).value === 'x')
+/** Returns, for each row that is still open (has the value x) at the end, the index of the entry that opened it. */
+function openIn(entries: readonly Entry[]): number[] {
+  return remainingIn(entries)
+    .filter((i) => (entries[i] as RowState).value === 'x')
     .sort((a, b) => a - b);
 }
 
-const finds = (checker: Pick<Unfinished, 'findUnfinished'>, words: readonly Word[]): boolean => {
-  const left = checker.findUnfinished(write(words).events, ({ value, key }) =>
+const finds = (checker: Pick<Unfinished, 'findUnfinished'>, entries: readonly Entry[]): boolean => {
+  const left = checker.findUnfinished(write(entries).events, ({ value, key }) =>
     value === 'x' ? { id: key, what: text('a thing', '事') } : undefined,
   );
-  return left.map(({ since }) => since / 1e6).join() === openIn(words).join();
+  return left.map(({ since }) => since / 1e6).join() === openIn(entries).join();
 };
 
-describe('the servers’ words, against the oracle', () => {
-  it(`are read alike in ${runs.numRuns} random histories`, () => {
+describe('row changes and unfinished work', () => {
+  it(`match the oracle on ${runs.numRuns} random histories`, () => {
     let changed = 0;
     let open = 0;
     fc.assert(
-      fc.property(plan, (words) => {
-        if (changedIn(words).length > 0) changed++;
-        if (openIn(words).length > 0) open++;
-        return agrees({ changesOf, lastStates }, words) && finds({ findUnfinished }, words);
+      fc.property(plan, (entries) => {
+        if (changedIn(entries).length > 0) changed++;
+        if (openIn(entries).length > 0) open++;
+        return agrees({ changesOf, lastStates }, entries) && finds({ findUnfinished }, entries);
       }),
       runs,
     );
@@ -98,14 +98,14 @@ describe('the servers’ words, against the oracle', () => {
   });
 
   const bugs: [string, string, string][] = [
-    ['takes a word that repeats for a change', '!begun || before === event.value', '!begun'],
-    ['takes what was there for a change', '!begun || ', ''],
+    ['treats a repeated state as a change', '!begun || before === event.value', '!begun'],
+    ['treats the initial state as a change', '!begun || ', ''],
     ['mixes up services', "'service' | 'key'>): string {", "'service' | 'key'>): string {\n  if (service) return key;"],
-    ['keeps a row that is gone', 'if (event.value !== null) last.set(id, event)', 'last.set(id, event)'],
-    ['takes a row said again for one written again', 'if (last.get(id)?.value === event.value) continue;', ''],
+    ['keeps a deleted row', 'if (event.value !== null) last.set(id, event)', 'last.set(id, event)'],
+    ['treats a repeated state as a new write', 'if (last.get(id)?.value === event.value) continue;', ''],
   ];
   for (const [name, original, bug] of bugs) {
-    it(`would notice a reader that ${name}`, async () => {
+    it(`detects a row reader mutant that ${name}`, async () => {
       const mutant = await loadMutant<Changes>(
         import.meta.resolve('../../../../src/checkers/core/row-changes.ts'),
         original,
@@ -113,7 +113,7 @@ describe('the servers’ words, against the oracle', () => {
       );
       assertDetected(
         fc.check(
-          fc.property(plan, (words) => agrees(mutant, words)),
+          fc.property(plan, (entries) => agrees(mutant, entries)),
           runs,
         ),
       );
@@ -121,12 +121,12 @@ describe('the servers’ words, against the oracle', () => {
   }
 
   const others: [string, string, string][] = [
-    ['makes it young again with each word', 'before?.get(one.id) ?? left', 'left'],
-    ['forgets that it was closed', 'const now = new Map<string, UnfinishedItem>();', 'const now = new Map(before);'],
-    ['tells the youngest first', 'a.since - b.since', 'b.since - a.since'],
+    ["resets an item's age on every state event", 'before?.get(one.id) ?? left', 'left'],
+    ['keeps an item that was closed', 'const now = new Map<string, UnfinishedItem>();', 'const now = new Map(before);'],
+    ['reports the newest item first', 'a.since - b.since', 'b.since - a.since'],
   ];
   for (const [name, original, bug] of others) {
-    it(`would notice what finds open things and ${name}`, async () => {
+    it(`detects a findUnfinished mutant that ${name}`, async () => {
       const mutant = await loadMutant<Unfinished>(
         import.meta.resolve('../../../../src/checkers/transactions/unfinished-work.ts'),
         original,
@@ -134,7 +134,7 @@ describe('the servers’ words, against the oracle', () => {
       );
       assertDetected(
         fc.check(
-          fc.property(plan, (words) => finds(mutant, words)),
+          fc.property(plan, (entries) => finds(mutant, entries)),
           runs,
         ),
       );

@@ -5,8 +5,8 @@ import { key, Script } from '../support/lock-history-builder.ts';
 
 const options = { dead: 'A', slack: 100 };
 
-describe('the verdict on a crashed holder', () => {
-  /** A takes the lock at 0 (for 1,500 ms, or without a lease) and dies at 200; B waits from 100 on. */
+describe('checkCrashRecovery', () => {
+  /** A acquires the lock at 0 ms, with a 1,500 ms lease or none, and crashes at 200 ms. B starts waiting at 100 ms. */
   function crash(leased = true): { script: Script; waiting: number } {
     const script = new Script();
     script.acquire(0, 'A', leased ? 1500 : undefined);
@@ -15,7 +15,7 @@ describe('the verdict on a crashed holder', () => {
     return { script, waiting };
   }
 
-  it('holds when the next is in as soon as the lease is over', () => {
+  it('passes when the next client acquires the lock as soon as the lease expires', () => {
     const { script, waiting } = crash();
     script.state(1501, null, null, 'expired');
     script.state(1569, 'B', 1500);
@@ -27,7 +27,7 @@ describe('the verdict on a crashed holder', () => {
     });
   });
 
-  it('holds without an observed server, by the lease that the dead client had', () => {
+  it("uses the crashed client's reported lease when no server was observed", () => {
     const { script, waiting } = crash();
     script.end(1570, waiting, 'ok', { lease: { from: 1_568_000_000, length: 1_500_000_000 } });
     const events = script.events.filter((event) => event.type !== 'state');
@@ -36,7 +36,7 @@ describe('the verdict on a crashed holder', () => {
     assert.equal(verdictName(result), 'recovered');
   });
 
-  it('goes by the lease that only the clients know of, once somebody comes in after it', () => {
+  it('passes when the next client acquires the lock after a client-side lease expires', () => {
     const script = new Script();
     const held = script.invoke(0, 'A', 'acquire');
     script.state(1, 'A', null);
@@ -48,7 +48,7 @@ describe('the verdict on a crashed holder', () => {
     assert.equal(checkCrashRecovery(script.events, key, options).outcome, 'holds');
   });
 
-  it('is violated when the next comes later than the slack allows', () => {
+  it('fails when recovery takes longer than the slack allows', () => {
     const { script, waiting } = crash();
     script.state(1501, null, null, 'expired');
     script.end(2000, waiting, 'ok', { lease: { from: 1_990_000_000, length: 1_500_000_000 } });
@@ -57,7 +57,7 @@ describe('the verdict on a crashed holder', () => {
     assert.equal(verdictName(result), 'recovered-late');
   });
 
-  it('is violated when somebody gets in while the lease still runs', () => {
+  it('fails when a client acquires the lock before the lease expires', () => {
     const { script, waiting } = crash();
     script.state(400, null, null, 'del');
     script.end(420, waiting, 'ok');
@@ -67,7 +67,7 @@ describe('the verdict on a crashed holder', () => {
     assert.equal(verdictName(result), 'taken-before-lease-end');
   });
 
-  it('is violated when somebody gets in before the end that the dead client itself counted to, unseen by the server', () => {
+  it('fails when a client acquires the lock during the reported lease, even if no deletion was observed', () => {
     const { script, waiting } = crash();
     script.end(1100, waiting, 'ok');
     const result = checkCrashRecovery(script.events, key, options);
@@ -75,7 +75,7 @@ describe('the verdict on a crashed holder', () => {
     assert.equal(verdictName(result), 'taken-before-lease-end');
   });
 
-  it('looks at the process it is asked about, and at what came after its death', () => {
+  it('considers only the specified process and the events after its crash', () => {
     const script = new Script();
     script.acquire(0, 'B', 50);
     script.fault(20, 'kill', 'B');
@@ -89,14 +89,14 @@ describe('the verdict on a crashed holder', () => {
     assert.equal(verdictName(result), 'recovered');
   });
 
-  it('does not take a lease that the server ended a little early for a removal', () => {
+  it('does not mistake a slightly early expiration for a deletion', () => {
     const { script, waiting } = crash();
     script.state(1499, null, null, 'expired');
     script.end(1502, waiting, 'ok');
     assert.equal(checkCrashRecovery(script.events, key, options).outcome, 'holds');
   });
 
-  it('is violated when nobody ever gets in, with a lease and without', () => {
+  it('fails when the lock is never acquired again, with or without a lease', () => {
     const leased = crash();
     leased.script.log(1700);
     assert.equal(verdictName(checkCrashRecovery(leased.script.events, key, options)), 'never-recovered');
@@ -107,7 +107,7 @@ describe('the verdict on a crashed holder', () => {
     assert.equal(verdictName(result), 'lock-without-lease');
   });
 
-  it('is unknown when the run ended too soon, nobody asked, or nobody died holding', () => {
+  it('is inconclusive when the run ends too soon, no client is waiting or no holder crashes', () => {
     const soon = crash();
     soon.script.log(1550);
     assert.equal(checkCrashRecovery(soon.script.events, key, options).outcome, 'unknown');

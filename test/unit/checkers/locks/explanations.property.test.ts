@@ -8,7 +8,7 @@ import { key, simulation } from '../support/simulated-redis.ts';
 
 const runs = { numRuns: 1_000, seed: 42 };
 
-/** How the first of the two holders that the server granted the lock lost it, in truth. */
+/** Returns the change that actually took the lock away from the earlier of the two holders. */
 function trueLoss(truth: readonly Change[], { operations }: CheckResult): Change | undefined {
   const grants = operations.map((op) =>
     truth.findLastIndex((change) => change.what === 'set' && change.operation === op),
@@ -17,9 +17,9 @@ function trueLoss(truth: readonly Change[], { operations }: CheckResult): Change
   return truth[Math.min(...grants) + 1];
 }
 
-describe('what is said of a history, against the truth', () => {
+describe("the lock checkers, compared with a simulation's ground truth", () => {
   for (const withServer of [true, false]) {
-    it(`blames nobody wrongly, and mostly somebody, ${withServer ? 'with the server heard late' : 'without a server'}`, () => {
+    it(`explain violations without ever blaming the wrong command, ${withServer ? 'with delayed server states' : 'without server states'}`, () => {
       let violations = 0;
       let blamed = 0;
       fc.assert(
@@ -41,7 +41,7 @@ describe('what is said of a history, against the truth', () => {
     });
   }
 
-  it('finds every client that waits for itself, and no other', () => {
+  it('find exactly the clients that wait for their own lock', () => {
     let [waiting, finding] = [0, 0];
     fc.assert(
       fc.property(simulation, (run) => {
@@ -55,11 +55,11 @@ describe('what is said of a history, against the truth', () => {
       }),
       runs,
     );
-    assert.ok(waiting > 20 && finding > 20, `${waiting} waited, ${finding} found themselves`);
+    assert.ok(waiting > 20 && finding > 20, `${waiting} waited, ${finding} recognized their own lock`);
   });
 });
 
-/** How often the server granted the lock to one acquire. */
+/** Counts how many times the server granted the lock during one acquire. */
 function trueGrants({ truth }: Simulation, acquire: number): number {
   return truth.filter(({ what, operation }) => what === 'set' && operation === acquire).length;
 }

@@ -12,7 +12,10 @@ type Checker = typeof analyzeHolds;
 const file = import.meta.resolve('../../../../src/checkers/locks/model/hold-intervals.ts');
 const runs = { numRuns: 2_500, seed: 42 };
 
-/** The checker says what the oracle says, and its proof is one: two holds of two processes, the earliest, the shortest. */
+/**
+ * Returns whether the checker agrees with the oracle. A reported overlap must involve two different processes, and must
+ * be the shortest of those that begin earliest.
+ */
 function agrees(check: Checker, events: readonly HistoryEvent[]): boolean {
   const fast: Exclusion = check(events, key);
   const slow = judgeSlowly(events, key);
@@ -24,8 +27,8 @@ function agrees(check: Checker, events: readonly HistoryEvent[]): boolean {
   return found.from === slow.first?.from && found.to - found.from === slow.first.shortest;
 }
 
-describe('mutual exclusion, against the oracle', () => {
-  it(`agrees on ${runs.numRuns} random histories, at least a fifth of them of each kind`, () => {
+describe('analyzeHolds', () => {
+  it(`matches the oracle on ${runs.numRuns} random histories, with each outcome in at least a fifth of them`, () => {
     let violated = 0;
     fc.assert(
       fc.property(smallHistory, (events) => {
@@ -37,7 +40,7 @@ describe('mutual exclusion, against the oracle', () => {
     assert.ok(violated > runs.numRuns / 5 && violated < (runs.numRuns * 4) / 5, `${violated} were violations`);
   });
 
-  it('finds the same on a slower clock', () => {
+  it('finds the same overlap when all times are scaled', () => {
     const slower = fc.tuple(smallHistory, fc.integer({ min: 1, max: 5 }));
     fc.assert(
       fc.property(slower, ([events, scale]) => {
@@ -51,26 +54,34 @@ describe('mutual exclusion, against the oracle', () => {
   });
 
   const bugs: [string, string, string][] = [
-    ['takes an unknown outcome for a success', "if (event.type !== 'ok') break;", "if (event.type === 'fail') break;"],
+    ['treats an unknown outcome as a success', "if (event.type !== 'ok') break;", "if (event.type === 'fail') break;"],
     [
-      'ignores the end of the lease',
-      'won.lease ? won.lease.from + won.lease.length :',
-      'won.lease ? Number.POSITIVE_INFINITY :',
+      'ignores lease expiration',
+      'acquired.lease ? acquired.lease.from + acquired.lease.length :',
+      'acquired.lease ? Number.POSITIVE_INFINITY :',
     ],
-    ['counts the lease from the answer', 'won.lease.from + won.lease.length', 'won.time + won.lease.length'],
-    ['takes holds that touch for holds that overlap', 'rival.to > hold.from) return', 'rival.to >= hold.from) return'],
+    [
+      'times the lease from the response',
+      'acquired.lease.from + acquired.lease.length',
+      'acquired.time + acquired.lease.length',
+    ],
+    ['treats adjacent holds as overlapping', 'competing.to > hold.from) return', 'competing.to >= hold.from) return'],
     ['ignores a kill', "if (event.phase === 'begin') endProcess(ownerOf(event.target), event.time);", 'if (false);'],
     ['ignores an exit', "if (event.phase === 'exit') endProcess(ownerOf(event.of), event.time);", 'if (false);'],
     ['ignores a release', "endHolds(ownerOf(event.process), event.time, 'release');", ''],
-    ['lets the dead hold', 'if (owner.diedAt < hold.to)', 'if (false)'],
-    ['keeps the dead dead', "else if (event.phase === 'start')", 'else if (false)'],
+    ['lets a crashed process hold the lock', 'if (owner.diedAt < hold.to)', 'if (false)'],
+    ['ignores a restart', "else if (event.phase === 'start')", 'else if (false)'],
     ['mixes up keys', 'if (event.key !== key) break;', ''],
-    ['takes a re-entrant acquire for a rival', 'longest?.process === hold.process ? beside : longest', 'longest'],
+    [
+      'treats a reentrant acquire as a second holder',
+      'longest?.process === hold.process ? longestOfOthers : longest',
+      'longest',
+    ],
     ['compares with the latest hold only', 'if (longest === undefined || hold.to > longest.to) {', 'if (true) {'],
     ['reports the longest overlap', 'sort((a, b) => a.to - b.to)', 'sort((a, b) => b.to - a.to)'],
   ];
   for (const [name, original, bug] of bugs) {
-    it(`would notice a checker that ${name}`, async () => {
+    it(`detects a mutant that ${name}`, async () => {
       const mutant = await loadMutant<typeof import('../../../../src/checkers/locks/model/hold-intervals.ts')>(
         file,
         original,
@@ -85,7 +96,7 @@ describe('mutual exclusion, against the oracle', () => {
   }
 });
 
-/** The same history on a slower clock. */
+/** Multiplies an event's time and lease by a factor. */
 function stretch(event: HistoryEvent, by: number): HistoryEvent {
   const slowed = { ...event, time: event.time * by };
   if (slowed.type !== 'ok' || slowed.lease === undefined) return slowed;

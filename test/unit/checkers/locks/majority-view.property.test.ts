@@ -1,4 +1,4 @@
-/** What a majority says, against a look at all servers at each moment. */
+/** Compares the majority view with an oracle that inspects every server after each change. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { asOneServer, quorumOf } from '../../../../src/checkers/locks/quorum/majority-view.ts';
@@ -7,7 +7,7 @@ import type { HistoryEvent, ServerState } from '../../../../src/protocol/history
 const key = 'k';
 const servers = ['one', 'two', 'three', 'four', 'five'];
 
-/** Changes of one server each, one a millisecond, without leases. */
+/** Ownership changes without leases, one per millisecond. Each affects a single server. */
 const changes = fc.array(fc.record({ server: fc.constantFrom(...servers), owner: fc.constantFrom('A', 'B', null) }), {
   maxLength: 60,
 });
@@ -20,25 +20,25 @@ function statesOf(changed: readonly { server: string; owner: string | null }[]):
   });
 }
 
-describe('what a majority says', () => {
-  it('is what so many servers say at that moment', () => {
+describe('asOneServer', () => {
+  it('reports the owner that a quorum of servers agrees on at each moment', () => {
     fc.assert(
       fc.property(changes, (changed) => {
-        const told = asOneServer(statesOf(changed), key, servers) as ServerState[];
+        const merged = asOneServer(statesOf(changed), key, servers) as ServerState[];
         const owners = new Map<string, string | null>();
         for (const [i, { server, owner }] of changed.entries()) {
           owners.set(server, owner);
           const has = (who: string): boolean =>
             [...owners.values()].filter((one) => one === who).length >= quorumOf(servers.length);
           const expected = ['A', 'B'].find(has) ?? null;
-          const last = told.findLast(({ time }) => time <= (i + 1) * 1e6);
+          const last = merged.findLast(({ time }) => time <= (i + 1) * 1e6);
           assert.equal(last?.owner ?? null, expected, `after change ${i}`);
         }
       }),
     );
   });
 
-  it('lasts as long as the shortest of the leases that it needs', () => {
+  it('reports the shortest lease that the quorum depends on', () => {
     const lease = fc.integer({ min: 1, max: 1000 });
     fc.assert(
       fc.property(fc.array(lease, { minLength: 3, maxLength: 5 }), (leases) => {
@@ -46,27 +46,27 @@ describe('what a majority says', () => {
           const [service, value] = [servers[index] ?? '', 'a'];
           return { type: 'state', index, time: 0, service, key, value, owner: 'A', left: left * 1e6, cause: 'set' };
         });
-        const told = asOneServer(states, key, servers) as ServerState[];
+        const merged = asOneServer(states, key, servers) as ServerState[];
         const third = leases.toSorted((a, b) => b - a)[quorumOf(servers.length) - 1] ?? 0;
-        const left = told.at(-1)?.left ?? 0;
-        // A lease that moves by little is not told anew.
+        const left = merged.at(-1)?.left ?? 0;
+        // A small change in the lease does not produce a new state.
         assert.ok(left <= third * 1e6 && left >= third * 1e6 - 20e6, `${left} ns of ${third} ms`);
       }),
-      // It moves by little twice, and by more together.
+      // Two changes that are each within the tolerance, but exceed it together.
       { examples: [[[1, 2, 22, 22, 22]]] },
     );
   });
 
-  it('was there, where the first vote is heard to go before the last is heard to come', () => {
+  it("reports a majority even if the first grant's deletion is observed before the last grant", () => {
     const state = (service: string, index: number, value: string | null): HistoryEvent => {
       const cause = value === null ? 'del' : 'set';
       const [time, owner] = [index * 1e6, value && 'A'];
       return { type: 'state', index, time, service, key, value, owner, left: value && 500e6, cause } as ServerState;
     };
-    const heard = [state('one', 1, 'a'), state('two', 2, 'a'), state('one', 3, null), state('three', 4, 'a')];
-    const told = asOneServer(heard, key, servers) as ServerState[];
+    const observed = [state('one', 1, 'a'), state('two', 2, 'a'), state('one', 3, null), state('three', 4, 'a')];
+    const merged = asOneServer(observed, key, servers) as ServerState[];
     assert.deepEqual(
-      told.map(({ owner, cause }) => [owner, cause]),
+      merged.map(({ owner, cause }) => [owner, cause]),
       [
         ['A', 'set'],
         [null, 'del'],
@@ -74,14 +74,14 @@ describe('what a majority says', () => {
     );
   });
 
-  it('ends with the leases of servers that tell nothing any more', () => {
+  it('expires the leases of servers that have stopped reporting', () => {
     const state = (service: string, index: number, time: number, left: number): HistoryEvent => {
       return { type: 'state', index, time, service, key, value: 'a', owner: 'A', left, cause: 'set' };
     };
     const silent = servers.slice(0, 3).map((server, i) => state(server, i, 0, 100e6));
-    const told = asOneServer([...silent, state('five', 3, 400e6, 100e6)], key, servers) as ServerState[];
+    const merged = asOneServer([...silent, state('five', 3, 400e6, 100e6)], key, servers) as ServerState[];
     assert.deepEqual(
-      told.map(({ time, owner, cause }) => [time, owner, cause]),
+      merged.map(({ time, owner, cause }) => [time, owner, cause]),
       [
         [0, 'A', 'set'],
         [100e6, null, 'expired'],

@@ -3,8 +3,8 @@ import { checkExclusion } from '../../../../src/checkers/locks/exclusion/mutual-
 import { verdictName, withoutMessages } from '../support/golden-messages.ts';
 import { key, Script } from '../support/lock-history-builder.ts';
 
-describe('the verdict on mutual exclusion', () => {
-  it('counts acquisitions when all is well', () => {
+describe('checkExclusion', () => {
+  it('counts the acquisitions in a passing run', () => {
     const script = new Script();
     for (const [i, process] of ['A', 'B', 'C'].entries()) {
       script.acquire(i * 100, process, 1500);
@@ -18,7 +18,7 @@ describe('the verdict on mutual exclusion', () => {
     });
   });
 
-  it('knows nothing where nobody ever got the lock', () => {
+  it('is inconclusive when no client ever acquires the lock', () => {
     const script = new Script();
     script.end(5, script.invoke(0, 'A', 'acquire'), 'fail');
     const result = checkExclusion(script.events, key);
@@ -26,7 +26,7 @@ describe('the verdict on mutual exclusion', () => {
     assert.equal(verdictName(result), 'never-held');
   });
 
-  /** A is frozen past its lease, B gets in, A deletes B's lock, C gets in beside B. */
+  /** A freezes until its lease expires, and B acquires the lock. A then deletes B's key, so C acquires the lock too. */
   function wrongRelease(withServer: boolean): { script: Script; del: number } {
     const script = new Script();
     const state: Script['state'] = (...args) => withServer && script.state(...args);
@@ -52,7 +52,7 @@ describe('the verdict on mutual exclusion', () => {
   }
 
   for (const withServer of [true, false]) {
-    it(`blames the DEL of a client whose lease was over, ${withServer ? 'seen by the server' : 'no server observed'}`, () => {
+    it(`blames the DEL of a client whose lease had expired, ${withServer ? 'with' : 'without'} server states`, () => {
       const { script, del } = wrongRelease(withServer);
       const { operations, ...verdict } = withoutMessages(checkExclusion(script.events, key));
       assert.equal(operations.length, 2);
@@ -66,7 +66,7 @@ describe('the verdict on mutual exclusion', () => {
     });
   }
 
-  /** B holds without knowing of a lease until 900 ms; `between` is what happens before C comes in. */
+  /** B holds the lock until 900 ms and reports no lease. `between` adds the events before C acquires the lock. */
   function lostUnderB(between: (script: Script) => void): ReturnType<typeof checkExclusion> {
     const script = new Script();
     script.acquire(0, 'B');
@@ -78,7 +78,7 @@ describe('the verdict on mutual exclusion', () => {
     return result;
   }
 
-  it('names the client that releases a lock it never got', () => {
+  it('names the client that releases a lock it never acquired', () => {
     const result = lostUnderB((script) => {
       script.end(101, script.invoke(100, 'A', 'acquire'), 'fail');
       script.did(120, 'A', 'redis.del', 1, { parent: script.invoke(120, 'A', 'release', { line: 31 }) });
@@ -88,7 +88,7 @@ describe('the verdict on mutual exclusion', () => {
     assert.deepEqual(result.line, { file: 'redis-lock/naive.ts', line: 31 });
   });
 
-  it('tells a removal that was held up on its way', () => {
+  it('reports a deletion that was delayed in transit', () => {
     const result = lostUnderB((script) => {
       script.events.length = 0;
       script.acquire(0, 'A', 100);
@@ -101,7 +101,7 @@ describe('the verdict on mutual exclusion', () => {
     assert.equal(verdictName(result), 'held-by-two');
   });
 
-  it('does not blame what ended an earlier lock of the same token', () => {
+  it('does not blame the release of an earlier hold with the same token', () => {
     const script = new Script();
     const take = (ms: number, process: string, more: object = {}): void => {
       const op = script.invoke(ms, process, 'acquire');
@@ -122,7 +122,7 @@ describe('the verdict on mutual exclusion', () => {
     assert.deepEqual(result.line, { file: 'redis-lock/naive.ts', line: 9 });
   });
 
-  it('names nobody when two can have deleted the key', () => {
+  it('blames no command when either of two clients could have deleted the key', () => {
     const result = lostUnderB((script) => {
       script.did(120, 'A', 'redis.del', 1);
       script.did(120, 'D', 'redis.del', 1);
@@ -141,7 +141,7 @@ describe('the verdict on mutual exclusion', () => {
     assert.equal(result.guilty, undefined);
   });
 
-  it('tells a lease that ran out while its holder was frozen, and one that its holder ignored', () => {
+  it('distinguishes a lease that expired during a freeze from a lease that its holder ignored', () => {
     const frozen = lostUnderB((script) => {
       script.fault(100, 'freeze', 'B');
       script.state(300, null, null, 'expired');
@@ -151,7 +151,7 @@ describe('the verdict on mutual exclusion', () => {
     assert.equal(verdictName(ignored), 'held-by-two');
   });
 
-  it('tells a lock that went with its server', () => {
+  it('reports a lock that was lost in a server restart', () => {
     const result = lostUnderB((script) => {
       script.fault(200, 'restart', 'redis');
       script.state(260, null, null, 'seen');
@@ -160,7 +160,7 @@ describe('the verdict on mutual exclusion', () => {
     assert.equal(result.guilty, undefined);
   });
 
-  it('blames a SET that overwrites', () => {
+  it('blames a SET that overwrites the lock', () => {
     const script = new Script();
     script.acquire(0, 'B');
     const set = script.acquire(500, 'C');
@@ -171,7 +171,7 @@ describe('the verdict on mutual exclusion', () => {
     assert.equal(result.line?.line, 9);
   });
 
-  it('does not take the removal of the lock before for that of this one', () => {
+  it("does not confuse the previous holder's release with the deletion of the current lock", () => {
     const result = lostUnderB((script) => {
       script.events.length = 0;
       script.acquire(0, 'D', 1500);
@@ -185,29 +185,29 @@ describe('the verdict on mutual exclusion', () => {
     assert.notEqual(result.guilty, undefined);
   });
 
-  it('tells grants of one process apart by their tokens, however late the server is heard', () => {
+  it("distinguishes a process's grants by token, however late they are observed", () => {
     const script = new Script();
-    const told = (ms: number, process: string, token: string): void => {
+    const acquired = (ms: number, process: string, token: string): void => {
       script.end(ms, script.invoke(ms - 2, process, 'acquire'), 'ok', { token });
     };
-    const heard = (ms: number, process: string, token: string): void => {
+    const observed = (ms: number, process: string, token: string): void => {
       script.state(ms, process, null);
       const seen = script.events.at(-1);
       if (seen?.type === 'state') seen.value = token;
     };
-    told(2, 'B', 'token-1');
+    acquired(2, 'B', 'token-1');
     script.invoke(20, 'B', 'acquire');
-    heard(21, 'B', 'token-1');
+    observed(21, 'B', 'token-1');
     script.did(100, 'A', 'redis.del', 1, { parent: script.invoke(100, 'A', 'release') });
     script.state(101, null, null);
-    told(200, 'C', 'token-2');
-    heard(201, 'C', 'token-2');
+    acquired(200, 'C', 'token-2');
+    observed(201, 'C', 'token-2');
     script.log(400);
     const result = checkExclusion(script.events, key);
     assert.equal(verdictName(result), 'held-by-two');
   });
 
-  it('does not look for the removal after the other was in, though it is heard later', () => {
+  it('ignores a DEL sent after the second acquisition, even if the deletion is observed later still', () => {
     const script = new Script();
     script.acquire(0, 'B');
     script.did(120, 'A', 'redis.del', 1, { parent: script.invoke(120, 'A', 'release') });
@@ -220,7 +220,7 @@ describe('the verdict on mutual exclusion', () => {
     assert.equal(verdictName(result), 'held-by-two');
   });
 
-  it('does not forget a DEL whose reply was lost: it may have come late', () => {
+  it('considers a DEL without a response, because it may have arrived late', () => {
     const result = lostUnderB((script) => {
       script.events.length = 0;
       script.end(5, script.invoke(0, 'D', 'redis.del', { parent: script.invoke(0, 'D', 'release') }), 'info');
@@ -231,7 +231,7 @@ describe('the verdict on mutual exclusion', () => {
     assert.equal(verdictName(result), 'held-by-two');
   });
 
-  it('knows whose lock went although that one was told later that it had it', () => {
+  it("identifies whose lock was deleted, even if that client's acquire returned afterward", () => {
     const script = new Script();
     const late = script.invoke(0, 'C', 'acquire');
     script.state(2, 'C', null);
@@ -244,7 +244,7 @@ describe('the verdict on mutual exclusion', () => {
     assert.equal(verdictName(result), 'held-by-two');
   });
 
-  it('does not blame a restart from before', () => {
+  it('does not blame an earlier restart', () => {
     const script = new Script();
     script.fault(0, 'restart', 'redis');
     script.state(5, null, null, 'seen');
@@ -256,7 +256,7 @@ describe('the verdict on mutual exclusion', () => {
     assert.equal(verdictName(checkExclusion(script.events, key)), 'held-by-two');
   });
 
-  it('does not guess who lost the lock when no server was observed and the two were under way at once', () => {
+  it('does not guess which client lost the lock when the acquires overlap and no server was observed', () => {
     const script = new Script();
     const first = script.invoke(0, 'B', 'acquire');
     const second = script.invoke(1, 'C', 'acquire');
@@ -268,7 +268,7 @@ describe('the verdict on mutual exclusion', () => {
     assert.equal(checkExclusion(script.events, key).cause, undefined);
   });
 
-  it('says nothing of the cause when the history proves none', () => {
+  it('omits the cause when the history does not prove one', () => {
     assert.equal(lostUnderB((script) => script.state(300, null, null, 'seen')).cause, undefined);
   });
 });

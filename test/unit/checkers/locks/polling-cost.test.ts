@@ -3,7 +3,9 @@ import { checkPollingCost, lockCost } from '../../../../src/checkers/locks/waiti
 import { verdictName } from '../support/golden-messages.ts';
 import { key, Script } from '../support/lock-history-builder.ts';
 
-/** A holds; B waits with so many tries, and then holds; what happened before B came does not count. */
+/**
+ * A holds the lock while B polls `tries` times, and then B acquires it. A's commands before B arrives must not count.
+ */
 function handedOver(tries: number, order: readonly string[] = ['A', 'B']): Script {
   const script = new Script();
   const early = script.invoke(0, 'A', 'acquire');
@@ -28,17 +30,17 @@ function handedOver(tries: number, order: readonly string[] = ['A', 'B']): Scrip
   return script;
 }
 
-describe('what a lock costs', () => {
-  it('is counted from when a second process comes', () => {
+describe('the lock cost checker', () => {
+  it('starts counting when a second process arrives', () => {
     const { acquisitions, commands, handovers, dearest } = lockCost(handedOver(9).events, key, 2);
     assert.equal(acquisitions, 2);
-    // Two releases, the one try that was granted, and nine.
+    // Two releases, one successful attempt and nine failed attempts, divided by two acquisitions.
     assert.equal(commands, 6);
     assert.deepEqual(handovers, [40e6]);
     assert.deepEqual([dearest?.acquire.invoke.process, dearest?.commands], ['B', 9]);
   });
 
-  it('is fair when all get the lock equally often, as far as they compete', () => {
+  it('measures fairness by how evenly the contended acquisitions are distributed', () => {
     const script = new Script();
     const waiting = ['A', 'B', 'C'].map((process, i) => script.invoke(i, process, 'acquire'));
     script.end(10, waiting[0] ?? -1, 'ok');
@@ -52,7 +54,7 @@ describe('what a lock costs', () => {
     assert.equal(Number(lockCost(script.events, key, 4).fairness.toFixed(3)), Number((16 / (3 * 6)).toFixed(3)));
   });
 
-  it('is judged by its commands, and names who asked most and where', () => {
+  it('fails when clients send too many commands, and names the busiest client and its source line', () => {
     const result = checkPollingCost(handedOver(20).events, key, { most: 6, contended: 2 });
     assert.equal(result.outcome, 'violated');
     assert.equal(verdictName(result), 'polling');
@@ -61,14 +63,14 @@ describe('what a lock costs', () => {
     assert.deepEqual(result.figures, { commands: 11.5, handoverP50: 40e6, handoverP99: 40e6, fairness: 1 });
   });
 
-  it('holds where waiters wait, and gives the same figures', () => {
+  it('passes when waiters do not poll, and still reports the figures', () => {
     const result = checkPollingCost(handedOver(1).events, key, { most: 6, contended: 2 });
     assert.equal(result.outcome, 'holds');
     assert.equal(verdictName(result), 'no-polling');
     assert.equal(result.figures?.['commands'], 2);
   });
 
-  it('is not known where nobody waited', () => {
+  it('is inconclusive when no client waited', () => {
     const script = new Script();
     script.acquire(0, 'A');
     assert.equal(checkPollingCost(script.events, key, { most: 6, contended: 2 }).outcome, 'unknown');

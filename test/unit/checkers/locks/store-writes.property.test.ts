@@ -12,11 +12,14 @@ const runs = { numRuns: 2_500, seed: 42 };
 const key = 'order-42';
 const store = { row: 'row', read: (value: string) => ({ value, fence: undefined }) };
 
-/** What a store did: which write's value it took, told again what it had, or was only looked at. */
+/** A state event with the value of one write. It is either an update, which may repeat the value, or just a sample. */
 type Change = { readonly write: number; readonly cause: 'update' | 'seen' };
 
 interface Plan {
-  /** For each turn, in the order of the lock, its process, and how many writes are asked of it at once and when all have had theirs. */
+  /**
+   * The turns in lock order. Each has a process, the number of writes during the turn, and the number of late writes
+   * after all turns have been granted.
+   */
   readonly turns: readonly { readonly process: string; readonly writes: number; readonly late: number }[];
   readonly changes: readonly Change[];
 }
@@ -35,11 +38,11 @@ const plan: fc.Arbitrary<Plan> = fc.record({
 interface Written {
   readonly events: readonly HistoryEvent[];
   readonly turns: readonly Turn[];
-  /** For each write, the place of its turn in the lock's order. */
+  /** For each write, the position of its turn in lock order. */
   readonly ranks: readonly number[];
 }
 
-/** All asking comes first; then the store takes what it takes, in its own order. */
+/** Builds a history in which all requests come first, and the store then applies writes in its own order. */
 function written({ turns, changes }: Plan): Written {
   const events: Unrecorded[] = [];
   const ranks: number[] = [];
@@ -58,7 +61,7 @@ function written({ turns, changes }: Plan): Written {
     write(process, writes, rank);
     return { op: won, process, from: events.length, to: Number.POSITIVE_INFINITY };
   });
-  // It has had later turns since then: it writes in the name of the last.
+  // A process may have had more turns since, so its late writes belong to its last turn.
   for (const { process, late } of turns)
     write(
       process,
@@ -72,54 +75,57 @@ function written({ turns, changes }: Plan): Written {
   return { events: events.map((event, index) => ({ ...event, index }) as HistoryEvent), turns: given, ranks };
 }
 
-/** The writes that the store took, in its order. */
-function tookIn({ changes }: Plan, ranks: readonly number[]): number[] {
-  const told = changes.filter(({ cause }) => cause === 'update').map(({ write }) => write);
-  return told.filter((write, i) => told[i - 1] !== write && write < ranks.length);
+/** Returns the writes that the store accepted, in the order it applied them. */
+function acceptedIn({ changes }: Plan, ranks: readonly number[]): number[] {
+  const updates = changes.filter(({ cause }) => cause === 'update').map(({ write }) => write);
+  return updates.filter((write, i) => updates[i - 1] !== write && write < ranks.length);
 }
 
-/** Straight from the definition: of all that the store took, some earlier one was made in a later turn. */
-function isDamaged(took: readonly number[], ranks: readonly number[]): boolean {
-  const order = took.map((write) => ranks[write] as number);
+/** Applies the definition of a stale write directly: the store accepted it after a write from a later turn. */
+function hasStaleWrite(accepted: readonly number[], ranks: readonly number[]): boolean {
+  const order = accepted.map((write) => ranks[write] as number);
   return order.some((late, j) => order.slice(0, j).some((earlier) => earlier > late));
 }
 
 function agrees(checker: Pick<Checker, 'findStale' | 'acceptedWrites'>, one: Plan): boolean {
   const { events, turns, ranks } = written(one);
-  const took = tookIn(one, ranks);
+  const accepted = acceptedIn(one, ranks);
   const taken = checker.acceptedWrites(events, key, store, turns);
   const numbers = taken.map(({ write }) => Number(String(write.invoke.value).slice(1)));
-  if (numbers.join() !== took.join()) return false;
+  if (numbers.join() !== accepted.join()) return false;
   const stale = checker.findStale(taken, turns);
-  if (!stale) return !isDamaged(took, ranks);
+  if (!stale) return !hasStaleWrite(accepted, ranks);
   const [newer, late] = [taken.indexOf(stale.newer), taken.indexOf(stale.late)];
-  return newer < late && (ranks[took[newer] as number] as number) > (ranks[took[late] as number] as number);
+  return newer < late && (ranks[accepted[newer] as number] as number) > (ranks[accepted[late] as number] as number);
 }
 
-describe('the order of writes, against the oracle', () => {
-  it(`agrees on ${runs.numRuns} random histories, at least a tenth of them of each kind`, () => {
-    let damaged = 0;
+describe('stale write detection', () => {
+  it(`matches the oracle on ${runs.numRuns} random histories, with each outcome in at least a tenth of them`, () => {
+    let violations = 0;
     fc.assert(
       fc.property(plan, (one) => {
         const { ranks } = written(one);
-        if (isDamaged(tookIn(one, ranks), ranks)) damaged++;
+        if (hasStaleWrite(acceptedIn(one, ranks), ranks)) violations++;
         return agrees({ findStale, acceptedWrites }, one);
       }),
       runs,
     );
-    assert.ok(damaged > runs.numRuns / 10 && damaged < (runs.numRuns * 9) / 10, `${damaged} were damaged`);
+    assert.ok(
+      violations > runs.numRuns / 10 && violations < (runs.numRuns * 9) / 10,
+      `${violations} had a stale write`,
+    );
   });
 
   const bugs: [string, string, string][] = [
-    ['takes a look for a write', " || state.cause === 'seen'", ''],
-    ['takes a row that stays for a write again', 'if (write && value !== before)', 'if (write)'],
-    ['compares with the last write only when it is of the same process', 'rank < newest', 'rank < newest - 1'],
-    ['takes writes of one turn for late', 'rank < newest', 'rank <= newest'],
-    ['takes the first turn of a process for all its turns', '.findLast({ to', '.find({ to'],
+    ['treats a sample as a write', " || state.cause === 'seen'", ''],
+    ['treats an unchanged row as a new write', 'if (write && value !== before)', 'if (write)'],
+    ['misses a write that is only one turn behind', 'rank < newest', 'rank < newest - 1'],
+    ['treats writes from the same turn as stale', 'rank < newest', 'rank <= newest'],
+    ["attributes all of a process's writes to its first turn", '.findLast({ to', '.find({ to'],
     ['mixes up processes', 'wonBy(invoke.process)', 'indexByTime(acquired, () => 0)(0)'],
   ];
   for (const [name, original, bug] of bugs) {
-    it(`would notice a checker that ${name}`, async () => {
+    it(`detects a mutant that ${name}`, async () => {
       const mutant = await loadMutant<Checker>(file, original, bug);
       const result = fc.check(
         fc.property(plan, (one) => agrees(mutant, one)),

@@ -1,4 +1,7 @@
-/** A watch tells that something has changed, not what: a node may come and go before ZooKeeper's observer has read it. */
+/**
+ * A watch only signals that something changed, so a node can be created and deleted before the ZooKeeper observer reads
+ * it.
+ */
 import assert from 'node:assert/strict';
 import { labs } from '../../../../src/labs/index.ts';
 import type { HistoryEvent } from '../../../../src/protocol/history.ts';
@@ -10,19 +13,19 @@ function nameOf(run: string, keeps: (event: HistoryEvent) => boolean): string | 
   return scene?.check(events.filter(keeps)).name;
 }
 
-describe('a lock whose node came and went unseen', () => {
+describe('a lock whose znode was never observed', () => {
   for (const process of ['A', 'K']) {
     const isSeen = (event: HistoryEvent): boolean => event.type !== 'state' || event.owner !== process;
 
-    it(`was granted to ${process}, as ZooKeeper’s reply says`, () => {
+    it(`counts as granted to ${process} when ZooKeeper’s response confirms the create`, () => {
       assert.equal(nameOf('zk-lock/reference/herd', isSeen), 'no-herd');
     });
 
-    it(`was never granted to ${process} where no reply says so`, () => {
-      const isMade = (event: HistoryEvent): boolean =>
+    it(`does not count as granted to ${process} without that response`, () => {
+      const isCreateResponse = (event: HistoryEvent): boolean =>
         event.type === 'ok' && event.process === process && event.operation === 'zookeeper.create';
       assert.equal(
-        nameOf('zk-lock/reference/herd', (event) => isSeen(event) && !isMade(event)),
+        nameOf('zk-lock/reference/herd', (event) => isSeen(event) && !isCreateResponse(event)),
         'never-granted',
       );
     });

@@ -3,8 +3,8 @@ import { checkSelfWait } from '../../../../src/checkers/locks/waiting/waiting-fo
 import { verdictName, withoutMessages } from '../support/golden-messages.ts';
 import { key, Script } from '../support/lock-history-builder.ts';
 
-describe('the verdict on a lost reply', () => {
-  /** A's SET is granted at 10 ms; its reply is lost at 40. */
+describe('checkSelfWait', () => {
+  /** A's SET takes effect at 10 ms, but the connection closes at 40 ms without a response. */
   function lostReply(): { script: Script; acquire: number; set: number } {
     const script = new Script();
     const acquire = script.invoke(0, 'A', 'acquire');
@@ -15,7 +15,7 @@ describe('the verdict on a lost reply', () => {
   }
 
   for (const late of [false, true]) {
-    it(`is violated when a client waits for its own lease to run out${late ? ', the server being heard late' : ''}`, () => {
+    it(`fails when a client waits for its own lease to expire${late ? ', even if the expiration is observed late' : ''}`, () => {
       const { script, acquire, set } = lostReply();
       script.did(90, 'A', 'redis.set', null, { parent: acquire });
       if (!late) script.state(1200, null, null, 'expired');
@@ -37,7 +37,7 @@ describe('the verdict on a lost reply', () => {
     });
   }
 
-  it('tells of the time in which it had the lock, and of none after that', () => {
+  it('reports only the part of the wait during which the client held the lock', () => {
     const { script, acquire } = lostReply();
     script.state(1511, null, null, 'expired');
     script.did(3050, 'A', 'redis.set', 'OK', { parent: acquire });
@@ -46,7 +46,7 @@ describe('the verdict on a lost reply', () => {
     assert.equal(verdictName(checkSelfWait(script.events, key)), 'waited-for-itself');
   });
 
-  it('holds when it finds its own lock, and its lease runs out later, and it locks again', () => {
+  it('passes when the client recognizes its lock, later loses the lease and acquires the lock again', () => {
     const { script, acquire } = lostReply();
     script.end(92, acquire, 'ok');
     script.state(1511, null, null, 'expired');
@@ -55,7 +55,7 @@ describe('the verdict on a lost reply', () => {
     assert.equal(checkSelfWait(script.events, key).outcome, 'holds');
   });
 
-  it('holds when it finds its own lock', () => {
+  it('passes when the client recognizes its own lock', () => {
     const { script, acquire } = lostReply();
     script.did(90, 'A', 'redis.get', 'A', { parent: acquire });
     script.end(92, acquire, 'ok');
@@ -66,7 +66,7 @@ describe('the verdict on a lost reply', () => {
     assert.equal(verdictName(result), 'lost-reply-survived');
   });
 
-  it('holds when it gives its own lock back and asks anew', () => {
+  it('passes when the client releases its own lock and retries', () => {
     const { script, acquire } = lostReply();
     script.did(60, 'A', 'redis.eval', 1, { parent: acquire });
     script.state(61, null, null, 'del');
@@ -76,7 +76,7 @@ describe('the verdict on a lost reply', () => {
     assert.equal(checkSelfWait(script.events, key).outcome, 'holds');
   });
 
-  it('is violated when it gives up before its own lock', () => {
+  it('fails when the client gives up on a lock it already holds', () => {
     const { script, acquire } = lostReply();
     script.end(300, acquire, 'fail');
     const result = checkSelfWait(script.events, key);
@@ -84,14 +84,14 @@ describe('the verdict on a lost reply', () => {
     assert.equal(verdictName(result), 'refused-its-own');
   });
 
-  it('is violated when its lease runs out while it waits, and it gives up', () => {
+  it('fails when the client waits until its own lease expires and then gives up', () => {
     const { script, acquire } = lostReply();
     script.state(1511, null, null, 'expired');
     script.end(1600, acquire, 'fail');
     assert.equal(verdictName(checkSelfWait(script.events, key)), 'waited-for-itself');
   });
 
-  it('is violated when the server is heard only after the client has locked again', () => {
+  it('fails when the expiration is observed only after the client has reacquired the lock', () => {
     const { script, acquire } = lostReply();
     const again = script.invoke(1501, 'A', 'redis.set', { parent: acquire });
     const sent = script.events.at(-1);
@@ -105,7 +105,7 @@ describe('the verdict on a lost reply', () => {
     assert.equal(checkSelfWait(script.events, key).outcome, 'violated');
   });
 
-  it('is unknown when the request was lost, not the reply', () => {
+  it('is inconclusive when the request was lost rather than the response', () => {
     const script = new Script();
     const acquire = script.invoke(0, 'A', 'acquire');
     const set = script.invoke(5, 'A', 'redis.set', { parent: acquire });
@@ -118,13 +118,13 @@ describe('the verdict on a lost reply', () => {
   });
 
   for (const sent of ['A', 'another token']) {
-    const [outcome, whose] = sent === 'A' ? ['violated', 'its own'] : ['unknown', 'left from an acquire before'];
-    it(`is ${outcome} when a look finds the lock that it waits for, which is ${whose}`, () => {
+    const [outcome, origin] = sent === 'A' ? ['violated', 'the current acquire'] : ['unknown', 'an earlier acquire'];
+    it(`returns '${outcome}' when a sample shows that the client is waiting for a lock from ${origin}`, () => {
       const script = new Script();
       const send = (ms: number, parent: number, token: string): number => {
         const set = script.invoke(ms, 'A', 'redis.set', { parent });
-        const asked = script.events.at(-1);
-        if (asked?.type === 'invoke') asked.value = [key, token, 'PX', '1000', 'NX'];
+        const request = script.events.at(-1);
+        if (request?.type === 'invoke') request.value = [key, token, 'PX', '1000', 'NX'];
         return set;
       };
       const before = script.invoke(0, 'A', 'acquire');
@@ -143,7 +143,7 @@ describe('the verdict on a lost reply', () => {
 
   for (const session of ['0xA', '0xB']) {
     const [outcome, which] = session === '0xA' ? ['violated', 'the same session'] : ['unknown', 'another session'];
-    it(`is ${outcome} when a client of ZooKeeper has the lock again in ${which}`, () => {
+    it(`returns '${outcome}' when a ZooKeeper client reacquires the lock in ${which}`, () => {
       const script = new Script();
       const acquire = script.invoke(0, 'A', 'acquire');
       const list = script.invoke(5, 'A', 'zookeeper.children', { parent: acquire });
@@ -159,7 +159,7 @@ describe('the verdict on a lost reply', () => {
     });
   }
 
-  it('is unknown when no reply was lost, or the acquire never ended', () => {
+  it('is inconclusive when no response was lost or the acquire never completed', () => {
     const { script } = lostReply();
     assert.equal(checkSelfWait(script.events, key).outcome, 'unknown');
     const fine = new Script();

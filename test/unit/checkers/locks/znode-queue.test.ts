@@ -12,15 +12,15 @@ import { checkThunderingHerd } from '../../../../src/checkers/locks/waiting/thun
 import { verdictName } from '../support/golden-messages.ts';
 import { key, Script } from '../support/lock-history-builder.ts';
 
-/** Asks for the lock and stands in the queue; returns the acquire. */
-function stand(script: Script, ms: number, process: string, first: string): number {
+/** Starts an acquire, adds the process to the queue and returns the acquire's operation number. */
+function enqueue(script: Script, ms: number, process: string, first: string): number {
   const op = script.invoke(ms, process, 'acquire');
   script.did(ms, process, 'zookeeper.create', `${process}-node`, { parent: op, line: 4 });
   script.znode(ms + 1, `${process}-node`, process, first);
   return op;
 }
 
-/** Works and gives the lock back. */
+/** Releases the lock by deleting the process's node. */
 function leave(script: Script, ms: number, process: string, next: string | null): void {
   const op = script.invoke(ms, process, 'release');
   script.did(ms, process, 'zookeeper.delete', null, { parent: op });
@@ -28,11 +28,11 @@ function leave(script: Script, ms: number, process: string, next: string | null)
   script.end(ms + 2, op, 'ok', { value: true });
 }
 
-describe('a queue of znodes on a history', () => {
-  it('is read by the server’s word, in the order in which the nodes were made', () => {
+describe('the znode queue model', () => {
+  it('reads the nodes from server states, in creation order', () => {
     const script = new Script();
-    stand(script, 0, 'A', 'A');
-    stand(script, 10, 'B', 'A');
+    enqueue(script, 0, 'A', 'A');
+    enqueue(script, 10, 'B', 'A');
     script.znode(500, 'A-node', null, 'B', 'closeSession');
     const nodes = queueOf(script.events, key);
     assert.deepEqual(
@@ -44,12 +44,15 @@ describe('a queue of znodes on a history', () => {
     );
   });
 
-  /** A holds, B and C wait; B dies; C gets in when A is done, or at once. */
+  /**
+   * A holds the lock while B and C wait. B crashes. C proceeds after A's release or, if `early`, when B's node
+   * disappears.
+   */
   function deadWaiter(early: boolean): Script {
     const script = new Script();
-    script.end(5, stand(script, 0, 'A', 'A'), 'ok');
-    stand(script, 10, 'B', 'A');
-    const c = stand(script, 20, 'C', 'A');
+    script.end(5, enqueue(script, 0, 'A', 'A'), 'ok');
+    enqueue(script, 10, 'B', 'A');
+    const c = enqueue(script, 20, 'C', 'A');
     script.fault(100, 'kill', 'B');
     script.znode(1600, 'B-node', null, 'A', 'closeSession');
     if (early) script.end(1605, c, 'ok');
@@ -59,7 +62,7 @@ describe('a queue of znodes on a history', () => {
     return script;
   }
 
-  it('proves and explains that one got in while another was first', () => {
+  it('detects and explains a client that proceeds while another is first in the queue', () => {
     const result = checkLock(deadWaiter(true).events, key, checkExclusion);
     assert.equal(result.outcome, 'violated');
     assert.equal(verdictName(result), 'held-by-two');
@@ -67,11 +70,11 @@ describe('a queue of znodes on a history', () => {
     assert.equal(checkLock(deadWaiter(false).events, key, checkExclusion).outcome, 'holds');
   });
 
-  it('does not end a hold with a session that its holder had left before', () => {
+  it('does not end a hold when a session that the holder has already replaced expires', () => {
     const result = (session: string): CheckResult => {
       const script = new Script();
-      const a = stand(script, 0, 'A', 'A');
-      const b = stand(script, 10, 'B', 'A');
+      const a = enqueue(script, 0, 'A', 'A');
+      const b = enqueue(script, 10, 'B', 'A');
       script.end(1750, script.invoke(1748, 'A', 'zookeeper.children', { parent: a, line: 8 }), 'ok', { session });
       script.end(1751, a, 'ok');
       script.znode(3030, 'A-node', null, 'B', 'closeSession');
@@ -84,18 +87,18 @@ describe('a queue of znodes on a history', () => {
     assert.deepEqual([verdictName(checked), checked.line?.line], ['held-by-two', 8]);
   });
 
-  it('ends a hold with the session, not later', () => {
+  it('ends a hold when its session ends', () => {
     const script = new Script();
-    script.end(5, stand(script, 0, 'A', 'A'), 'ok');
-    const b = stand(script, 10, 'B', 'A');
+    script.end(5, enqueue(script, 0, 'A', 'A'), 'ok');
+    const b = enqueue(script, 10, 'B', 'A');
     script.fault(100, 'freeze', 'A');
     script.znode(1700, 'A-node', null, 'B', 'closeSession');
-    // Told before the observer was.
+    // B is notified before the observer.
     script.end(1690, b, 'ok');
     leave(script, 2500, 'B', null);
     const ordered = script.events.toSorted((a, b) => a.time - b.time);
     assert.equal(checkLock(ordered, key, checkExclusion).outcome, 'holds');
-    // One that was deleted by somebody was its holder's to the end.
+    // If another client deletes the node instead, A's hold lasts until the end of the run.
     const deleted = ordered.map((event) =>
       event.type === 'state' && event.cause === 'closeSession' ? { ...event, cause: 'delete' } : event,
     );
@@ -103,11 +106,11 @@ describe('a queue of znodes on a history', () => {
   });
 });
 
-describe('the verdict on the order', () => {
+describe('checkFifoOrder', () => {
   function three(order: readonly string[]): Script {
     const script = new Script();
-    script.end(5, stand(script, 0, 'A', 'A'), 'ok');
-    const ops = new Map(['B', 'C', 'D'].map((process, i) => [process, stand(script, 10 * (i + 1), process, 'A')]));
+    script.end(5, enqueue(script, 0, 'A', 'A'), 'ok');
+    const ops = new Map(['B', 'C', 'D'].map((process, i) => [process, enqueue(script, 10 * (i + 1), process, 'A')]));
     leave(script, 100, 'A', order[0] ?? null);
     order.forEach((process, i) => {
       script.end(110 + i * 100, ops.get(process) ?? 0, 'ok');
@@ -116,19 +119,19 @@ describe('the verdict on the order', () => {
     return script;
   }
 
-  it('holds when each gets it in the order of asking', () => {
+  it('passes when clients acquire the lock in request order', () => {
     const result = checkFifoOrder(three(['B', 'C', 'D']).events, key);
     assert.equal(result.outcome, 'holds');
     assert.equal(verdictName(result), 'first-come-first-served');
   });
 
-  it('is violated when one who came later is first', () => {
+  it('fails when a later client acquires the lock first', () => {
     const result = checkFifoOrder(three(['B', 'D', 'C']).events, key);
     assert.equal(result.outcome, 'violated');
     assert.equal(verdictName(result), 'overtaken');
   });
 
-  it('goes by the server’s word for who stood in the queue, should the answer be late', () => {
+  it('uses server states to determine queue order when a response is late', () => {
     const script = new Script();
     const [a, b] = [script.invoke(0, 'A', 'acquire'), script.invoke(10, 'B', 'acquire')];
     script.znode(5, 'A-node', 'A', 'A');
@@ -138,7 +141,7 @@ describe('the verdict on the order', () => {
     assert.equal(checkFifoOrder(ordered, key).outcome, 'violated');
   });
 
-  it('takes nobody for one who has asked by a subscription alone', () => {
+  it('does not count a subscription alone as a lock request', () => {
     const script = new Script();
     const a = script.invoke(0, 'A', 'acquire');
     script.did(1, 'A', 'redis.subscribe', 1, { parent: a });
@@ -150,7 +153,7 @@ describe('the verdict on the order', () => {
     assert.equal(checkFifoOrder(script.events, key).outcome, 'unknown');
   });
 
-  it('says nothing of those who asked at once', () => {
+  it('is inconclusive for concurrent requests', () => {
     const script = new Script();
     const [a, b] = [script.invoke(0, 'A', 'acquire'), script.invoke(1, 'B', 'acquire')];
     script.did(2, 'A', 'zookeeper.create', 'x', { parent: a });
@@ -160,12 +163,12 @@ describe('the verdict on the order', () => {
   });
 });
 
-describe('the verdict on the herd', () => {
-  /** A releases while B, C and D wait; so many of them send something. */
+describe('checkThunderingHerd', () => {
+  /** A releases the lock while B, C and D wait. Each client in `woken` then sends a request. */
   function release(woken: readonly string[]): Script {
     const script = new Script();
-    script.end(5, stand(script, 0, 'A', 'A'), 'ok');
-    const ops = new Map(['B', 'C', 'D'].map((process) => [process, stand(script, 10, process, 'A')]));
+    script.end(5, enqueue(script, 0, 'A', 'A'), 'ok');
+    const ops = new Map(['B', 'C', 'D'].map((process) => [process, enqueue(script, 10, process, 'A')]));
     leave(script, 100, 'A', 'B');
     for (const process of woken) {
       script.did(110, process, 'zookeeper.children', [], { parent: ops.get(process) ?? 0, line: 8 });
@@ -175,20 +178,20 @@ describe('the verdict on the herd', () => {
     return script;
   }
 
-  it('holds when the next alone is woken', () => {
+  it('passes when only the next waiter wakes up', () => {
     const result = checkThunderingHerd(release(['B']).events, key, { mostWoken: 2 });
     assert.equal(result.outcome, 'holds');
     assert.equal(verdictName(result), 'no-herd');
   });
 
-  it('is violated when all are, and counts them', () => {
+  it('fails when all waiters wake up, and counts them', () => {
     const result = checkThunderingHerd(release(['B', 'C', 'D']).events, key, { mostWoken: 2 });
     assert.equal(result.outcome, 'violated');
     assert.equal(verdictName(result), 'thundering-herd');
     assert.equal(result.line?.line, 8);
   });
 
-  it('counts what watches tell, where there are some, and not what is asked besides', () => {
+  it('counts watch notifications instead of requests when the clients set watches', () => {
     const { events } = release(['B', 'C', 'D']);
     const watched = events.map((event) =>
       event.type === 'invoke' && event.operation === 'zookeeper.create' ? { ...event, value: ['x', 'watch'] } : event,
@@ -197,13 +200,13 @@ describe('the verdict on the herd', () => {
     assert.equal(outcome, 'unknown');
     const acquire = events.find((event) => event.type === 'invoke' && event.process === 'B');
     assert.ok(acquire?.type === 'invoke');
-    const told = { type: 'watch', index: 99, time: 105e6, process: 'B', service: 'zookeeper', key } as const;
-    const notice = { ...told, event: 'NodeDeleted', setBy: acquire.op + 1, parent: acquire.op };
-    const ordered = [...watched, notice].toSorted((a, b) => a.time - b.time);
+    const watchEvent = { type: 'watch', index: 99, time: 105e6, process: 'B', service: 'zookeeper', key } as const;
+    const notification = { ...watchEvent, event: 'NodeDeleted', setBy: acquire.op + 1, parent: acquire.op };
+    const ordered = [...watched, notification].toSorted((a, b) => a.time - b.time);
     assert.equal(checkThunderingHerd(ordered, key, { mostWoken: 2 }).outcome, 'holds');
   });
 
-  it('is unknown when the release came to nothing, since its session was over', () => {
+  it('is inconclusive when the release did not succeed because the session had expired', () => {
     const { events } = release(['B', 'C', 'D']);
     const failed = events.map((event) =>
       event.type === 'ok' && event.operation === 'release' ? { ...event, type: 'info' as const } : event,
@@ -212,15 +215,15 @@ describe('the verdict on the herd', () => {
     assert.equal(checkThunderingHerd(failed, key, { mostWoken: 2 }).outcome, 'unknown');
   });
 
-  it('is unknown without two who wait at once', () => {
+  it('is inconclusive without two concurrent waiters', () => {
     const script = new Script();
-    script.end(5, stand(script, 0, 'A', 'A'), 'ok');
+    script.end(5, enqueue(script, 0, 'A', 'A'), 'ok');
     leave(script, 100, 'A', null);
     assert.equal(checkThunderingHerd(script.events, key, { mostWoken: 2 }).outcome, 'unknown');
   });
 });
 
-describe('the verdict on a lost reply to create', () => {
+describe('checkOrphanNode', () => {
   function lost(): { script: Script; op: number } {
     const script = new Script();
     const op = script.invoke(0, 'A', 'acquire');
@@ -230,7 +233,7 @@ describe('the verdict on a lost reply to create', () => {
     return { script, op };
   }
 
-  it('holds when the node is found', () => {
+  it('passes when the client finds its node after a lost response', () => {
     const { script, op } = lost();
     script.end(90, op, 'ok');
     const result = checkOrphanNode(script.events, key);
@@ -238,7 +241,7 @@ describe('the verdict on a lost reply to create', () => {
     assert.equal(verdictName(result), 'lost-reply-survived');
   });
 
-  it('is violated when a second stands behind the first for long, and not when one of them is removed at once', () => {
+  it('fails when a client keeps waiting behind its own node, but passes if it deletes that node promptly', () => {
     for (const [until, outcome] of [
       [900, 'violated'],
       [300, 'holds'],
@@ -252,18 +255,18 @@ describe('the verdict on a lost reply to create', () => {
     }
   });
 
-  it('is unknown where no reply was lost', () => {
+  it('is inconclusive when no response was lost', () => {
     const script = new Script();
-    script.end(5, stand(script, 0, 'A', 'A'), 'ok');
+    script.end(5, enqueue(script, 0, 'A', 'A'), 'ok');
     assert.equal(checkOrphanNode(script.events, key).outcome, 'unknown');
   });
 });
 
-describe('the verdict on a session that ends', () => {
+describe('checkSessionExpiry', () => {
   function crash(next: number | undefined): Script {
     const script = new Script();
-    script.end(5, stand(script, 0, 'A', 'A'), 'ok');
-    const b = stand(script, 10, 'B', 'A');
+    script.end(5, enqueue(script, 0, 'A', 'A'), 'ok');
+    const b = enqueue(script, 10, 'B', 'A');
     script.fault(100, 'kill', 'A');
     if (next !== undefined) {
       script.znode(next - 4, 'A-node', null, 'B', 'closeSession');
@@ -274,31 +277,31 @@ describe('the verdict on a session that ends', () => {
   }
   const options = { dead: 'A', timeout: 1500, slack: 1000 };
 
-  it('holds within the timeout and the slack, with both times', () => {
+  it('passes when the lock is recovered within the timeout plus slack, and reports both durations', () => {
     const result = checkSessionExpiry(crash(1900).events, key, options);
     assert.equal(result.outcome, 'holds');
     assert.equal(verdictName(result), 'recovered');
   });
 
-  it('is violated when the next comes late, or nobody', () => {
+  it('fails when the next client acquires the lock late or never', () => {
     assert.equal(checkSessionExpiry(crash(4000).events, key, options).outcome, 'violated');
     assert.equal(checkSessionExpiry(crash(undefined).events, key, options).outcome, 'violated');
   });
 
-  it('is unknown when nobody died with the lock', () => {
+  it('is inconclusive when no client crashed while holding the lock', () => {
     const script = new Script();
-    script.end(5, stand(script, 0, 'A', 'A'), 'ok');
+    script.end(5, enqueue(script, 0, 'A', 'A'), 'ok');
     leave(script, 100, 'A', null);
     assert.equal(checkSessionExpiry(script.events, key, options).outcome, 'unknown');
   });
 });
 
-describe('the verdict on stopping in time', () => {
-  /** A works from 100 until `stops`, and says then (`false`) that it was stopped; B is in at 2000. */
+describe('checkStoppedBeforeExpiry', () => {
+  /** A works from 100 ms until `stops`, and returns `false` if it was interrupted. B acquires the lock at 2,000 ms. */
   function cut(stops: number, value?: boolean): Script {
     const script = new Script();
-    script.end(5, stand(script, 0, 'A', 'A'), 'ok');
-    const b = stand(script, 10, 'B', 'A');
+    script.end(5, enqueue(script, 0, 'A', 'A'), 'ok');
+    const b = enqueue(script, 10, 'B', 'A');
     const work = script.invoke(100, 'A', 'work');
     if (stops < 2000) script.end(stops, work, 'ok', value === undefined ? {} : { value });
     script.end(2000, b, 'ok');
@@ -306,38 +309,38 @@ describe('the verdict on stopping in time', () => {
     return script;
   }
 
-  it('holds for one that was stopped before the next was in', () => {
+  it('passes when the holder stops before the next client acquires the lock', () => {
     const result = checkStoppedBeforeExpiry(cut(1200, false).events, key, 'A');
     assert.equal(result.outcome, 'holds');
     assert.equal(verdictName(result), 'stopped-in-time');
   });
 
-  it('is violated for one that is stopped later, and unknown for one that only happened to be done', () => {
+  it('fails when the holder stops too late, and is inconclusive when it just happens to finish in time', () => {
     assert.equal(verdictName(checkStoppedBeforeExpiry(cut(2300, false).events, key, 'A')), 'worked-without-lock');
     assert.equal(checkStoppedBeforeExpiry(cut(2300).events, key, 'A').outcome, 'violated');
     assert.equal(checkStoppedBeforeExpiry(cut(1900).events, key, 'A').outcome, 'unknown');
   });
 });
 
-describe('the verdict on a session that was in doubt', () => {
-  function doubt(written: boolean | undefined): Script {
+describe('checkKeptAfterReconnect', () => {
+  function reconnected(written: boolean | undefined): Script {
     const script = new Script();
-    script.end(5, stand(script, 0, 'A', 'A'), 'ok');
+    script.end(5, enqueue(script, 0, 'A', 'A'), 'ok');
     if (written !== undefined)
       script.end(150, script.invoke(100, 'A', 'write', { line: 30 }), 'ok', { value: written });
     leave(script, 200, 'A', null);
     return script;
   }
 
-  it('holds for one that goes on, with the time that it took', () => {
-    const result = checkKeptAfterReconnect(doubt(true).events, key, 'A');
+  it('passes when the holder resumes, and reports how long that took', () => {
+    const result = checkKeptAfterReconnect(reconnected(true).events, key, 'A');
     assert.equal(result.outcome, 'holds');
     assert.equal(verdictName(result), 'kept-its-lock');
   });
 
-  it('is violated for one that gives up, and unknown where nothing was written', () => {
-    const { outcome, line } = checkKeptAfterReconnect(doubt(false).events, key, 'A');
+  it('fails when the holder gives up, and is inconclusive when no write was attempted', () => {
+    const { outcome, line } = checkKeptAfterReconnect(reconnected(false).events, key, 'A');
     assert.deepEqual([outcome, line?.line], ['violated', 30]);
-    assert.equal(checkKeptAfterReconnect(doubt(undefined).events, key, 'A').outcome, 'unknown');
+    assert.equal(checkKeptAfterReconnect(reconnected(undefined).events, key, 'A').outcome, 'unknown');
   });
 });

@@ -13,14 +13,14 @@ const effect = fc.record({
   id: fc.constantFrom('m-1', 'm-2', 'm-3'),
   at: fc.nat(9),
 });
-const wish = fc.record({ id: fc.constantFrom('m-1', 'm-2', 'm-3'), certain: fc.boolean(), at: fc.nat(9) });
+const expectation = fc.record({ id: fc.constantFrom('m-1', 'm-2', 'm-3'), certain: fc.boolean(), at: fc.nat(9) });
 const plan = fc.record({
   effects: fc.array(effect, { maxLength: 4 }).map((all) => all.toSorted((a, b) => a.at - b.at)),
-  wanted: fc.uniqueArray(wish, { maxLength: 3, selector: ({ id }) => id }),
+  wanted: fc.uniqueArray(expectation, { maxLength: 3, selector: ({ id }) => id }),
 });
 type Plan = typeof plan extends fc.Arbitrary<infer P> ? P : never;
 
-/** The run goes on until 12 ms. */
+/** Builds a run that lasts 12 ms. */
 function script({ effects }: Plan): ServicesScript {
   const written = new ServicesScript();
   written.operation([0], 'A', 'consume', {});
@@ -30,7 +30,7 @@ function script({ effects }: Plan): ServicesScript {
   return written;
 }
 
-const wishes = ({ wanted }: Plan): ExpectedEffect[] =>
+const expectations = ({ wanted }: Plan): ExpectedEffect[] =>
   wanted.map(({ id, certain, at }) => ({ id, certain, time: at * 1e6, by: 'orders', proof: 0 }));
 
 function foundIn(one: Plan): ObservedEffect[] {
@@ -41,30 +41,30 @@ function foundIn(one: Plan): ObservedEffect[] {
   });
 }
 
-/** By definition: all that is wrong with the effects. */
+/** Lists every duplicate, unwanted or missing effect, directly from the definition. */
 function miscountsIn({ effects, wanted }: Plan): string[] {
   const times = (id: string): number => effects.filter((one) => one.id === id).length;
   return ['m-1', 'm-2', 'm-3'].flatMap((id) => {
-    const wish = wanted.find((one) => one.id === id);
+    const expectation = wanted.find((one) => one.id === id);
     if (times(id) > 1) return `twice ${id}`;
-    if (times(id) === 1 && !wish) return `unwanted ${id}`;
-    return times(id) === 0 && wish?.certain ? `never ${id}` : [];
+    if (times(id) === 1 && !expectation) return `unwanted ${id}`;
+    return times(id) === 0 && expectation?.certain ? `never ${id}` : [];
   });
 }
 
 function countsRight(checker: Pick<Once, 'findMiscount'>, one: Plan): boolean {
   const wrong = miscountsIn(one);
-  const found = checker.findMiscount(foundIn(one), wishes(one));
+  const found = checker.findMiscount(foundIn(one), expectations(one));
   if (!found) return wrong.length === 0;
   const { id } = found.kind === 'twice' ? found.second : found.kind === 'unwanted' ? found.found : found.wanted;
   if (found.kind === 'twice' && (found.first.id !== id || found.first.state.index >= found.second.state.index))
     return false;
-  // One that nobody wants may also be had twice: that comes first.
+  // An effect that is both unwanted and duplicated is reported as a duplicate.
   return wrong.includes(`${found.kind} ${id}`);
 }
 
-describe('effects, against the oracle', () => {
-  it(`are counted alike in ${runs.numRuns} random histories`, () => {
+describe('findMiscount', () => {
+  it(`matches the oracle on ${runs.numRuns} random histories`, () => {
     let miscounted = 0;
     fc.assert(
       fc.property(plan, (one) => {
@@ -78,7 +78,7 @@ describe('effects, against the oracle', () => {
   });
 
   const catches = (name: string, check: () => Promise<(one: Plan) => boolean>): void => {
-    it(`would notice a checker that ${name}`, async () => {
+    it(`detects a mutant that ${name}`, async () => {
       assertDetected(fc.check(fc.property(plan, await check()), runs));
     });
   };
@@ -90,14 +90,14 @@ describe('effects, against the oracle', () => {
     );
     return (one: Plan): boolean => countsRight(mutant, one);
   };
-  catches('wants what nobody knows to be wanted', once('certain && !first', '!first'));
+  catches('requires the effect of a request with an unknown outcome', once('certain && !first', '!first'));
   catches(
-    'takes what may be wanted for unwanted',
+    'forbids the effect of a request with an unknown outcome',
     once('wanted.map(({ id }) => id)', 'wanted.filter(({ certain }) => certain).map(({ id }) => id)'),
   );
-  catches('overlooks the second', once('if (before) return', 'if (before === second) return'));
+  catches('overlooks a duplicate', once('if (before) return', 'if (before === second) return'));
   catches(
-    'takes any effect for the one that is wanted',
+    'accepts any effect in place of the expected effect',
     once('certain && !first.has(id)', 'certain && !first.has(id) && first.size === 0'),
   );
 });

@@ -7,7 +7,7 @@ import { text } from '../../../../src/protocol/text.ts';
 import { verdictName } from '../support/golden-messages.ts';
 import { ServicesScript } from '../support/service-history-builder.ts';
 
-/** Each effect is a row of its own: of which message. */
+/** Each effect is a separate row that contains its message ID. */
 const effect: EffectReader = ({ key, value }) => {
   if (!key.startsWith('shipments/') || value === null) return undefined;
   const { message } = JSON.parse(value);
@@ -15,8 +15,8 @@ const effect: EffectReader = ({ key, value }) => {
 };
 const wanted = committed(({ key }) => (key.startsWith('outbox/') ? key.slice('outbox/'.length) : undefined));
 
-/** `orders` promises a message. */
-function promise(script: ServicesScript, at: number, id: string): number {
+/** Records that `orders` commits a message to its outbox. */
+function commitMessage(script: ServicesScript, at: number, id: string): number {
   const op = script.operation([at - 5, at + 5], 'orders', 'place', { id });
   script.command([at - 2, at], op, { process: 'orders', service: 'orders', line: at }, [
     `INSERT INTO outbox VALUES ($1)`,
@@ -26,8 +26,8 @@ function promise(script: ServicesScript, at: number, id: string): number {
   return op;
 }
 
-/** `inventory` takes a message. */
-function take(script: ServicesScript, at: number, message: string): void {
+/** Records that `inventory` consumes a message. */
+function consume(script: ServicesScript, at: number, message: string): void {
   const op = script.operation([at - 5, at + 5], 'inventory', 'consume', {});
   script.command([at - 2, at], op, { process: 'inventory', service: 'inventory', line: at }, [
     `INSERT INTO shipments VALUES ($1)`,
@@ -36,32 +36,32 @@ function take(script: ServicesScript, at: number, message: string): void {
   script.state(at, 'inventory', `shipments/${at}`, { message }, { cause: 'insert', by: 'inventory' });
 }
 
-describe('an effect', () => {
+describe('checkExactlyOnce', () => {
   const check = (script: ServicesScript) => checkExactlyOnce(script.events, { effect, wanted });
 
-  it('is had once by each message that was committed', () => {
+  it('passes when each committed message takes effect once', () => {
     const script = new ServicesScript();
-    promise(script, 100, 'm-1');
-    take(script, 200, 'm-1');
+    commitMessage(script, 100, 'm-1');
+    consume(script, 200, 'm-1');
     assert.deepEqual([check(script).outcome, verdictName(check(script))], ['holds', 'exactly-once']);
-    promise(script, 300, 'm-2');
-    take(script, 400, 'm-2');
+    commitMessage(script, 300, 'm-2');
+    consume(script, 400, 'm-2');
   });
 
-  it('is not had twice', () => {
+  it('fails when a message takes effect twice', () => {
     const script = new ServicesScript();
-    promise(script, 100, 'm-1');
-    take(script, 200, 'm-1');
-    take(script, 1500, 'm-1');
+    commitMessage(script, 100, 'm-1');
+    consume(script, 200, 'm-1');
+    consume(script, 1500, 'm-1');
     const result = check(script);
     assert.equal(result.outcome, 'violated');
     assert.equal(verdictName(result), 'duplicate-effect');
     assert.deepEqual([result.operations, result.line?.line], [[2, 4], 1500]);
   });
 
-  it('is told by the operation that had it, where no row says of which message', () => {
+  it('identifies an effect by its operation when the row has no message ID', () => {
     const script = new ServicesScript();
-    promise(script, 100, 'm-1');
+    commitMessage(script, 100, 'm-1');
     script.state(110, 'inventory', 'stock/book', { quantity: 10 });
     for (const [at, quantity] of [
       [200, 9],
@@ -83,61 +83,61 @@ describe('an effect', () => {
     assert.equal(result.line?.line, 300);
   });
 
-  it('is not left out', () => {
+  it('fails when a committed message never takes effect', () => {
     const script = new ServicesScript();
-    const op = promise(script, 100, 'm-1');
+    const op = commitMessage(script, 100, 'm-1');
     script.log(900);
     const result = check(script);
     assert.equal(verdictName(result), 'missing-effect');
     assert.deepEqual([result.operations, result.line?.line], [[op], 100]);
   });
 
-  it('is not had by a message that never was', () => {
+  it('fails when a message that was never committed takes effect', () => {
     const script = new ServicesScript();
-    promise(script, 100, 'm-1');
-    take(script, 200, 'm-1');
-    take(script, 300, 'm-9');
+    commitMessage(script, 100, 'm-1');
+    consume(script, 200, 'm-1');
+    consume(script, 300, 'm-9');
     const result = check(script);
     assert.equal(verdictName(result), 'unconfirmed-effect');
     assert.equal(result.line?.line, 300);
   });
 
-  it('may be had or not by a request whose answer never came', () => {
-    const asked = acknowledged(({ operation, value }) =>
+  it('allows either outcome for a request that received no response', () => {
+    const payments = acknowledged(({ operation, value }) =>
       operation === 'pay' ? (value as { id: string }).id : undefined,
     );
     const script = new ServicesScript();
     script.operation([100], 'orders', 'pay', { id: 'm-1' });
-    const result = (): string => checkExactlyOnce(script.events, { effect, wanted: asked }).outcome;
+    const result = (): string => checkExactlyOnce(script.events, { effect, wanted: payments }).outcome;
     assert.equal(result(), 'holds');
-    take(script, 200, 'm-1');
+    consume(script, 200, 'm-1');
     assert.equal(result(), 'holds');
     script.operation([300, 310], 'orders', 'pay', { id: 'm-2' }, { type: 'fail' });
     assert.equal(result(), 'holds');
-    take(script, 400, 'm-2');
+    consume(script, 400, 'm-2');
     assert.equal(result(), 'violated');
     const retried = new ServicesScript();
     retried.operation([100], 'orders', 'pay', { id: 'm-1' });
     retried.operation([200, 210], 'orders', 'pay', { id: 'm-1' });
-    const checked = checkExactlyOnce(retried.events, { effect, wanted: asked });
+    const checked = checkExactlyOnce(retried.events, { effect, wanted: payments });
     assert.equal(verdictName(checked), 'missing-effect');
   });
 });
 
-describe('several judgements', () => {
+describe('allOf', () => {
   const script = new ServicesScript();
-  promise(script, 100, 'm-1');
-  take(script, 200, 'm-1');
+  commitMessage(script, 100, 'm-1');
+  consume(script, 200, 'm-1');
   const once = checkExactlyOnce(script.events, { effect, wanted });
   const order = { ...once, name: 'in-order', sentence: text('All came in order.', '顺序都对。') };
 
-  it('hold together, in a sentence each and under the first one’s name', () => {
+  it('joins the sentences of passing results and keeps the first result’s name', () => {
     const result = allOf(once, order);
     assert.equal(result.outcome, 'holds');
     assert.equal(verdictName(result), once.name);
   });
 
-  it('are the first violation, else the first that is unknown', () => {
+  it('returns the first violation, or else the first inconclusive result', () => {
     const [unknown, violated] = [
       { ...once, outcome: 'unknown' as const },
       { ...order, outcome: 'violated' as const },

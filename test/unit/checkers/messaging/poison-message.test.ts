@@ -16,7 +16,7 @@ const options: PoisonOptions = {
   },
 };
 
-/** A consumer tries the poison so often; each of these orders has an effect afterwards. */
+/** A consumer attempts the poison message `times` times. The orders in `effects` then take effect. */
 function tried(times: number, ...effects: readonly string[]): ServicesScript {
   const script = new ServicesScript();
   const run = script.operation([100], 'stock-service', 'run', {});
@@ -33,8 +33,8 @@ function tried(times: number, ...effects: readonly string[]): ServicesScript {
   return script;
 }
 
-describe('messages of one key', () => {
-  it('take effect in their order, whatever those of other keys do', () => {
+describe('checkKeyOrder', () => {
+  it('requires messages with the same key to take effect in order, regardless of other keys', () => {
     assert.equal(checkKeyOrder(tried(0, 'o-4', 'o-1', 'o-2').events, options.effect, ['o-1', 'o-2', 'o-3']), undefined);
     const result = checkKeyOrder(tried(0, 'o-1', 'o-3', 'o-2').events, options.effect, ['o-1', 'o-2', 'o-3']);
     assert.ok(result);
@@ -42,15 +42,15 @@ describe('messages of one key', () => {
   });
 });
 
-describe('what becomes of a poison message', () => {
-  it('is that others wait behind it', () => {
+describe('checkPoisonMessage', () => {
+  it('fails when the poison message blocks unrelated messages', () => {
     const result = checkPoisonMessage(tried(11, 'o-4').events, options);
     assert.equal(result.outcome, 'violated');
     assert.equal(verdictName(result), 'poison-blocks-others');
     assert.deepEqual([result.guilty, result.line?.line, result.operations], [11, 33, [0]]);
   });
 
-  it('is that a later one of its key overtakes it', () => {
+  it('fails when a later message with the same key overtakes the poison message', () => {
     const script = tried(5, 'o-3', 'o-2', 'o-4');
     script.state(340, 'inventory', 'trouble/o-1', { id: 'o-1', tries: 5 }, { cause: 'insert' });
     const result = checkPoisonMessage(script.events, options);
@@ -59,14 +59,14 @@ describe('what becomes of a poison message', () => {
     assert.equal(result.line?.line, 44);
   });
 
-  it('is that it is dropped', () => {
+  it('fails when the poison message is dropped', () => {
     const result = checkPoisonMessage(tried(1, 'o-3', 'o-4').events, options);
     assert.equal(result.outcome, 'violated');
     assert.equal(verdictName(result), 'poison-dropped');
     assert.equal(result.line?.line, 33);
   });
 
-  it('is that it is parked, and its key waits', () => {
+  it('passes when the poison message is dead-lettered and later messages with its key wait', () => {
     const script = tried(5, 'o-3', 'o-4');
     script.state(340, 'inventory', 'trouble/o-1', { id: 'o-1', tries: 5 }, { cause: 'insert' });
     const result = checkPoisonMessage(script.events, options);
@@ -74,7 +74,7 @@ describe('what becomes of a poison message', () => {
     assert.equal(verdictName(result), 'poison-parked');
   });
 
-  it('is not known where nothing has failed', () => {
+  it('is inconclusive when no message failed', () => {
     assert.equal(checkPoisonMessage(tried(0, 'o-3', 'o-4').events, options).outcome, 'unknown');
   });
 });

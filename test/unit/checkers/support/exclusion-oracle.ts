@@ -1,28 +1,31 @@
 /**
- * Mutual exclusion judged the slow and obvious way, straight from the definition, sharing nothing with the checker:
- * for every way the unknown acquires can have gone, look at every moment and count who holds the lock.
+ * A brute-force mutual exclusion oracle that follows the definition and shares no code with the checker. For every
+ * combination of outcomes of the unknown acquires, it counts the lock's holders at every moment.
  */
 import type { HistoryEvent } from '../../../../src/protocol/history.ts';
 
 interface Grant {
   readonly process: string;
   readonly key: string;
-  /** Position in the history at which it took effect. */
+  /** Position in the history at which the grant took effect. */
   readonly at: number;
   readonly from: number;
   readonly leaseEnd: number;
 }
 
-/** A grant and, for each moment of the run, whether it is held then. Moments are half units of time: times, and between them. */
+/**
+ * Whether a grant is held at each moment of the run. Moments are half a time unit apart, so they cover both the event
+ * times and the gaps between them.
+ */
 interface Held {
   readonly process: string;
   readonly moments: readonly boolean[];
 }
 
 export interface OracleVerdict {
-  /** Whichever of the unknown acquires happened, there is a moment with two holders. */
+  /** Whether some moment has two holders, regardless of which unknown acquires succeeded. */
   readonly violated: boolean;
-  /** When two first held the lock, and the least time that a pair which began then held it together. */
+  /** Start time of the earliest overlap, and the duration of the shortest overlap that starts at that time. */
   readonly first: { readonly from: number; readonly shortest: number } | undefined;
 }
 
@@ -32,26 +35,26 @@ export function judgeSlowly(events: readonly HistoryEvent[], key: string): Oracl
   const maybe = possible.map((grant) => hold(events, grant));
   for (let assignment = 0; assignment < 2 ** maybe.length; assignment++) {
     const happened = maybe.filter((_, i) => (assignment >> i) & 1);
-    if (crowdedMoments([...held, ...happened]).length === 0) return { violated: false, first: undefined };
+    if (overlappingMoments([...held, ...happened]).length === 0) return { violated: false, first: undefined };
   }
-  const [from = Number.NaN] = crowdedMoments(held);
+  const [from = Number.NaN] = overlappingMoments(held);
   let shortest = Number.POSITIVE_INFINITY;
   for (const [i, a] of held.entries()) {
     for (const b of held.slice(i + 1)) {
-      const together = crowdedMoments([a, b]);
+      const together = overlappingMoments([a, b]);
       if (together[0] === from) shortest = Math.min(shortest, together.length / 2);
     }
   }
   return { violated: true, first: { from: from / 2, shortest } };
 }
 
-function crowdedMoments(held: readonly Held[]): number[] {
-  const crowded: number[] = [];
+function overlappingMoments(held: readonly Held[]): number[] {
+  const overlapping: number[] = [];
   for (let moment = 0; moment < (held[0]?.moments.length ?? 0); moment++) {
     const holders = new Set(held.filter((h) => h.moments[moment]).map((h) => h.process));
-    if (holders.size > 1) crowded.push(moment);
+    if (holders.size > 1) overlapping.push(moment);
   }
-  return crowded;
+  return overlapping;
 }
 
 function hold(events: readonly HistoryEvent[], grant: Grant): Held {
@@ -64,10 +67,10 @@ function hold(events: readonly HistoryEvent[], grant: Grant): Held {
 function isHeld(events: readonly HistoryEvent[], grant: Grant, moment: number): boolean {
   if (moment < grant.from || moment >= grant.leaseEnd) return false;
   const before = events.slice(0, grant.at);
-  const lastTurn = before.findLast((e) => isDeath(e, grant.process) || isBirth(e, grant.process));
-  if (lastTurn !== undefined && isDeath(lastTurn, grant.process)) return false;
+  const lastTransition = before.findLast((e) => isExit(e, grant.process) || isStart(e, grant.process));
+  if (lastTransition !== undefined && isExit(lastTransition, grant.process)) return false;
   const after = events.slice(grant.at + 1);
-  return !after.some((e) => e.time <= moment && (isRelease(e, grant) || isDeath(e, grant.process)));
+  return !after.some((e) => e.time <= moment && (isRelease(e, grant) || isExit(e, grant.process)));
 }
 
 function isRelease(event: HistoryEvent, grant: Grant): boolean {
@@ -75,17 +78,17 @@ function isRelease(event: HistoryEvent, grant: Grant): boolean {
   return event.process === grant.process && event.key === grant.key;
 }
 
-function isDeath(event: HistoryEvent, process: string): boolean {
+function isExit(event: HistoryEvent, process: string): boolean {
   if (event.type === 'fault') return event.fault === 'kill' && event.phase === 'begin' && event.target === process;
   return event.type === 'life' && event.phase === 'exit' && event.of === process;
 }
 
-function isBirth(event: HistoryEvent, process: string): boolean {
+function isStart(event: HistoryEvent, process: string): boolean {
   if (event.type === 'fault') return event.fault === 'kill' && event.phase === 'end' && event.target === process;
   return event.type === 'life' && event.phase === 'start' && event.of === process;
 }
 
-/** Acquires of the key: those that certainly happened, and those that may have. */
+/** Returns the key's acquires that definitely succeeded and those that may have succeeded. */
 function grantsOf(events: readonly HistoryEvent[], key: string): { certain: Grant[]; possible: Grant[] } {
   const certain: Grant[] = [];
   const possible: Grant[] = [];
@@ -98,7 +101,7 @@ function grantsOf(events: readonly HistoryEvent[], key: string): { certain: Gran
       const leaseEnd = completion.lease ? completion.lease.from + completion.lease.length : Number.POSITIVE_INFINITY;
       certain.push({ process, key, at, from: completion.time, leaseEnd });
     } else if (completion?.type !== 'fail') {
-      // If it happened, then from the moment it was sent: that is the most it can have been.
+      // Assume the longest possible hold, which starts when the request was sent.
       possible.push({ process, key, at: invokedAt, from: event.time, leaseEnd: Number.POSITIVE_INFINITY });
     }
   }

@@ -1,11 +1,14 @@
-/** What a judge has found, by its name. Its words are compared with `golden-messages.txt`, which has them test by test. */
+/**
+ * Lets tests assert on verdict names, while the messages are compared with each test's section of
+ * `golden-messages.txt`.
+ */
 import { join } from 'node:path';
 import type { CheckResult } from '../../../../src/checkers/core/check-result.ts';
 import { golden, keepGolden, sameAsGolden, wordsOf } from '../../../support/golden.ts';
 
 const file = join(import.meta.dirname, 'golden-messages.txt');
-/** By the title of a test: the words of each judgement that it asks for. */
-const known = new Map(
+/** The expected messages by test title, in the order that the test checks its results. */
+const expected = new Map(
   golden(file)
     .split(/^# /m)
     .map((section) => {
@@ -13,25 +16,25 @@ const known = new Map(
       return [title, all];
     }),
 );
-const told = new Map<string, string[]>();
+const actual = new Map<string, string[]>();
 let title = '';
 
 beforeEach(function () {
   title = this.currentTest?.fullTitle() ?? '';
 });
 
-after(() => keepGolden(file, [...told].map(([test, all]) => `# ${test}\n\n${all.join('\n\n')}\n\n`).join('')));
+after(() => keepGolden(file, [...actual].map(([test, all]) => `# ${test}\n\n${all.join('\n\n')}\n\n`).join('')));
 
-/** The name of what was found. */
+/** Compares a result's messages with the golden file and returns the verdict name. */
 export function verdictName(result: CheckResult): string {
   return withoutMessages(result).name;
 }
 
-/** A judgement without its words. */
+/** Compares a result's messages with the golden file and returns the remaining fields. */
 export function withoutMessages({ sentence, cause, ...result }: CheckResult): Omit<CheckResult, 'sentence' | 'cause'> {
-  const before = told.get(title) ?? [];
-  const words = wordsOf({ sentence, ...(cause ? { cause } : {}) }).trimEnd();
-  told.set(title, [...before, words]);
-  sameAsGolden(file, words, known.get(title)?.[before.length] ?? '');
+  const before = actual.get(title) ?? [];
+  const messages = wordsOf({ sentence, ...(cause ? { cause } : {}) }).trimEnd();
+  actual.set(title, [...before, messages]);
+  sameAsGolden(file, messages, expected.get(title)?.[before.length] ?? '');
   return result;
 }

@@ -1,4 +1,4 @@
-/** A mutant is a copy of a module with a deliberate bug. A test proves its worth by failing on the mutant. */
+/** A mutant is a copy of a module with a deliberate bug. An effective test must fail on the mutant. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -25,7 +25,7 @@ export async function loadMutant<M>(url: string, original: string, bug: string):
   }
 }
 
-/** A mutant that crashes on an outdated identifier also fails the property, but proves nothing. */
+/** Asserts that a property failed on a mutant. A crash caused by an outdated identifier does not count. */
 export function assertDetected({ failed, errorInstance }: { failed: boolean; errorInstance: unknown }): void {
   assert.ok(failed, 'no input distinguished the mutant from the original');
   if (errorInstance instanceof TypeError || errorInstance instanceof ReferenceError) throw errorInstance;

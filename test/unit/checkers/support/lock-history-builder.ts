@@ -1,4 +1,4 @@
-/** Writes a history by hand: times in ms, the rest of an event filled in. */
+/** Builds lock histories for tests. Times are in milliseconds, and the remaining event fields get defaults. */
 
 import type { FaultKind } from '../../../../src/protocol/faults.ts';
 import type { Completion, HistoryEvent, ServerState, Unrecorded } from '../../../../src/protocol/history.ts';
@@ -9,7 +9,7 @@ export class Script {
   readonly events: HistoryEvent[] = [];
   #ops = 0;
 
-  /** Begins an operation, or a command of `parent`. */
+  /** Starts an operation, or a command within the operation `parent`. */
   invoke(
     ms: number,
     process: string,
@@ -23,14 +23,14 @@ export class Script {
     return op;
   }
 
-  /** Ends an operation; `more` says what else is known: the reply, the lease. */
+  /** Completes an operation. `more` adds fields such as the response or the lease. */
   end(ms: number, op: number, type: Completion['type'], more: Partial<Completion> = {}): void {
     const began = this.events.find((event) => event.type === 'invoke' && event.op === op);
     if (began?.type !== 'invoke') throw new Error(`no operation ${op}`);
     this.#add({ ...began, ...more, type, time: ms * 1e6 });
   }
 
-  /** A whole operation, or command, in one go. */
+  /** Records an operation or command that succeeds after 1 ms. */
   did(
     ms: number,
     process: string,
@@ -43,13 +43,13 @@ export class Script {
     return op;
   }
 
-  /** An acquire that is won at once; with `lease` in ms. */
+  /** Records an acquire that succeeds immediately, and returns its SET command. `lease` is in milliseconds. */
   acquire(ms: number, process: string, lease?: number): number {
     const op = this.invoke(ms, process, 'acquire');
-    const asked = this.did(ms, process, 'redis.set', 'OK', { parent: op, line: 9 });
+    const command = this.did(ms, process, 'redis.set', 'OK', { parent: op, line: 9 });
     this.state(ms + 1, process, lease === undefined ? null : lease);
     this.end(ms + 1, op, 'ok', lease === undefined ? {} : { lease: { from: ms * 1e6, length: lease * 1e6 } });
-    return asked;
+    return command;
   }
 
   state(ms: number, owner: string | null, left: number | null, cause = owner === null ? 'del' : 'set'): void {
@@ -66,7 +66,9 @@ export class Script {
     this.#add(seen);
   }
 
-  /** A znode in the queue for the key came, or went (`owner` null); and whose turn it is now. */
+  /**
+   * Records the creation of a queue znode, or its deletion if `owner` is null. `first` is the resulting lock holder.
+   */
   znode(
     ms: number,
     name: string,
@@ -92,7 +94,7 @@ export class Script {
     this.#add({ type: 'fault', time: ms * 1e6, fault, phase, target, id: 0, by: 'scene' });
   }
 
-  /** Something that only says that the run went on until then. */
+  /** Adds a log line that only serves to extend the run to the given time. */
   log(ms: number): void {
     this.#add({ type: 'log', time: ms * 1e6, of: 'redis', text: 'ready' });
   }

@@ -1,4 +1,6 @@
-/** Small random histories of one lock, dense in what matters: equal times, leases that touch, kills, lost replies. */
+/**
+ * Generates small histories of one lock with many edge cases: equal times, adjacent leases, kills and lost responses.
+ */
 import fc from 'fast-check';
 import type { HistoryEvent, Unrecorded } from '../../../../src/protocol/history.ts';
 
@@ -11,13 +13,13 @@ const move = fc.record({
     { weight: 3, arbitrary: fc.constant('release') },
     { weight: 4, arbitrary: fc.constantFrom('fail', 'info', 'kill', 'exit', 'start', 'undo kill', 'noise') },
   ),
-  /** Time since the event before. */
+  /** Time since the previous event. */
   pause: fc.constantFrom(0, 0, 1, 1, 2, 5),
   lease: fc.option(fc.integer({ min: 0, max: 8 }), { freq: 2 }),
 });
 type Move = typeof move extends fc.Arbitrary<infer M> ? M : never;
 
-/** A history of a few moves in which each process does one thing at a time; everything else may happen. */
+/** A short history whose only constraint is that each process performs one operation at a time. */
 export const smallHistory: fc.Arbitrary<HistoryEvent[]> = fc.array(move, { maxLength: 14, size: 'max' }).map(run);
 
 function run(moves: readonly Move[]): HistoryEvent[] {
@@ -30,15 +32,15 @@ function run(moves: readonly Move[]): HistoryEvent[] {
     time += pause;
     const acquiring = open.get(process);
     if (act === 'acquire') {
-      // An acquire that is still open stays without a completion.
+      // If an earlier acquire is still pending, it never completes.
       open.set(process, { op, since: time });
       add({ type: 'invoke', time, process, operation: 'acquire', op: op++, key });
     } else if (act === 'ok' || act === 'fail' || act === 'info') {
-      const asked = acquiring ?? { op, since: time };
+      const request = acquiring ?? { op, since: time };
       if (acquiring === undefined) add({ type: 'invoke', time, process, operation: 'acquire', op: op++, key });
       open.delete(process);
-      const granted = act === 'ok' && lease !== null ? { lease: { from: asked.since, length: lease } } : {};
-      add({ type: act, time, process, operation: 'acquire', op: asked.op, key, ...granted });
+      const granted = act === 'ok' && lease !== null ? { lease: { from: request.since, length: lease } } : {};
+      add({ type: act, time, process, operation: 'acquire', op: request.op, key, ...granted });
     } else if (act === 'release') {
       add({ type: 'invoke', time, process, operation: 'release', op, key });
       add({ type: lease === null ? 'ok' : 'fail', time, process, operation: 'release', op: op++, key });

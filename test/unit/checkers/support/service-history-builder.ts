@@ -1,14 +1,14 @@
-/** Writes a history of services by hand: times in ms, the rest of an event filled in. */
+/** Builds service histories for tests. Times are in milliseconds, and the remaining event fields get defaults. */
 
 import type { FaultKind } from '../../../../src/protocol/faults.ts';
 import type { Completion, HistoryEvent, Unrecorded } from '../../../../src/protocol/history.ts';
 
 interface Row {
-  /** Who made it. */
+  /** The process that wrote the row. */
   readonly by?: string;
   readonly cause?: string;
   readonly transaction?: string;
-  /** ms */
+  /** Time at which the state began, in milliseconds. */
   readonly since?: number;
 }
 
@@ -16,14 +16,14 @@ export class ServicesScript {
   readonly #events: Unrecorded[] = [];
   #ops = 0;
 
-  /** Sorted by time, as a judge gets them. */
+  /** The events sorted by time, as a checker receives them. */
   get events(): HistoryEvent[] {
     return this.#events
       .toSorted((a, b) => a.time - b.time)
       .map((event, index) => ({ ...event, index }) as HistoryEvent);
   }
 
-  /** An operation that a client was asked for; `to` undefined: it never came to its end. */
+  /** Records a client operation. If `to` is undefined, the operation never completes. */
   operation(
     [from, to]: readonly [number, number?],
     process: string,
@@ -34,7 +34,7 @@ export class ServicesScript {
     return this.#add([from, to], { process, operation }, value, end);
   }
 
-  /** A command of an operation to a service. */
+  /** Records a command that an operation sends to a service. */
   command(
     [from, to]: readonly [number, number?],
     parent: number,
@@ -43,11 +43,11 @@ export class ServicesScript {
     end: { type?: Completion['type']; reply?: unknown } = {},
   ): number {
     const { process, service, operation = 'postgres.query', line } = to_;
-    const place = line === undefined ? {} : { line: { file: 'saga/mine.ts', line } };
-    return this.#add([from, to], { process, operation, parent, service, ...place }, value, end);
+    const location = line === undefined ? {} : { line: { file: 'saga/mine.ts', line } };
+    return this.#add([from, to], { process, operation, parent, service, ...location }, value, end);
   }
 
-  /** What a server says of a key. */
+  /** Records the state of a key on a server. */
   state(ms: number, service: string, key: string, value: unknown, row: Row = {}): void {
     const { by, cause = 'update', transaction, since } = row;
     this.#events.push({
@@ -73,7 +73,7 @@ export class ServicesScript {
     this.#events.push({ type: 'life', time: ms * 1e6, of, phase: 'exit', reason: 'SIGKILL' });
   }
 
-  /** Something that only says that the run went on until then. */
+  /** Adds a log line that only serves to extend the run to the given time. */
   log(ms: number): void {
     this.#events.push({ type: 'log', time: ms * 1e6, of: 'orders', text: 'ready' });
   }

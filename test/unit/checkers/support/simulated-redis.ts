@@ -1,17 +1,17 @@
 /**
- * A Redis and careless clients, simulated: requests and replies take their time or are lost, the server is heard late.
- * Beside the history it keeps the truth, so that what is concluded from the history can be compared with it.
+ * Simulates Redis and naive lock clients, with network delays, lost responses and late state observations. The
+ * simulation records the ground truth alongside the history, so that tests can verify a checker's conclusions.
  */
 import fc from 'fast-check';
 import type { HistoryEvent, Unrecorded } from '../../../../src/protocol/history.ts';
 
 export const key = 'lock:order-42';
 
-/** What really happened to the key, in order: who got it, or lost it, by which command; 'expired' is nobody's doing. */
+/** An actual change to the key, with the process and command that caused it. */
 export interface Change {
   readonly what: 'set' | 'del' | 'expired';
   readonly process: string;
-  /** The command, and the operation that it was part of; of 'expired' those of the SET. */
+  /** The command and its parent operation. For 'expired', they refer to the SET that created the key. */
   readonly command: number;
   readonly operation: number;
 }
@@ -21,16 +21,16 @@ export interface Simulation {
   readonly truth: readonly Change[];
 }
 
-/** The server is heard at most so late; no client asks again for a lock sooner after it gave it up. */
-const latest = 12;
+/** Maximum observation delay. A client also waits at least this long before it starts another acquire. */
+const maxObservationDelay = 12;
 const session = fc.record({
   process: fc.constantFrom('A', 'B', 'C', 'D'),
-  before: fc.integer({ min: latest, max: 30 }),
+  before: fc.integer({ min: maxObservationDelay, max: 30 }),
   work: fc.nat({ max: 60 }),
-  /** Tells what lease it has; without, it believes that it holds until it releases. */
+  /** Whether the client reports its lease. If not, it assumes that it holds the lock until it releases it. */
   knowsLease: fc.boolean(),
-  /** Looks whether the lock it is refused is its own. */
-  looks: fc.boolean(),
+  /** Whether the client checks if it already owns the lock when its SET is rejected. */
+  checksOwner: fc.boolean(),
   tries: fc.integer({ min: 1, max: 12 }),
   releasesAnyway: fc.boolean(),
 });
@@ -43,9 +43,9 @@ function mostly<T>(often: fc.Arbitrary<T>, rarely: fc.Arbitrary<T>): fc.Arbitrar
 const network = fc.record({
   request: fc.infiniteStream(mostly(fc.nat({ max: 4 }), fc.integer({ min: 5, max: 30 }))),
   reply: fc.infiniteStream(mostly(fc.nat({ max: 4 }), fc.integer({ min: 5, max: 30 }))),
-  /** The connection breaks: so long after a command was sent its client stops waiting for the reply. */
+  /** Time from sending a command until the connection drops, or undefined if the connection stays up. */
   broken: fc.infiniteStream(mostly(fc.constant<number | undefined>(undefined), fc.integer({ min: 1, max: 8 }))),
-  heard: fc.infiniteStream(fc.nat({ max: latest })),
+  observationDelay: fc.infiniteStream(fc.nat({ max: maxObservationDelay })),
 });
 type Network = typeof network extends fc.Arbitrary<infer N> ? N : never;
 
@@ -54,13 +54,13 @@ const pause = 5;
 
 export const simulation: fc.Arbitrary<Simulation> = fc
   .tuple(fc.array(session, { minLength: 2, maxLength: 8, size: 'max' }), network)
-  .map(([sessions, net]) => new World(net).play(sessions));
+  .map(([sessions, net]) => new World(net).run(sessions));
 
 class World {
   readonly #net: Network;
   readonly #events: Unrecorded[] = [];
   readonly #truth: Change[] = [];
-  /** What is to happen, by time; of what happens at one time the first planned comes first. */
+  /** Scheduled actions, sorted by time. Simultaneous actions run in the order they were scheduled. */
   readonly #plans: { at: number; act: () => void }[] = [];
   #now = 0;
   #ops = 0;
@@ -71,7 +71,7 @@ class World {
     this.#net = net;
   }
 
-  play(sessions: readonly Session[]): Simulation {
+  run(sessions: readonly Session[]): Simulation {
     const queues = Map.groupBy(sessions, ({ process }) => process);
     for (const queue of queues.values()) this.#next(queue);
     for (let plan = this.#plans.shift(); plan !== undefined; plan = this.#plans.shift()) {
@@ -85,8 +85,8 @@ class World {
 
   #after(delay: number, act: () => void): void {
     const at = this.#now + delay;
-    const place = this.#plans.findLastIndex((plan) => plan.at <= at) + 1;
-    this.#plans.splice(place, 0, { at, act });
+    const position = this.#plans.findLastIndex((plan) => plan.at <= at) + 1;
+    this.#plans.splice(position, 0, { at, act });
   }
 
   #next(queue: Session[]): void {
@@ -95,13 +95,13 @@ class World {
   }
 
   #acquire(current: Session, done: () => void): void {
-    const { process, work, knowsLease, looks, releasesAnyway } = current;
+    const { process, work, knowsLease, checksOwner, releasesAnyway } = current;
     const op = this.#begin(process, 'acquire');
     let tries = current.tries;
     const attempt = (): void => {
       const sent = this.#now;
       this.#command(process, 'set', op, (reply) => {
-        if (reply === 'OK' || (reply === null && looks && this.#owner?.operation === op)) {
+        if (reply === 'OK' || (reply === null && checksOwner && this.#owner?.operation === op)) {
           const from = reply === 'OK' ? sent : Math.max(0, (this.#owner?.until ?? lease) - lease - 8);
           this.#end(op, process, 'acquire', 'ok', knowsLease ? { lease: { from, length: lease } } : {});
           this.#after(work, () => this.#release(process, done));
@@ -125,7 +125,7 @@ class World {
     });
   }
 
-  /** @param replied is given the reply, or undefined when it was lost */
+  /** @param replied receives the response, or undefined if the response was lost */
   #command(process: string, name: 'set' | 'del', parent: number, replied: (reply: unknown) => void): void {
     const op = this.#begin(process, `redis.${name}`, parent);
     let waiting = true;
@@ -168,8 +168,8 @@ class World {
 
   #change(change: Change): void {
     this.#truth.push(change);
-    // Heard late, but in order.
-    this.#receivedAt = Math.max(this.#receivedAt, this.#now + this.#net.heard.next().value);
+    // Changes are observed late, but in order.
+    this.#receivedAt = Math.max(this.#receivedAt, this.#now + this.#net.observationDelay.next().value);
     const owner = change.what === 'set' ? change.process : null;
     const left = owner === null ? null : Math.max(0, lease - (this.#receivedAt - this.#now));
     const seen = { service: 'redis', key, value: owner, owner, left, cause: change.what };

@@ -22,7 +22,9 @@ const transactions: Transactions = {
   said: (reply) => (reply === 'done' || reply === 'refused' ? reply : undefined),
 };
 
-/** A service writes, or removes, what it has of a transaction; or somebody asks for one, with this end. */
+/**
+ * Either a service writes or deletes its row for a transaction, or a client requests a transaction with outcome `end`.
+ */
 const move = fc.oneof(
   {
     weight: 3,
@@ -39,7 +41,7 @@ const move = fc.oneof(
       is: fc.constant('asked' as const),
       transaction: fc.constantFrom(...names),
       end: fc.constantFrom('done', 'refused', 'silent', 'fail', 'info', 'none'),
-      /** Later than the next operation's: replies may overtake each other. */
+      /** Whether the response is delayed, so that the next operation's response can overtake it. */
       late: fc.boolean(),
     }),
   },
@@ -69,7 +71,7 @@ interface Truth {
   readonly said: 'done' | 'refused' | undefined;
 }
 
-/** Straight from the plan; undefined: nobody has heard of the transaction. */
+/** Computes a transaction's outcome directly from the plan. Returns undefined if it has no request and no row. */
 function truthOf(moves: readonly Move[], transaction: string): Truth | undefined {
   const of = moves.flatMap((one, i) => (one.transaction === transaction ? [{ one, i }] : []));
   const rows = (branch: string) =>
@@ -79,8 +81,8 @@ function truthOf(moves: readonly Move[], transaction: string): Truth | undefined
     if (one.is !== 'asked' || !['done', 'refused', 'fail'].includes(one.end)) return [];
     return { at: endOf(i, one.late), word: one.end === 'done' ? ('done' as const) : ('refused' as const) };
   });
-  const there = branches.some((branch) => (rows(branch).at(-1) ?? null) !== null);
-  if (!there && !of.some(({ one }) => one.is === 'asked')) return undefined;
+  const hasRow = branches.some((branch) => (rows(branch).at(-1) ?? null) !== null);
+  if (!hasRow && !of.some(({ one }) => one.is === 'asked')) return undefined;
   return { done, said: replies.toSorted((a, b) => a.at - b.at).at(-1)?.word };
 }
 
@@ -102,43 +104,49 @@ function agrees(checker: Pick<Checker, 'transactionOutcomes'>, moves: readonly M
 function wrongIn(moves: readonly Move[]): string[] {
   return names.filter((name) => {
     const { done = [], said } = truthOf(moves, name) ?? {};
-    const isHalf = done.length > 0 && done.length < branches.length;
-    return isHalf || (said === 'done' && done.length === 0) || (said === 'refused' && done.length > 0);
+    const isPartial = done.length > 0 && done.length < branches.length;
+    return isPartial || (said === 'done' && done.length === 0) || (said === 'refused' && done.length > 0);
   });
 }
 
-describe('the fates of transactions, against the oracle', () => {
-  it(`are the same in ${runs.numRuns} random histories, and so is the verdict`, () => {
+describe('the atomicity checker', () => {
+  it(`matches the oracle's outcomes and verdict on ${runs.numRuns} random histories`, () => {
     let violated = 0;
     fc.assert(
       fc.property(plan, (moves) => {
         const { outcome, sentence } = checkAtomicity(write(moves).events, transactions);
         const wrong = wrongIn(moves);
         if (wrong.length > 0) violated++;
-        const accused = names.filter((name) => sentence.en.includes(name));
+        const mentioned = names.filter((name) => sentence.en.includes(name));
         const right =
-          outcome === 'violated' ? accused.length === 1 && wrong.includes(accused[0] as string) : wrong.length === 0;
+          outcome === 'violated'
+            ? mentioned.length === 1 && wrong.includes(mentioned[0] as string)
+            : wrong.length === 0;
         return right && agrees({ transactionOutcomes }, moves);
       }),
       runs,
     );
-    assert.ok(violated > runs.numRuns / 10 && violated < (runs.numRuns * 9) / 10, `${violated} were violated`);
+    assert.ok(violated > runs.numRuns / 10 && violated < (runs.numRuns * 9) / 10, `${violated} were violations`);
   });
 
   const bugs: [string, string, string][] = [
-    ['takes what is only tried for done', 'branches.set(word.branch, word.done)', 'branches.set(word.branch, true)'],
-    ['takes a reply that was lost for a refusal', "type === 'fail' ?", "type === 'fail' || type === 'info' ?"],
-    ['believes the first reply', 'words.at(-1)', 'words.at(0)'],
+    ['treats an attempted branch as committed', 'branches.set(row.branch, row.done)', 'branches.set(row.branch, true)'],
+    ['treats a lost response as a rejection', "type === 'fail' ?", "type === 'fail' || type === 'info' ?"],
+    ['uses the first response', 'reports.at(-1)', 'reports.at(0)'],
     [
-      'goes by who was asked last, not by who answered last',
+      'uses the last request instead of the last response',
       '.toSorted((a, b) => (a.completion?.time ?? 0) - (b.completion?.time ?? 0))',
       '',
     ],
-    ['overlooks what nobody asked for', '...asked.keys(), ...words.keys()', '...asked.keys()'],
-    ['overlooks what had no effect', '...asked.keys(), ...words.keys()', '...words.keys()'],
+    ['overlooks transactions that were never requested', '...asked.keys(), ...byTransaction.keys()', '...asked.keys()'],
+    [
+      'overlooks transactions that had no effect',
+      '...asked.keys(), ...byTransaction.keys()',
+      '...byTransaction.keys()',
+    ],
   ];
   for (const [name, original, bug] of bugs) {
-    it(`would notice a checker that ${name}`, async () => {
+    it(`detects a mutant that ${name}`, async () => {
       const mutant = await loadMutant<Checker>(
         import.meta.resolve('../../../../src/checkers/transactions/atomicity.ts'),
         original,

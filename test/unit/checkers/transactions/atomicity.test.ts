@@ -4,7 +4,7 @@ import { checkAtomicity } from '../../../../src/checkers/transactions/atomicity.
 import { verdictName } from '../support/golden-messages.ts';
 import { ServicesScript } from '../support/service-history-builder.ts';
 
-/** Each service keeps a row of what it took part in. */
+/** Each service stores one row per transaction that it participated in. */
 const transfers: Transactions = {
   branches: ['orders', 'inventory', 'accounts'],
   branch({ service, key, value }) {
@@ -18,7 +18,10 @@ const transfers: Transactions = {
 
 const check = (script: ServicesScript) => checkAtomicity(script.events, transfers);
 
-/** The coordinator prepares everywhere, then commits in the services named; it dies unless it replies. */
+/**
+ * The coordinator prepares every branch and commits those in `commits`. It then returns `reply`, or crashes if there is
+ * none.
+ */
 function transfer(commits: readonly string[], reply?: unknown): ServicesScript {
   const script = new ServicesScript();
   script.state(1, 'accounts', 'accounts/alice', { balance: 10_000 }, { cause: 'seen' });
@@ -45,19 +48,19 @@ function transfer(commits: readonly string[], reply?: unknown): ServicesScript {
   return script;
 }
 
-describe('a transaction of several services', () => {
-  it('is whole when all of its branches took effect', () => {
+describe('checkAtomicity', () => {
+  it('passes when all branches took effect', () => {
     const result = check(transfer(transfers.branches, { outcome: 'done' }));
     assert.equal(result.outcome, 'holds');
     assert.equal(verdictName(result), 'all-or-nothing');
   });
 
-  it('is whole when it was refused and took effect nowhere', () => {
+  it('passes when a rejected transaction had no effect', () => {
     const result = check(transfer([], { outcome: 'refused' }));
     assert.deepEqual([result.outcome, verdictName(result)], ['holds', 'all-or-nothing']);
   });
 
-  it('is half done when its coordinator dies between two commits', () => {
+  it('fails when the coordinator crashes between two commits', () => {
     const result = check(transfer(['orders']));
     assert.equal(result.outcome, 'violated');
     assert.equal(verdictName(result), 'half-done');
@@ -66,7 +69,7 @@ describe('a transaction of several services', () => {
     assert.deepEqual(result.interval, { from: 100e6, to: 1000e6 });
   });
 
-  it('is half done still when a recovery has not finished it', () => {
+  it('fails when recovery does not complete a partial commit', () => {
     const script = transfer(['orders']);
     const idle = script.operation([400, 450], 'coordinator', 'recover', {});
     const result = check(script);
@@ -79,14 +82,14 @@ describe('a transaction of several services', () => {
     assert.deepEqual([check(script).operations, check(script).line?.line], [[0, active], 77]);
   });
 
-  it('is half done whatever its coordinator says of it', () => {
+  it('fails a partial commit regardless of the reported outcome', () => {
     const done = check(transfer(['orders', 'inventory'], { outcome: 'done' }));
     assert.equal(verdictName(done), 'half-done');
     const refused = check(transfer(['orders', 'inventory'], { outcome: 'refused' }));
     assert.equal(verdictName(refused), 'half-done');
   });
 
-  it('is neither done nor undone for a coordinator that says the contrary', () => {
+  it('fails when the reported outcome contradicts the databases', () => {
     const claimed = check(transfer([], { outcome: 'done' }));
     assert.equal(verdictName(claimed), 'false-success');
     const denied = check(transfer(transfers.branches, { outcome: 'refused' }));
@@ -94,14 +97,14 @@ describe('a transaction of several services', () => {
     assert.deepEqual([claimed.outcome, denied.outcome, claimed.operations], ['violated', 'violated', [0]]);
   });
 
-  it('may be either when no reply came', () => {
+  it('allows either outcome when no response was received', () => {
     const done = check(transfer(transfers.branches));
     assert.equal(done.outcome, 'holds');
     assert.equal(verdictName(done), 'all-or-nothing');
     assert.equal(verdictName(check(transfer([]))), 'all-or-nothing');
   });
 
-  it('is undone by a compensation, and not by one that is only begun', () => {
+  it('treats a branch as in effect only if its final state is done', () => {
     const script = transfer(['orders'], { outcome: 'refused' });
     script.state(400, 'orders', 'parts/t-1', { state: 'compensating' });
     assert.equal(check(script).outcome, 'holds');
@@ -109,7 +112,7 @@ describe('a transaction of several services', () => {
     assert.equal(check(script).outcome, 'violated');
   });
 
-  it('may be told of by a row that tells of others, too', () => {
+  it('supports a row that describes several transactions', () => {
     const script = new ServicesScript();
     const orders = { 't-1': 1, 't-2': 2 };
     for (const id of Object.keys(orders)) script.operation([100, 200], 'orders', 'transfer', { id });
@@ -129,14 +132,14 @@ describe('a transaction of several services', () => {
     assert.equal(verdictName(result), 'half-done');
   });
 
-  it('is counted beside others', () => {
+  it('summarizes the outcomes of several transactions', () => {
     const script = transfer(transfers.branches, { outcome: 'done' });
     script.operation([600, undefined], 'coordinator', 'transfer', { id: 't-2' });
     const result = check(script);
     assert.equal(verdictName(result), 'all-or-nothing');
   });
 
-  it('is none where nobody asked for one', () => {
+  it('is inconclusive when there were no transactions', () => {
     assert.equal(check(new ServicesScript()).outcome, 'unknown');
   });
 });

@@ -7,7 +7,7 @@ const behind = (...blockedBy: readonly object[]): unknown => [
   { pid: 7, for: 'stock/book', blockedBy, statement: 'UPDATE stock SET quantity = quantity - 1' },
 ];
 
-/** The coordinator prepares at 110 ms and dies at 150; from 200 on the till waits for what is locked. */
+/** The coordinator prepares at 110 ms and crashes at 150 ms. At 200 ms, `till` starts waiting for the locked row. */
 function blocked(): ServicesScript {
   const script = new ServicesScript();
   const op = script.operation([100], 'coordinator', 'order', { id: 'o-1' });
@@ -21,8 +21,8 @@ function blocked(): ServicesScript {
   return script;
 }
 
-describe('who waits for a prepared transaction', () => {
-  it('is found when nobody ends it, with whoever prepared it', () => {
+describe('checkBlockedByPrepared', () => {
+  it('fails when the blocking transaction is never resolved, and names the process that prepared it', () => {
     const script = blocked();
     script.state(700, 'inventory', 'waiting/till', behind({ prepared: 'o-1:inventory' }), { cause: 'seen' });
     const result = checkBlockedByPrepared(script.events);
@@ -32,7 +32,7 @@ describe('who waits for a prepared transaction', () => {
     assert.deepEqual(result.interval, { from: 200e6, to: 700e6 });
   });
 
-  it('is told with the length of the wait when it is over', () => {
+  it('passes when the wait ends, and reports its duration', () => {
     const script = blocked();
     script.state(630, 'inventory', 'prepared/o-1:inventory', null, { cause: 'aborted' });
     script.state(640, 'inventory', 'waiting/till', null, { cause: 'over' });
@@ -42,14 +42,14 @@ describe('who waits for a prepared transaction', () => {
     assert.equal(verdictName(result), 'blocked-for-a-while');
   });
 
-  it('is nobody who waits for a session', () => {
+  it('ignores a process that is blocked by an ordinary session', () => {
     const script = new ServicesScript();
     script.state(290, 'inventory', 'waiting/till', behind({ pid: 9, name: 'coordinator' }), { cause: 'waiting' });
     const result = checkBlockedByPrepared(script.events);
     assert.deepEqual([result.outcome, verdictName(result)], ['holds', 'nobody-blocked']);
   });
 
-  it('waits for it no more once it is ended, though a session may have what was locked', () => {
+  it('ends the wait when the transaction is resolved, even if another session then locks the row', () => {
     const script = blocked();
     script.state(630, 'inventory', 'prepared/o-1:inventory', null, { cause: 'committed' });
     script.state(640, 'inventory', 'waiting/till', behind({ pid: 9, name: 'standby' }), { cause: 'waiting' });

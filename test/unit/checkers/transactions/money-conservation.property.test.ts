@@ -16,7 +16,7 @@ const write = fc.record({
   row: fc.constantFrom('accounts/a', 'accounts/b'),
   value: fc.constantFrom(0, 1, 2, 3, null),
 });
-/** What each transaction wrote, one after the other; numbers of transactions may be the same at two servers. */
+/** The initial rows and the writes of each transaction, in order. Two servers may use the same transaction number. */
 const plan = fc.record({
   start: fc.array(write, { maxLength: 4 }),
   transactions: fc.array(
@@ -51,31 +51,33 @@ interface Totals {
   readonly totals: readonly number[];
 }
 
-/** Straight from the words: at each moment the sum of what every row said last, looked at where a transaction ends. */
+/** Computes the total after each transaction by summing the latest value of every row. */
 function totalsOf(events: readonly HistoryEvent[]): Totals {
   const begun = events.findIndex(({ type }) => type === 'invoke');
-  const words = events.map((event) => (event.type === 'state' ? event : undefined));
+  const states = events.map((event) => (event.type === 'state' ? event : undefined));
   const isSameRow = (a: number, b: number): boolean =>
-    words[a] !== undefined && words[a]?.service === words[b]?.service && words[a]?.key === words[b]?.key;
+    states[a] !== undefined && states[a]?.service === states[b]?.service && states[a]?.key === states[b]?.key;
   const totalAt = (moment: number): number =>
-    words.slice(0, moment + 1).reduce((sum, word, i) => {
-      const isLast = !words.slice(i + 1, moment + 1).some((_, j) => isSameRow(i, i + 1 + j));
-      return sum + (word && isLast && word.value !== null ? (held(word) ?? 0) : 0);
+    states.slice(0, moment + 1).reduce((sum, state, i) => {
+      const isLast = !states.slice(i + 1, moment + 1).some((_, j) => isSameRow(i, i + 1 + j));
+      return sum + (state && isLast && state.value !== null ? (held(state) ?? 0) : 0);
     }, 0);
-  const changed = words.flatMap((word, i) => {
-    if (!word || i < begun) return [];
-    const before = words.slice(0, i).findLast((_, j) => isSameRow(i, j));
-    return (before?.value ?? null) === word.value ? [] : i;
+  const changed = states.flatMap((state, i) => {
+    if (!state || i < begun) return [];
+    const before = states.slice(0, i).findLast((_, j) => isSameRow(i, j));
+    return (before?.value ?? null) === state.value ? [] : i;
   });
   const ends = changed.filter((i, n) => {
-    const [word, next] = [words[i], words[changed[n + 1] ?? -1]];
-    return word?.transaction === undefined || word.service !== next?.service || word.transaction !== next.transaction;
+    const [state, next] = [states[i], states[changed[n + 1] ?? -1]];
+    return (
+      state?.transaction === undefined || state.service !== next?.service || state.transaction !== next.transaction
+    );
   });
-  const isMoney = words.some((word) => word && word.value !== null && held(word) !== undefined);
+  const isMoney = states.some((state) => state && state.value !== null && held(state) !== undefined);
   return { start: isMoney ? totalAt(begun) : undefined, totals: ends.map(totalAt) };
 }
 
-/** Which point is to blame; -1: none. */
+/** Returns the index of the total at which the discrepancy arose, or -1 if there is none. */
 function wrongIn({ start, totals }: Totals, throughout: boolean): number {
   if (throughout) return totals.findIndex((total) => total !== start);
   if (totals.length === 0 || totals.at(-1) === start) return -1;
@@ -94,8 +96,8 @@ function agrees({ trackTotals: check }: Pick<Checker, 'trackTotals'>, one: Plan)
   return found.start === truth.start && totals.join() === truth.totals.join() && wrong === wrongIn(truth, throughout);
 }
 
-describe('the conservation of money, against the oracle', () => {
-  it(`is judged alike in ${runs.numRuns} random histories`, () => {
+describe('trackTotals', () => {
+  it(`matches the oracle on ${runs.numRuns} random histories`, () => {
     let wrong = 0;
     fc.assert(
       fc.property(plan, (one) => {
@@ -104,21 +106,21 @@ describe('the conservation of money, against the oracle', () => {
       }),
       runs,
     );
-    assert.ok(wrong > runs.numRuns / 10 && wrong < (runs.numRuns * 9) / 10, `${wrong} were wrong`);
+    assert.ok(wrong > runs.numRuns / 10 && wrong < (runs.numRuns * 9) / 10, `${wrong} were violations`);
   });
 
   const bugs: [string, string, string][] = [
-    ['keeps the money of a row that is gone', '(state.value === null && before === undefined)', 'state.value === null'],
+    ['keeps the balance of a deleted row', '(state.value === null && before === undefined)', 'state.value === null'],
     ['mixes up services in a transaction', 'last?.service === service', 'last'],
-    ['looks into the middle of a transaction', 'groups.at(-1)?.push(change)', 'groups.push([change])'],
-    ['takes changes without a number for one transaction', 'transaction !== undefined && ', ''],
+    ['checks the total in the middle of a transaction', 'groups.at(-1)?.push(change)', 'groups.push([change])'],
+    ['treats changes without a transaction number as one transaction', 'transaction !== undefined && ', ''],
     ['blames the last change', '.find(({ total }) => total === points', '.findLast(({ total }) => total === points'],
-    ['blames what was on its way', '.find(({ total }) => total === points.at(-1)?.total)', '[0]'],
-    ['forgets that it was right again', 'points.slice(lastRight + 1)', 'points'],
-    ['looks at the end only', 'wrong = money.throughout', 'wrong = false'],
+    ['blames money that was in transit', '.find(({ total }) => total === points.at(-1)?.total)', '[0]'],
+    ['blames a discrepancy that was later corrected', 'points.slice(lastRight + 1)', 'points'],
+    ['checks only the final total', 'wrong = money.throughout', 'wrong = false'],
   ];
   for (const [name, original, bug] of bugs) {
-    it(`would notice a checker that ${name}`, async () => {
+    it(`detects a mutant that ${name}`, async () => {
       const mutant = await loadMutant<Checker>(file, original, bug);
       assertDetected(
         fc.check(

@@ -9,7 +9,10 @@ const money: Money = {
   held: ({ key, value }) => (key.startsWith('accounts/') ? JSON.parse(value ?? '{}').balance : undefined),
 };
 
-/** Alice has 100.00 at one bank, Bob 50.00 at another; then `balances` are told one after the other, each of a transaction of its own. */
+/**
+ * Alice starts with 100.00 at one bank and Bob with 50.00 at another. Each of `balances` is then written in its own
+ * transaction.
+ */
 function script(...balances: readonly [service: string, id: string, balance: number][]): ServicesScript {
   const written = new ServicesScript();
   written.state(1, 'north', 'accounts/alice', { balance: 10_000 }, { cause: 'seen' });
@@ -34,14 +37,14 @@ function script(...balances: readonly [service: string, id: string, balance: num
   return written;
 }
 
-describe('money', () => {
-  it('is neither made nor lost, although it is on its way meanwhile', () => {
+describe('the money conservation checker', () => {
+  it('passes when the final total is unchanged, even though money was in transit', () => {
     const result = checkMoneyConserved(script(['north', 'alice', 7_000], ['south', 'bob', 8_000]).events, money);
     assert.equal(result.outcome, 'holds');
     assert.equal(verdictName(result), 'money-conserved');
   });
 
-  it('is lost to the cent, with a change that is named', () => {
+  it('detects the loss of a single cent and names the responsible change', () => {
     const { events } = script(['north', 'alice', 7_000], ['south', 'bob', 7_999]);
     const result = checkMoneyConserved(events, money);
     assert.equal(result.outcome, 'violated');
@@ -55,18 +58,18 @@ describe('money', () => {
     assert.equal(verdictName(never), 'money-lost');
   });
 
-  it('is made by a second credit, since that', () => {
+  it('blames a duplicate credit for creating money', () => {
     const { events } = script(['north', 'alice', 7_000], ['south', 'bob', 8_000], ['south', 'bob', 11_000]);
     const result = checkMoneyConserved(events, money);
     assert.equal(verdictName(result), 'money-from-nowhere');
     assert.equal(result.line?.line, 12);
   });
 
-  it('has to be all there after each transaction where the lab says so', () => {
+  it('checks the total after every transaction when the lab requires it', () => {
     const written = script(['north', 'alice', 7_000], ['south', 'bob', 8_000]);
     const result = checkMoneyConserved(written.events, { ...money, throughout: true });
     assert.equal(verdictName(result), 'money-lost');
-    // Both sides in one transaction of one server.
+    // The debit and the credit are in the same transaction on one server.
     const together = script();
     together.state(500, 'north', 'accounts/alice', { balance: 7_000 }, { transaction: '7' });
     together.state(500, 'north', 'accounts/carol', { balance: 3_000 }, { transaction: '7', cause: 'insert' });
@@ -77,18 +80,18 @@ describe('money', () => {
     assert.equal(checkMoneyConserved(apart.events, { ...money, throughout: true }).outcome, 'violated');
   });
 
-  it('goes with a row that is deleted', () => {
+  it('counts the balance of a deleted row as lost', () => {
     const written = script();
     written.state(500, 'south', 'accounts/bob', null, { cause: 'delete' });
     const result = checkMoneyConserved(written.events, money);
     assert.equal(verdictName(result), 'money-lost');
   });
 
-  it('is not judged where there is none', () => {
+  it('is inconclusive when no row holds money', () => {
     assert.equal(checkMoneyConserved(script().events, { held: () => undefined }).outcome, 'unknown');
   });
 
-  it('is written as people write it', () => {
+  it('formats amounts with two decimals and thousands separators', () => {
     assert.deepEqual([0, 5, -5, 123_456_789, 100_000].map(formatMoney), [
       '0.00',
       '0.05',

@@ -19,7 +19,7 @@ const isolation: Isolation = {
       : undefined,
 };
 
-/** Each write adds to the version that it has read, which is `behind` versions old; then somebody may read. */
+/** Each write adds `change` to a value that is `behind` versions old. A read may follow the write. */
 const plan = fc.array(
   fc.record({
     by: fc.constantFrom('nobody', 's-1', 's-2'),
@@ -32,7 +32,7 @@ const plan = fc.array(
 );
 type Plan = typeof plan extends fc.Arbitrary<infer P> ? P : never;
 
-/** The values of the row, the first one included. */
+/** Returns the row's successive values, including the initial value. */
 function valuesOf(writes: Plan): number[] {
   const values = [10];
   for (const { change, behind } of writes)
@@ -40,7 +40,7 @@ function valuesOf(writes: Plan): number[] {
   return values;
 }
 
-/** Version i is there from second i on, and read half a second later. */
+/** Builds a history in which version i is written at second i and may be read half a second later. */
 function write(writes: Plan): ServicesScript {
   const script = new ServicesScript();
   const values = valuesOf(writes);
@@ -56,16 +56,19 @@ function write(writes: Plan): ServicesScript {
   return script;
 }
 
-/** Straight from the plan: who added to another value than the last one, and which reads had a change in them that was taken back. */
+/**
+ * Computes the anomalies directly from the plan: writes based on a stale value, and reads that included a change that
+ * was later compensated.
+ */
 function anomaliesIn(writes: Plan): string[] {
   const values = valuesOf(writes);
   return writes.flatMap(({ by, change, read }, i) => {
     const base = (values[i + 1] as number) - change;
     const lost = by !== 'nobody' && values[i + 1] !== values[i] && base !== values[i] ? [`lost update ${i + 1}`] : [];
     const dirty = writes.slice(0, i + 1).some((step, j) => {
-      const isThere = step.by !== 'nobody' && !step.compensation && values[j + 1] !== values[j];
+      const isApplied = step.by !== 'nobody' && !step.compensation && values[j + 1] !== values[j];
       return (
-        isThere &&
+        isApplied &&
         writes.some((later, k) => k > i && later.by === step.by && later.compensation && values[k + 1] !== values[k])
       );
     });
@@ -79,8 +82,8 @@ function agrees(checker: Pick<Checker, 'anomaliesOf'>, writes: Plan): boolean {
   return named.join() === anomaliesIn(writes).join();
 }
 
-describe('anomalies of sagas, against the oracle', () => {
-  it(`are the same in ${runs.numRuns} random histories, at least a tenth of them of each kind`, () => {
+describe('anomaliesOf', () => {
+  it(`matches the oracle on ${runs.numRuns} random histories, with each outcome in at least a tenth of them`, () => {
     const counts = { lost: 0, dirty: 0, none: 0 };
     fc.assert(
       fc.property(plan, (writes) => {
@@ -96,26 +99,34 @@ describe('anomalies of sagas, against the oracle', () => {
   });
 
   const bugs: [string, string, string][] = [
-    ['takes a compensation for a step', '!step || step.compensation', '!step'],
-    ['takes a step that goes through for dirty', 'get(step.saga) ?? -1', 'get(step.saga) ?? versions.length - 1'],
-    ['takes what has been taken back for dirty', 'to: last - 1', 'to: versions.length'],
-    ['mixes up sagas', 'lastCompensation.get(step.saga)', 'Math.max(-1, ...lastCompensation.values())'],
-    ['looks at the version that was read only', '{ from: i, to: i }', '{ from: i, to: i }, ({ from }) => from === i'],
+    ['treats a compensation as a step', '!step || step.compensation', '!step'],
     [
-      'compares with any earlier version',
+      'treats a step that is never compensated as dirty',
+      'get(step.saga) ?? -1',
+      'get(step.saga) ?? versions.length - 1',
+    ],
+    ['treats a read after the compensation as dirty', 'to: last - 1', 'to: versions.length'],
+    ['mixes up sagas', 'lastCompensation.get(step.saga)', 'Math.max(-1, ...lastCompensation.values())'],
+    [
+      'considers only the step that wrote the version being read',
+      '{ from: i, to: i }',
+      '{ from: i, to: i }, ({ from }) => from === i',
+    ],
+    [
+      'looks for the stale value only two versions back',
       'latestByValue.get(from)',
       'versions.slice(i - 2, i - 1).find(({ value }) => value === from)',
     ],
     [
-      'takes any write for one that read the last version',
+      'inverts the check for a stale value',
       'if (from === lost.value) return [];',
       'if (from !== lost.value) return [];',
     ],
-    ['reads every version at any time', '({ until }) => until', '() => Infinity'],
-    ['does not see whose transaction it was', '?? steps.get(transactionOf(state))', ''],
+    ['treats overwritten versions as still readable', '({ until }) => until', '() => Infinity'],
+    ['does not match a write to the step in its transaction', '?? steps.get(transactionOf(state))', ''],
   ];
   for (const [name, original, bug] of bugs) {
-    it(`would notice a checker that ${name}`, async () => {
+    it(`detects a mutant that ${name}`, async () => {
       const mutant = await loadMutant<Checker>(file, original, bug);
       assertDetected(
         fc.check(

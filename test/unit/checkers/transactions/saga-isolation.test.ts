@@ -22,10 +22,10 @@ class Account extends ServicesScript {
     this.state(1, 'accounts', 'accounts/alice', { balance: 10_000 }, { cause: 'seen' });
   }
 
-  /** A transaction makes the balance this, in the name of a saga's step or compensation, or of nobody's. */
+  /** Sets the balance in a transaction. If `step` is given, the transaction is a saga step or compensation. */
   write(at: number, balance: number, step?: { saga: string; compensation: boolean; change?: number }): number {
     const transaction = `${this.#transactions++}`;
-    const op = this.operation([at - 5, at + 5], 'accounts', step?.compensation ? 'give back' : 'take', {});
+    const op = this.operation([at - 5, at + 5], 'accounts', step?.compensation ? 'refund' : 'take', {});
     this.command([at - 2, at], op, { process: 'accounts', service: 'accounts', line: at }, [
       'UPDATE accounts SET balance = $2 WHERE id = $1',
       'alice',
@@ -43,15 +43,15 @@ class Account extends ServicesScript {
 }
 
 const take = { saga: 's-1', compensation: false, change: -3_000 };
-const giveBack = { saga: 's-1', compensation: true, change: 3_000 };
+const refund = { saga: 's-1', compensation: true, change: 3_000 };
 const check = (account: Account) => checkIsolation(account.events, isolation);
 
-describe('a saga without isolation', () => {
-  it('shows a value that it takes back: a dirty read', () => {
+describe('checkIsolation', () => {
+  it('reports a dirty read of a change that is later compensated', () => {
     const account = new Account();
     const taken = account.write(1000, 7_000, take);
     const read = account.read(1400, 7_000);
-    account.write(2000, 10_000, giveBack);
+    account.write(2000, 10_000, refund);
     const result = check(account);
     assert.equal(result.outcome, 'violated');
     assert.equal(verdictName(result), 'dirty-read');
@@ -59,46 +59,46 @@ describe('a saga without isolation', () => {
     assert.deepEqual(result.interval, { from: 1000e6, to: 2000e6 });
   });
 
-  it('shows it also with what others have put on top', () => {
+  it('reports a dirty read even after other writes have built on the change', () => {
     const account = new Account();
     account.write(1000, 7_000, take);
     account.write(1200, 12_000);
     account.read(1500, 12_000);
-    account.write(2000, 15_000, giveBack);
+    account.write(2000, 15_000, refund);
     assert.equal(verdictName(check(account)), 'dirty-read');
   });
 
-  it('has shown nothing when it goes through, or when nobody looked in between', () => {
-    const through = new Account();
-    through.write(1000, 7_000, take);
-    through.read(1400, 7_000);
+  it('passes when the saga completes or the intermediate value is never read', () => {
+    const completed = new Account();
+    completed.write(1000, 7_000, take);
+    completed.read(1400, 7_000);
     const unseen = new Account();
     unseen.read(500, 10_000);
     unseen.write(1000, 7_000, take);
-    unseen.write(2000, 10_000, giveBack);
+    unseen.write(2000, 10_000, refund);
     unseen.read(2500, 10_000);
-    for (const account of [through, unseen]) assert.equal(check(account).outcome, 'holds');
-    assert.equal(verdictName(check(through)), 'isolated');
+    for (const account of [completed, unseen]) assert.equal(check(account).outcome, 'holds');
+    assert.equal(verdictName(check(completed)), 'isolated');
   });
 
-  it('is not accused by a value that the row had before, too', () => {
+  it('does not report a read that an earlier version with the same value explains', () => {
     const account = new Account();
     account.write(900, 7_000);
     account.write(950, 10_000);
     account.write(1000, 7_000, take);
-    // The server's word may be late: it cannot be told which of the two was read.
+    // States can be observed late, so this read could have returned either version.
     account.read(940, 7_000);
-    account.write(2000, 10_000, giveBack);
+    account.write(2000, 10_000, refund);
     assert.equal(check(account).outcome, 'holds');
     account.read(960, 7_000);
     assert.equal(check(account).outcome, 'violated');
   });
 
-  it('overwrites with its compensation what it has not read: a lost update', () => {
+  it('reports a lost update when a compensation overwrites a value it has not read', () => {
     const account = new Account();
     account.write(1000, 7_000, take);
     const other = account.write(1500, 12_000);
-    const compensation = account.write(2000, 10_000, giveBack);
+    const compensation = account.write(2000, 10_000, refund);
     const result = check(account);
     assert.equal(result.outcome, 'violated');
     assert.equal(verdictName(result), 'lost-update');
@@ -106,7 +106,7 @@ describe('a saga without isolation', () => {
     assert.deepEqual(result.interval, { from: 1500e6, to: 2000e6 });
   });
 
-  it('overwrites with a step what it has not read', () => {
+  it('reports a lost update when a step overwrites a value it has not read', () => {
     const account = new Account();
     account.write(1000, 12_000);
     account.write(1500, 7_000, take);
@@ -117,7 +117,7 @@ describe('a saga without isolation', () => {
     assert.equal(check(fine).outcome, 'holds');
   });
 
-  it('is not judged where it wrote nothing', () => {
+  it('is inconclusive when no saga wrote anything', () => {
     const account = new Account();
     account.write(1000, 12_000);
     assert.equal(check(account).outcome, 'unknown');

@@ -25,8 +25,8 @@ const stream = (...ids: readonly string[]): unknown => ({
   ],
 });
 
-describe('what is left open', () => {
-  it('is a prepared transaction, as old as the server says', () => {
+describe('checkUnfinished', () => {
+  it("reports a prepared transaction, using the server's start time", () => {
     const script = new ServicesScript();
     const op = script.operation([100], 'coordinator', 'transfer', { id: 't-1' });
     const target = { process: 'coordinator', service: 'inventory', line: 33 };
@@ -40,7 +40,7 @@ describe('what is left open', () => {
     assert.deepEqual(result.interval, { from: 111e6, to: 2411e6 });
   });
 
-  it('keeps others waiting, the longest of whom is named', () => {
+  it('reports the longest wait that a prepared transaction caused', () => {
     const script = new ServicesScript();
     script.state(180, 'accounts', 'prepared/o-1', '{"gid":"o-1"}', { cause: 'prepared', since: 111 });
     const waits = (...pids: readonly number[]): unknown =>
@@ -62,7 +62,7 @@ describe('what is left open', () => {
     );
   });
 
-  it('is nothing once it is committed', () => {
+  it('passes once the prepared transaction is committed', () => {
     const script = new ServicesScript();
     script.state(180, 'inventory', 'prepared/t-1', '{"gid":"t-1"}', { cause: 'prepared' });
     script.state(280, 'inventory', 'prepared/t-1', null, { cause: 'committed' });
@@ -70,7 +70,7 @@ describe('what is left open', () => {
     assert.deepEqual([result.outcome, verdictName(result)], ['holds', 'nothing-left-open']);
   });
 
-  it('is an entry that a consumer took and never acknowledged', () => {
+  it('reports a stream entry that was delivered but never acknowledged', () => {
     const script = new ServicesScript();
     script.state(100, 'broker', 'messages', stream('1-1', '1-2'), { cause: 'xgroup-createconsumer' });
     script.state(200, 'broker', 'messages', stream('1-2'), { cause: 'pending' });
@@ -82,7 +82,7 @@ describe('what is left open', () => {
     assert.equal(checkUnfinished(script.events).outcome, 'holds');
   });
 
-  it('is a row of which the lab says so, since it was last opened', () => {
+  it('reports a row that the lab defines as unfinished, including a reopened row', () => {
     const script = new ServicesScript();
     const op = script.operation([50, 60], 'orders', 'place', {});
     const target = { process: 'orders', service: 'orders', line: 9 };

@@ -14,27 +14,27 @@ describe('a client with a debugger', () => {
   const paused = (debugged?: string): RunModel =>
     new RunModel({ ...header, ...(debugged ? { debugged } : {}) }, [...events, pause]);
 
-  it('is paused at a breakpoint, in words and in facts, and in both languages', () => {
-    for (const [language, words] of [
+  it('is shown as paused at a breakpoint in the event text and the tooltip, in both languages', () => {
+    for (const [language, expected] of [
       ['en', 'paused at a breakpoint'],
       ['zh-cn', '停在断点处'],
     ] as const) {
       const t = stringsOf(language);
-      assert.ok(eventText(paused('A'), t, pause).includes(words));
-      assert.ok(tooltipContent(paused('A'), t, refs.frozen('A', 0))?.title.includes(words));
+      assert.ok(eventText(paused('A'), t, pause).includes(expected));
+      assert.ok(tooltipContent(paused('A'), t, refs.frozen('A', 0))?.title.includes(expected));
     }
   });
 
-  it('waits at its breakpoint in the story, too, which a freeze does not', () => {
-    const told = (debugged: string, language: 'en' | 'zh-cn'): string[] =>
-      faultEvents(paused(debugged)).map(({ describe: tell }) => tell(stringsOf(language).story));
+  it('gets a breakpoint step instead of a freeze step', () => {
+    const steps = (debugged: string, language: 'en' | 'zh-cn'): string[] =>
+      faultEvents(paused(debugged)).map(({ describe: describeStep }) => describeStep(stringsOf(language).story));
     assert.deepEqual(
-      [told('A', 'en'), told('A', 'zh-cn'), told('B', 'en')],
-      [['A waits at a breakpoint'], ['A 停在断点处'], ['A stands still']],
+      [steps('A', 'en'), steps('A', 'zh-cn'), steps('B', 'en')],
+      [['A pauses at a breakpoint'], ['A 停在断点处'], ['A freezes']],
     );
   });
 
-  it('is none of the others, which only stand still', () => {
+  it("does not affect how other clients' pauses are shown", () => {
     const t = stringsOf('en');
     for (const model of [paused('B'), paused()]) assert.equal(eventText(model, t, pause), 'A: paused');
   });

@@ -12,8 +12,8 @@ function modelOf(run: string): RunModel {
   return new RunModel(header, events);
 }
 
-/** Who had it and what came of it, and whether the answers agree. */
-function told(requests: readonly Request[]): unknown {
+/** Summarizes each request: the processes that handled it, their outcomes and whether their responses match. */
+function summarize(requests: readonly Request[]): unknown {
   return requests.map(({ key, handlings, alike }) => [
     key,
     ...handlings.map(({ process, state }) => `${process} ${state}`),
@@ -21,39 +21,39 @@ function told(requests: readonly Request[]): unknown {
   ]);
 }
 
-describe('the answers to one request', () => {
-  it('differ when it was done twice', () => {
+describe('responses to duplicate requests', () => {
+  it('differ when the request was processed twice', () => {
     const model = modelOf('double-click-naive');
     const requests = repliesAt(model, meanings, model.end);
-    assert.deepEqual(told(requests), [['key-1', 'payments-1 answered', 'payments-2 answered', false]]);
+    assert.deepEqual(summarize(requests), [['key-1', 'payments-1 answered', 'payments-2 answered', false]]);
     const [first, second] = requests[0]?.handlings ?? [];
     assert.notDeepEqual(first?.reply, second?.reply);
   });
 
-  it('are there from when they are given', () => {
+  it('do not appear before they are returned', () => {
     const model = modelOf('double-click-naive');
-    const asked = repliesAt(model, meanings, model.end)[0]?.handlings[1]?.time ?? 0;
+    const requestedAt = repliesAt(model, meanings, model.end)[0]?.handlings[1]?.time ?? 0;
     assert.deepEqual(repliesAt(model, meanings, 0), []);
-    assert.deepEqual(told(repliesAt(model, meanings, asked)), [
+    assert.deepEqual(summarize(repliesAt(model, meanings, requestedAt)), [
       ['key-1', 'payments-1 way', 'payments-2 way', undefined],
     ]);
   });
 
-  it('agree when the second is the first one’s, of which nobody had heard', () => {
+  it('match when a retry returns the original response, which was lost', () => {
     const model = modelOf('lost-answer-reference');
-    assert.deepEqual(told(repliesAt(model, meanings, model.end)), [
+    assert.deepEqual(summarize(repliesAt(model, meanings, model.end)), [
       ['key-1', 'payments-1 unheard', 'payments-2 answered', true],
     ]);
   });
 
-  it('do not count where it was refused', () => {
+  it('are not compared when the duplicate was rejected', () => {
     const model = modelOf('other-amount-reference');
-    assert.deepEqual(told(repliesAt(model, meanings, model.end)), [
+    assert.deepEqual(summarize(repliesAt(model, meanings, model.end)), [
       ['key-1', 'payments-1 answered', 'payments-2 refused', undefined],
     ]);
   });
 
-  it('are not there where a lab has no such requests', () => {
+  it('are absent when the lab declares no such requests', () => {
     assert.deepEqual(repliesAt(modelOf('double-click-naive'), {}, 1e12), []);
   });
 });

@@ -67,7 +67,7 @@ describe('the Inspector view model', () => {
     assert.ok(barsOf(spans.all, scaleOf(shop.now, 0, 500), shop.now).length <= 500);
   });
 
-  it('thins dense live lanes without losing an expiry, a new span or a new lane', () => {
+  it('thins dense live lanes without losing an expiration, a new span or a new lane', () => {
     const shop = new InspectionFixture();
     for (let i = 0; i < 1000; i++)
       shop
@@ -98,7 +98,7 @@ describe('the Inspector view model', () => {
     );
   });
 
-  it('does not reuse the colour of a connected client for short-lived clients', () => {
+  it("does not reuse a connected client's color for short-lived clients", () => {
     const shop = new InspectionFixture().client('shop');
     const visitors = Array.from({ length: 12 }, (_, i) => `cli-${i}`);
     for (const id of visitors) shop.client(id).log.remove('client', id, 'seen', 0);

@@ -12,23 +12,23 @@ const fixture = 'test/fixtures/local-message-table-dies-before-acknowledging-ref
 const { header, events } = parseHistory(readFileSync(fixture)).history;
 const model = new RunModel(header, events);
 
-/** When the first state that fits was told, ns. */
-function told(fits: (key: string, value: string) => boolean): number {
-  const event = events.find((one) => one.type === 'state' && fits(one.key, one.value ?? ''));
+/** Returns the time of the first matching state event, in nanoseconds. */
+function timeOfState(matches: (key: string, value: string) => boolean): number {
+  const event = events.find((one) => one.type === 'state' && matches(one.key, one.value ?? ''));
   assert.ok(event);
   return event.time;
 }
 
-describe('messages on their way', () => {
-  it('wait in the table of the sender until they are marked as sent', () => {
-    const written = told((key, value) => key === 'outbox/1' && value.includes('"sent_at": null'));
-    const sent = told((key, value) => key === 'outbox/1' && !value.includes('"sent_at": null'));
+describe('messages in transit', () => {
+  it("stay in the sender's outbox until they are marked as sent", () => {
+    const written = timeOfState((key, value) => key === 'outbox/1' && value.includes('"sent_at": null'));
+    const sent = timeOfState((key, value) => key === 'outbox/1' && !value.includes('"sent_at": null'));
     const [before] = messagesAt(model, written)?.outboxes ?? [];
     assert.deepEqual(before, { service: 'orders', table: 'outbox', rows: 1, unsent: ['outbox/1'] });
     assert.deepEqual(messagesAt(model, sent)?.outboxes[0]?.unsent, []);
   });
 
-  it('are pending at a consumer until it acknowledges them, with how often they were handed out', () => {
+  it('are pending, with a delivery count, until the consumer acknowledges them', () => {
     const [stream] = messagesAt(model, 2000 * ms)?.streams ?? [];
     assert.deepEqual([stream?.service, stream?.key, stream?.length], ['broker', 'messages', 1]);
     const [pending, ...others] = stream?.groups[0]?.pending ?? [];
@@ -37,12 +37,12 @@ describe('messages on their way', () => {
     assert.deepEqual(end?.groups, [{ name: 'stock', waiting: 0, pending: [] }]);
   });
 
-  it('wait in the stream until the group is handed them', () => {
-    const second = told((key, value) => key === 'messages' && value.includes('"length":2'));
+  it('wait in the stream until they are delivered to the consumer group', () => {
+    const second = timeOfState((key, value) => key === 'messages' && value.includes('"length":2'));
     assert.equal(messagesAt(model, second)?.streams[0]?.groups[0]?.waiting, 1);
   });
 
-  it('are told of when they were put aside', () => {
+  it('are listed separately once they are dead-lettered', () => {
     const row = { key: 'ann', number: 1, tries: 5, parked: true, error: 'no such item' };
     const parked = new RunModel(header, [
       ...events,
@@ -70,8 +70,8 @@ function recorded(name: string): RunModel {
   return new RunModel(run.header, run.events);
 }
 
-/** When a server first told of a key, and of a value that has this in it, ns. */
-function firstTold({ events: moments }: RunModel, key: string, part: string): number {
+/** Returns the time, in nanoseconds, at which a key was first observed with a value that contains `part`. */
+function firstObserved({ events: moments }: RunModel, key: string, part: string): number {
   const event = moments.find((one) => one.type === 'state' && one.key === key && one.value?.includes(part));
   assert.ok(event);
   return event.time;
@@ -81,39 +81,39 @@ describe('half messages', () => {
   const run = recorded('reliable-message-checks-run-out-reference');
   const at = (t: number) => messagesAt(run, t, halfMeanings);
 
-  it('are undecided from when the broker has them, and are no messages', () => {
-    const came = firstTold(run, '{messages}:half', '"length":1');
-    const [halves] = at(came)?.halves ?? [];
+  it('are undecided once the broker stores them, and are not listed as ordinary messages', () => {
+    const storedAt = firstObserved(run, '{messages}:half', '"length":1');
+    const [halves] = at(storedAt)?.halves ?? [];
     assert.deepEqual(
       [halves?.undecided.map(({ transaction, checks, parked }) => ({ transaction, checks, parked })), halves?.decided],
       [[{ transaction: 'order-1', checks: 0, parked: false }], 0],
     );
     assert.deepEqual(
-      at(came)?.streams.map(({ key }) => key),
+      at(storedAt)?.streams.map(({ key }) => key),
       ['messages'],
     );
   });
 
-  it('are checked each time that they are handed out after the first', () => {
+  it('count each redelivery as a status check', () => {
     const checks = [1, 2, 3].map((deliveries) => {
-      const t = firstTold(run, '{messages}:half', `"deliveries":${deliveries}`);
+      const t = firstObserved(run, '{messages}:half', `"deliveries":${deliveries}`);
       return at(t)?.halves[0]?.undecided[0]?.checks;
     });
     assert.deepEqual(checks, [0, 1, 2]);
   });
 
-  it('are parked, with as many checks as they have had', () => {
-    const [half, ...others] = at(firstTold(run, '{messages}:parked', 'order-1'))?.halves[0]?.undecided ?? [];
+  it('keep their status check count when they are parked', () => {
+    const [half, ...others] = at(firstObserved(run, '{messages}:parked', 'order-1'))?.halves[0]?.undecided ?? [];
     assert.deepEqual([half?.transaction, half?.parked, half?.checks, others.length], ['order-1', true, 3, 0]);
   });
 
-  it('are decided when the broker has them no more', () => {
+  it('count as decided once the broker removes them', () => {
     assert.deepEqual(at(run.end)?.halves, [
       { service: 'broker', stream: '{messages}:half', undecided: [], decided: 2 },
     ]);
   });
 
-  it('are streams like others where the lab says nothing of them', () => {
+  it('appear as an ordinary stream when the lab does not annotate them', () => {
     assert.deepEqual(
       messagesAt(run, run.end)
         ?.streams.map(({ key }) => key)
@@ -123,19 +123,19 @@ describe('half messages', () => {
   });
 });
 
-describe('notices', () => {
+describe('notifications', () => {
   const run = recorded('best-effort-notification-down-for-long-reference');
   const at = (t: number) => messagesAt(run, t, noticeMeanings)?.notices[0];
 
-  it('wait for an answer, with how often they were sent and what came of it', () => {
-    const notice = at(firstTold(run, 'notification/order-1,2', '"tries": 2'))?.unanswered.find(
+  it('show their attempt count and last error while they are unacknowledged', () => {
+    const notification = at(firstObserved(run, 'notification/order-1,2', '"tries": 2'))?.unanswered.find(
       ({ name }) => name === 'order-1,2',
     );
-    assert.deepEqual([notice?.state, notice?.tries], ['pending', 2]);
-    assert.match(notice?.problem ?? '', /order-service/);
+    assert.deepEqual([notification?.state, notification?.tries], ['pending', 2]);
+    assert.match(notification?.problem ?? '', /order-service/);
   });
 
-  it('are given up after the last try, and not told of when they were answered', () => {
+  it('are marked as abandoned after the last attempt, and are not listed once acknowledged', () => {
     const { rows, unanswered = [] } = at(run.end) ?? {};
     assert.equal(rows, 3);
     assert.deepEqual(

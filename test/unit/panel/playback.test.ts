@@ -11,37 +11,37 @@ function run(): RunModel {
   return new RunModel(header, events);
 }
 
-/** Times in ms at which steps in one direction stop. */
+/** Returns the times, in milliseconds, that repeated steps in one direction stop at. */
 function stops(model: RunModel, from: number, direction: -1 | 1, far: boolean, count: number): number[] {
   const times: number[] = [];
   for (let at = from * ms; times.length < count; times.push(at / ms)) at = stepFrom(model, at, direction, far);
   return times;
 }
 
-describe('a step', () => {
-  it('leaves out the attempts that came to nothing', () => {
+describe('stepping through a run', () => {
+  it('skips unsuccessful attempts', () => {
     const model = run();
-    // B asks in vain from 126.2 ms on; the next thing that happens is that A's lease runs out.
+    // B starts polling unsuccessfully at 126.2 ms. The next significant event is the expiration of A's lease.
     assert.deepEqual(stops(model, 126, 1, false, 2), [1584, 1638]);
   });
 
-  it('leads back the way it came', () => {
+  it('stops at the same times in both directions', () => {
     const model = run();
-    const there = stops(model, 0, 1, false, 12);
-    assert.deepEqual(stops(model, there.at(-1) ?? 0, -1, false, 11), there.toReversed().slice(1));
+    const forward = stops(model, 0, 1, false, 12);
+    assert.deepEqual(stops(model, forward.at(-1) ?? 0, -1, false, 11), forward.toReversed().slice(1));
   });
 
-  it('goes far to where something is won, lost or broken', () => {
+  it('jumps to the next lock change or fault on a large step', () => {
     assert.deepEqual(stops(run(), 100, 1, true, 7), [120, 1584, 1638.4, 1638.5, 1690, 1904, 1904.5]);
   });
 
-  it('ends at the edges of the run', () => {
+  it('stops at the start and end of the run', () => {
     const model = run();
     assert.equal(stepFrom(model, model.end, 1, false), model.end);
     assert.equal(stepFrom(model, 0, -1, false), 0);
   });
 
-  it('is told in the read-out by the event it stopped at', () => {
+  it('shows the event at the current position in the readout', () => {
     const event = eventAt(run(), 1904.1 * ms);
     assert.equal(event?.type === 'invoke' && event.operation, 'redis.del');
   });
@@ -58,7 +58,7 @@ describe('the playhead', () => {
     assert.equal(playback.at(9), 9);
   });
 
-  it('plays from the beginning when it is at the end, at its speed, and stops at the end', () => {
+  it('restarts from the beginning when it is at the end, advances at the selected speed and stops at the end', () => {
     const playback = new Playback();
     playback.toggle(100);
     assert.equal(playback.at(100), 0);

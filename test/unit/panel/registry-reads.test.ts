@@ -5,7 +5,7 @@ import { parseHistory } from '../../../src/history/read.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { readsAt } from '../../../webview/views/models/registry-reads.ts';
 
-/** A leader that was cut off while it was frozen, and answers a sync when it is thawed. */
+/** A run in which the leader is partitioned while frozen, and responds to a sync after it resumes. */
 const fixture = 'test/fixtures/cap-deposed-leader-sync.jsonl';
 const { header, events } = parseHistory(readFileSync(fixture)).history;
 const model = new RunModel(header, events);
@@ -13,8 +13,8 @@ const [cut] = events.filter((event) => event.type === 'fault' && event.fault ===
 const [, thaw] = events.filter((event) => event.type === 'fault' && event.fault === 'freeze');
 const old = cut?.type === 'fault' ? cut.target : '';
 
-describe('what an ensemble answered', () => {
-  it('has who leads by whose word: two of them, when the old leader does not know', () => {
+describe('the registry reads view', () => {
+  it('shows the role that each server reports, including a deposed leader that still acts as leader', () => {
     const before = readsAt(model, (cut?.time ?? 0) - 1)?.members ?? [];
     assert.deepEqual(before.map(({ role }) => role).sort(), ['follower', 'follower', 'leader']);
     assert.equal(before.find(({ role }) => role === 'leader')?.service, old);
@@ -27,7 +27,7 @@ describe('what an ensemble answered', () => {
     assert.equal(after.find(({ service }) => service === old)?.value, '10.0.0.1:8080');
   });
 
-  it('says of each answer whether another had taken its place, and of the refusals of one client how many there were', () => {
+  it("marks stale responses and groups each client's rejected reads", () => {
     const { answers } = readsAt(model, model.end) ?? { answers: [] };
     const outdated = answers.filter((answer) => answer.outdated !== undefined);
     assert.deepEqual(
@@ -41,7 +41,7 @@ describe('what an ensemble answered', () => {
     assert.ok(refusals.length <= 1);
   });
 
-  it('is not there where no server tells of its place in an ensemble', () => {
+  it('is absent when no server reports a cluster role', () => {
     const other = parseHistory(readFileSync('test/fixtures/redis-lock-lost-reply-reference.jsonl')).history;
     assert.equal(readsAt(new RunModel(other.header, other.events), 1e12), undefined);
   });

@@ -12,13 +12,13 @@ import { crash, lostReply, oneAtATime, wrongRelease } from '../../support/redis-
 
 const ms = 1e6;
 
-function folded({ header, events }: History): RunModel {
+function modelOf({ header, events }: History): RunModel {
   return new RunModel(header, events);
 }
 
 function laneOf(model: RunModel, process: string): ClientLane {
   const lane = model.client(process);
-  assert.ok(lane, `there is a lane for ${process}`);
+  assert.ok(lane, `expected a lane for ${process}`);
   return lane;
 }
 
@@ -28,13 +28,13 @@ function beliefs(model: RunModel, at: number): string {
 
 function ownerAt(model: RunModel, at: number): string | null | undefined {
   const lane = model.services[0]?.keys[0];
-  assert.ok(lane, 'the server has spoken of a key');
+  assert.ok(lane, 'expected a key lane for the server');
   return keyAt(lane, at * ms)?.owner;
 }
 
-describe('the fold of a run', () => {
-  it('tells what each client believes and what the server holds, at any moment', () => {
-    const model = folded(wrongRelease('naive'));
+describe('RunModel', () => {
+  it("provides each client's view of the lock and the server's state at any time", () => {
+    const model = modelOf(wrongRelease('naive'));
     assert.equal(beliefs(model, 30), 'A absent, B absent, C absent');
     assert.equal(beliefs(model, 75), 'A idle, B idle, C idle');
     assert.equal(beliefs(model, 1000), 'A holds, B waiting, C idle');
@@ -47,27 +47,27 @@ describe('the fold of a run', () => {
     );
   });
 
-  it('sees that the server names another than the one who believes', () => {
-    const model = folded(wrongRelease('naive'));
+  it("detects when the server's lock owner contradicts a client's view", () => {
+    const model = modelOf(wrongRelease('naive'));
     assert.equal(clientAt(model, laneOf(model, 'B'), 2100 * ms).contradicted?.owner, 'C');
     assert.equal(clientAt(model, laneOf(model, 'C'), 2100 * ms).contradicted, undefined);
     assert.equal(clientAt(model, laneOf(model, 'A'), 1700 * ms).contradicted?.owner, 'B');
   });
 
-  it('ends the right to a lock with its lease, the belief with the release', () => {
-    const hold = laneOf(folded(wrongRelease('naive')), 'A').holds[0];
+  it("tracks a hold's lease expiration separately from its release", () => {
+    const hold = laneOf(modelOf(wrongRelease('naive')), 'A').holds[0];
     assert.equal(hold?.leaseEnd, 1580.4 * ms);
     assert.equal(hold?.until, 1904 * ms);
   });
 
-  it('knows a client that was told of its loss from one that released', () => {
-    const model = folded(wrongRelease('reference'));
+  it('distinguishes a client that detected the loss of its lock from a client that released it', () => {
+    const model = modelOf(wrongRelease('reference'));
     assert.equal(clientAt(model, laneOf(model, 'A'), 2000 * ms).belief, 'lost');
     assert.equal(clientAt(model, laneOf(model, 'B'), 2400 * ms).belief, 'released');
   });
 
-  it('ends the belief of a client that is killed', () => {
-    const model = folded(crash());
+  it('ends the hold of a client that is killed', () => {
+    const model = modelOf(crash());
     const a = laneOf(model, 'A');
     assert.equal(a.holds[0]?.until, 152 * ms);
     assert.equal(clientAt(model, a, 160 * ms).belief, 'killed');
@@ -75,28 +75,28 @@ describe('the fold of a run', () => {
     assert.equal(ownerAt(model, 1600), undefined);
   });
 
-  it('draws a freeze once, though both the fault and the client tell of it', () => {
-    const { frozen } = laneOf(folded(wrongRelease('naive')), 'A');
+  it('shows a freeze once, although both the fault and the client report it', () => {
+    const { frozen } = laneOf(modelOf(wrongRelease('naive')), 'A');
     assert.deepEqual(
       frozen.map(({ kind, from, to }) => [kind, from / ms, (to ?? 0) / ms]),
       [['freeze', 120, 1690]],
     );
   });
 
-  it('shows a pause that nobody placed', () => {
-    const tape = new HistoryBuilder('pause', 'naive', ['A']);
-    tape.life('A', 'paused', 100);
-    tape.life('A', 'resumed', 300);
-    const model = folded(tape.history());
+  it('shows a pause that was not injected', () => {
+    const builder = new HistoryBuilder('pause', 'naive', ['A']);
+    builder.life('A', 'paused', 100);
+    builder.life('A', 'resumed', 300);
+    const model = modelOf(builder.history());
     assert.equal(clientAt(model, laneOf(model, 'A'), 200 * ms).frozen?.kind, 'pause');
     assert.equal(clientAt(model, laneOf(model, 'A'), 300 * ms).frozen, undefined);
   });
 
-  it('keeps the faults of links and servers until they are undone', () => {
-    const tape = new HistoryBuilder('faults', 'naive', ['A']);
-    tape.fault('cut', 'A>redis', 100, 200);
-    tape.fault('kill', 'redis', 300);
-    const model = folded(tape.history());
+  it('keeps link and server faults active until they are healed', () => {
+    const builder = new HistoryBuilder('faults', 'naive', ['A']);
+    builder.fault('cut', 'A>redis', 100, 200);
+    builder.fault('kill', 'redis', 300);
+    const model = modelOf(builder.history());
     const link = (at: number): string[] => clientAt(model, laneOf(model, 'A'), at * ms).links.map((s) => s.kind);
     assert.deepEqual([link(99), link(150), link(200)], [[], ['cut'], []]);
     assert.deepEqual(
@@ -105,12 +105,12 @@ describe('the fold of a run', () => {
     );
   });
 
-  it('drains a lease from when it was set, and anew when it is set anew', () => {
-    const tape = new HistoryBuilder('renew', 'naive', ['A']);
-    tape.state('A', 'A', 1000, 'set', 100);
-    tape.state('A', 'A', 599.5, 'seen', 500);
-    tape.state('A', 'A', 1000, 'pexpire', 700);
-    const lane = folded(tape.history()).services[0]?.keys[0];
+  it('counts a lease down from when it was set, and restarts the countdown on renewal', () => {
+    const builder = new HistoryBuilder('renew', 'naive', ['A']);
+    builder.state('A', 'A', 1000, 'set', 100);
+    builder.state('A', 'A', 599.5, 'seen', 500);
+    builder.state('A', 'A', 1000, 'pexpire', 700);
+    const lane = modelOf(builder.history()).services[0]?.keys[0];
     assert.ok(lane);
     assert.deepEqual(keyAt(lane, 600 * ms)?.lease, { left: 500 * ms, length: 1000 * ms });
     assert.deepEqual(keyAt(lane, 800 * ms)?.lease, { left: 900 * ms, length: 1000 * ms });
@@ -119,7 +119,7 @@ describe('the fold of a run', () => {
   });
 });
 
-describe('what did it', () => {
+describe('the cause of a key change', () => {
   const causes = (model: RunModel): string[] =>
     model.services.flatMap((s) =>
       s.keys.flatMap((k) =>
@@ -131,8 +131,8 @@ describe('what did it', () => {
       ),
     );
 
-  it('is the command whose value the key took, or which removed it', () => {
-    assert.deepEqual(causes(folded(wrongRelease('naive'))), [
+  it('is the command that set or deleted the key', () => {
+    assert.deepEqual(causes(modelOf(wrongRelease('naive'))), [
       'A: A redis.set',
       'free: expired',
       'B: B redis.set',
@@ -142,20 +142,20 @@ describe('what did it', () => {
     ]);
   });
 
-  it('is not a command that was refused', () => {
-    const model = folded(wrongRelease('reference'));
+  it('is never a rejected command', () => {
+    const model = modelOf(wrongRelease('reference'));
     const ends = model.services[0]?.keys[0]?.spans.map((span) => span.end?.by?.process);
     assert.deepEqual(ends, [undefined, 'B', 'C']);
   });
 
-  it('is a command whose reply was lost', () => {
-    const span = folded(lostReply()).services[0]?.keys[0]?.spans[0];
+  it('can be a command whose response was lost', () => {
+    const span = modelOf(lostReply()).services[0]?.keys[0]?.spans[0];
     assert.equal(span?.begin.by?.outcome, 'info');
     assert.equal(span?.end?.cause, 'expired');
   });
 
   it('is found in recorded runs', () => {
-    assert.deepEqual(causes(folded(recorded('wrong-release-naive'))), [
+    assert.deepEqual(causes(modelOf(recorded('wrong-release-naive'))), [
       'A: A redis.set',
       'free: expired',
       'B: B redis.set',
@@ -163,26 +163,26 @@ describe('what did it', () => {
       'C: C redis.set',
       'free: B redis.del',
     ]);
-    const lost = folded(recorded('lost-reply-reference')).services[0]?.keys[0]?.spans[0];
+    const lost = modelOf(recorded('lost-reply-reference')).services[0]?.keys[0]?.spans[0];
     assert.equal(lost?.begin.by?.outcome, 'info');
     assert.equal(lost?.end?.by?.name, 'redis.eval');
   });
 });
 
-describe('the order of arrival', () => {
-  it('does not matter among events that are close: the picture is the same', () => {
+describe('event arrival order', () => {
+  it('does not change the timeline when nearby events are swapped', () => {
     const { header, events } = oneAtATime();
-    const whole = picture(new RunModel(header, events));
+    const whole = timelineOf(new RunModel(header, events));
     fc.assert(
       fc.property(fc.array(fc.nat(events.length - 2), { maxLength: 40 }), (swaps) => {
         const mixed = [...events];
         for (const i of swaps) {
           const [a, b] = [mixed[i], mixed[i + 1]];
-          // Of one process they never change places, nor do a server's own words.
+          // Events from the same process or server always arrive in order.
           if (!a || !b || subject(a) === subject(b)) continue;
           mixed.splice(i, 2, b, a);
         }
-        assert.deepEqual(picture(new RunModel(header, mixed)), whole);
+        assert.deepEqual(timelineOf(new RunModel(header, mixed)), whole);
       }),
       { numRuns: 300 },
     );
@@ -195,8 +195,8 @@ function subject(event: History['events'][number]): string {
   return event.type;
 }
 
-/** All that is drawn, without what only counts arrivals. */
-function picture(model: RunModel): unknown {
+/** Returns everything that the timeline draws, without the counters that depend on arrival order. */
+function timelineOf(model: RunModel): unknown {
   return JSON.parse(
     JSON.stringify([model.clients, model.services, model.faults, model.end, model.events.map((e) => e.time)]),
   );

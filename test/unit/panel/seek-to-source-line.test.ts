@@ -4,7 +4,7 @@ import { RunModel } from '../../../webview/model/run-model.ts';
 import { timeOfSourceLine } from '../../../webview/timeline/seek-to-source-line.ts';
 import { oneAtATime, wrongRelease } from '../../support/redis-lock-histories.ts';
 
-describe('a line of the code, on the timeline', () => {
+describe('seeking to a source line', () => {
   const { header, events } = wrongRelease('naive');
   const model = new RunModel(header, events);
   const { line } = events.find((event) => event.type === 'verdict') ?? {};
@@ -17,14 +17,14 @@ describe('a line of the code, on the timeline', () => {
       .map(({ time }) => time)
       .sort((a, b) => a - b);
 
-  it('is first of all the operation that is to blame', () => {
+  it('goes to the operation that caused the violation first', () => {
     const guilty = timeOfSourceLine(model, line, 0);
     const blamed = model.operations.get(model.verdict?.guilty ?? -1);
     assert.ok(guilty !== undefined && blamed);
     assert.equal(guilty, blamed.from);
   });
 
-  it('goes on from one operation to the next, and from the last round to the first', () => {
+  it("advances to the line's next operation, and wraps around after the last", () => {
     const own = times(line.file, line.line);
     assert.ok(own.length > 1);
     const last = own.at(-1) ?? 0;
@@ -32,14 +32,14 @@ describe('a line of the code, on the timeline', () => {
     assert.equal(timeOfSourceLine(model, line, last), own[0]);
   });
 
-  it('is its first operation in a run that held', () => {
-    const held = oneAtATime();
-    const other = held.events.find((event) => event.type === 'invoke' && event.line !== undefined);
+  it("goes to the line's first operation in a passing run", () => {
+    const passing = oneAtATime();
+    const other = passing.events.find((event) => event.type === 'invoke' && event.line !== undefined);
     assert.ok(other?.type === 'invoke' && other.line);
-    assert.equal(timeOfSourceLine(new RunModel(held.header, held.events), other.line, 1), other.time);
+    assert.equal(timeOfSourceLine(new RunModel(passing.header, passing.events), other.line, 1), other.time);
   });
 
-  it('is nowhere for a line that did nothing, or of another file', () => {
+  it('finds nothing for a line without operations or a line in another file', () => {
     assert.equal(timeOfSourceLine(model, { ...line, line: 9999 }, 0), undefined);
     assert.equal(timeOfSourceLine(model, { ...line, file: '/elsewhere.ts' }, 0), undefined);
   });

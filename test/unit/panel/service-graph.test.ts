@@ -25,14 +25,14 @@ function at(model: RunModel, t: number): Flow {
   return flow;
 }
 
-/** 'coordinator>orders answered' */
+/** Formats each arrow, for example as 'coordinator>orders answered'. */
 const arrows = ({ arrows }: Flow): string[] => arrows.map(({ from, to, state }) => `${from}>${to} ${state}`);
 
 const nodes = ({ columns }: Flow): string[][] =>
   columns.map((names) => names.map(({ name, state }) => (state === 'ready' ? name : `${name} ${state}`)));
 
-describe('the flow of a run of services', () => {
-  it('puts those who call before those who are called, and servers behind those who reach them', () => {
+describe('the service graph', () => {
+  it('places callers before the services they call, and servers after their clients', () => {
     assert.deepEqual(nodes(at(saga, 600)), [
       ['coordinator'],
       ['order-service', 'stock-service', 'account-service'],
@@ -44,7 +44,7 @@ describe('the flow of a run of services', () => {
     ]);
   });
 
-  it('tells of each link what became of the last command along it', () => {
+  it('shows the outcome of the last command on each link', () => {
     assert.deepEqual(arrows(at(saga, 600)), [
       'coordinator>orders way',
       'coordinator>order-service none',
@@ -65,15 +65,15 @@ describe('the flow of a run of services', () => {
     ]);
   });
 
-  it('tells who stands between two commands, who is dead, and who is back', () => {
+  it('shows when a process is stopped at a crash point, killed or restarted', () => {
     assert.equal(nodes(at(saga, 1350))[0]?.[0], 'coordinator stopped');
     assert.equal(nodes(at(saga, 2000))[0]?.[0], 'coordinator killed');
     assert.equal(nodes(at(saga, 3900))[0]?.[0], 'coordinator');
     assert.equal(at(saga, 1350).columns[0]?.[0]?.fault?.at?.operation, 'call charge');
   });
 
-  it('calls unknown what a process had sent when it died', () => {
-    // As the history was while the reply to the call that was under way at the kill had not come.
+  it('marks a request as unknown when its sender crashes before the response', () => {
+    // Remove the response, so that the call is still in flight when the coordinator is killed.
     const events = saga.events.filter(
       (event) => !('op' in event && event.type === 'ok' && event.operation === 'call charge'),
     );
@@ -81,29 +81,29 @@ describe('the flow of a run of services', () => {
     assert.ok(arrows(flow).includes('coordinator>account-service unknown'));
   });
 
-  it('says of each process what it was asked for last', () => {
+  it("shows each process's most recent operation", () => {
     const [, [order, , account] = []] = at(saga, 1200).columns;
     assert.deepEqual([order?.operation?.name, order?.operationState], ['open', 'answered']);
     assert.deepEqual([account?.operation?.name, account?.operationState], ['charge', 'way']);
   });
 
-  it('fits every box and arrow into its width, or says that there is no room', () => {
+  it('fits every box and arrow into the available width, or returns no layout', () => {
     const flow = at(saga, 1200);
     assert.equal(layoutNodes(flow, 300), undefined);
     for (const width of [420, 600, 1040]) {
-      const place = layoutNodes(flow, width);
-      assert.ok(place);
-      const boxes = [...place.boxes.values()];
+      const layout = layoutNodes(flow, width);
+      assert.ok(layout);
+      const boxes = [...layout.boxes.values()];
       assert.ok(
-        boxes.every(({ x, y, width: w, height }) => x >= 0 && x + w <= width && y >= 0 && y + height <= place.height),
+        boxes.every(({ x, y, width: w, height }) => x >= 0 && x + w <= width && y >= 0 && y + height <= layout.height),
       );
       const overlaps = boxes.filter((a) => boxes.some((b) => a !== b && a.x === b.x && Math.abs(a.y - b.y) < a.height));
       assert.deepEqual(overlaps, []);
-      assert.equal(layoutArrows(flow, place.boxes).length, flow.arrows.length);
+      assert.equal(layoutArrows(flow, layout.boxes).length, flow.arrows.length);
     }
   });
 
-  it('is not there for a run of clients of a lock', () => {
+  it('is absent for a run of lock clients', () => {
     const { header, events } = wrongRelease('naive');
     const model = new RunModel(header, events);
     assert.equal(flowAt(model, 1000 * ms), undefined);
@@ -112,8 +112,8 @@ describe('the flow of a run of services', () => {
   });
 });
 
-describe('transactions in doubt', () => {
-  it('are told with their age by the server, and those that wait with whom they wait for', () => {
+describe('in-doubt transactions', () => {
+  it('are listed along with the processes that they block', () => {
     const doubt = preparedAt(inDoubt, 900 * ms);
     assert.deepEqual(
       doubt?.prepared.map(({ service, inDoubt }) => `${service} ${inDoubt}`),
@@ -123,11 +123,11 @@ describe('transactions in doubt', () => {
     assert.deepEqual([waiter?.process, waiter?.target, others.length], ['stock-service', 'stock/book', 0]);
     assert.equal(waiter?.blockers[0]?.kind, 'prepared');
     assert.equal(waiter?.blockers[0]?.name, doubt?.prepared[1]?.gid);
-    // The wait began before it was told of.
+    // The wait began before it was observed.
     assert.ok(waiter && waiter.since < waiter.from);
   });
 
-  it('are over as the server says', () => {
+  it('end with the outcome that the server reports', () => {
     const doubt = preparedAt(inDoubt, 4000 * ms);
     assert.deepEqual(
       doubt?.prepared.map(({ inDoubt, end }) => `${inDoubt} ${end}`),
@@ -136,20 +136,20 @@ describe('transactions in doubt', () => {
     assert.deepEqual(doubt?.waiting, []);
   });
 
-  it('are none before the first is prepared', () => {
+  it('are absent until a transaction is prepared', () => {
     assert.deepEqual(preparedAt(inDoubt, 440 * ms), { prepared: [], waiting: [] });
     assert.equal(preparedAt(saga, 1000 * ms), undefined);
   });
 });
 
-describe('rows that a run has changed', () => {
+describe('changed rows', () => {
   const rows = (model: RunModel, t: number): string[] | undefined =>
     changedRowsAt(model, t * ms)?.changed.map(
       ({ key, change, by, columns }) =>
         `${change} ${key} by ${by}: ${columns.map(({ name, before, now }) => `${name} ${before}>${now}`).join(' ')}`,
     );
 
-  it('are told with what they held, what they hold, and who wrote them', () => {
+  it('show their original value, current value and writer', () => {
     assert.deepEqual(rows(inDoubt, 900), []);
     assert.equal(changedRowsAt(inDoubt, 900 * ms)?.same, 3);
     assert.ok(rows(inDoubt, 3700)?.includes('updated stock/book by stock-service: quantity 10>9'));
@@ -158,7 +158,7 @@ describe('rows that a run has changed', () => {
     assert.ok(end.includes('inserted saga_step/order-3,0 by stock-service: state >compensated'));
   });
 
-  it('leave out what was undone, so that it counts as it was', () => {
+  it('show only the net change after a compensation', () => {
     const touched = rows(saga, 4900)?.find((row) => row.includes('stock/book'));
     assert.equal(touched, 'updated stock/book by stock-service: quantity 10>4');
     assert.ok(rows(saga, 5100)?.includes('updated stock/book by stock-service: quantity 10>9'));

@@ -1,4 +1,4 @@
-/** A process that stops between two commands, dies there and is started again, as the panel tells of it. */
+/** Tests how the panel shows a process that stops at a crash point, is killed there and then restarts. */
 import assert from 'node:assert/strict';
 import type { HistoryEvent, RunHeader, Unrecorded } from '../../../src/protocol/history.ts';
 import { eventText } from '../../../webview/descriptions/event-text.ts';
@@ -30,7 +30,7 @@ const at = {
 } as const;
 const target = 'coordinator';
 
-const told: Unrecorded[] = [
+const unnumbered: Unrecorded[] = [
   { type: 'life', time: 10 * ms, of: target, phase: 'ready' },
   { type: 'fault', time: 20 * ms, fault: 'stop', phase: 'begin', target, id: 0, by: 'scene', at },
   { type: 'fault', time: 30 * ms, fault: 'kill', phase: 'begin', target, id: 1, by: 'scene' },
@@ -39,31 +39,31 @@ const told: Unrecorded[] = [
   { type: 'life', time: 90 * ms, of: target, phase: 'ready' },
   { type: 'fault', time: 91 * ms, fault: 'kill', phase: 'end', target, id: 1, by: 'scene' },
 ];
-const events = told.map((event, index) => ({ ...event, index })) as HistoryEvent[];
+const events = unnumbered.map((event, index) => ({ ...event, index })) as HistoryEvent[];
 
-describe('a process that stops, dies and comes back', () => {
+describe('a process that is stopped, killed and restarted', () => {
   const model = new RunModel(header, events);
   const [lane] = model.clients;
   assert.ok(lane);
   const beliefAt = (time: number): string => clientAt(model, lane, time * ms).belief;
 
-  it('is dead for as long as it was, and alive before and after', () => {
+  it('is shown as killed only until it restarts', () => {
     assert.deepEqual([15, 40, 95].map(beliefAt), ['idle', 'killed', 'idle']);
     assert.equal(lane.exit, undefined);
   });
 
-  it('is seen to stand where it stood, until it died', () => {
+  it('is shown at its crash point until it is killed', () => {
     assert.deepEqual(clientAt(model, lane, 25 * ms).frozen?.at, at);
     assert.equal(clientAt(model, lane, 95 * ms).frozen, undefined);
   });
 
-  it('is told of in words', () => {
+  it('has a description of its crash point in both languages', () => {
     const stop = events[1] as HistoryEvent;
     assert.match(eventText(model, stringsOf('en'), stop), /stopped before COMMIT PREPARED 'tx-1' on accounts/);
     assert.match(eventText(model, stringsOf('zh-cn'), stop), /停在 accounts 的 COMMIT PREPARED 'tx-1' 之前/);
   });
 
-  it('has the links that its scene gives it, and no others', () => {
+  it('has only the links that its scene declares', () => {
     assert.deepEqual(model.linksOf(target), ['coordinator>accounts']);
   });
 });

@@ -11,11 +11,11 @@ import { HistoryBuilder } from '../../support/history-builder.ts';
 import { recorded, recordedNames } from '../../support/read-recording.ts';
 import { crash, oneAtATime, wrongRelease } from '../../support/redis-lock-histories.ts';
 
-/** What is told of a run; what is to blame has an asterisk. */
-function told({ header, events }: History, language: 'en' | 'zh-cn' = 'en'): string[] {
-  const words = stringsOf(language).story;
+/** Returns the text of a run's steps. An asterisk marks the step that caused the violation. */
+function stepsOf({ header, events }: History, language: 'en' | 'zh-cn' = 'en'): string[] {
+  const strings = stringsOf(language).story;
   return storyOf(new RunModel(header, events)).map(
-    ({ isCause, describe: tell }) => `${isCause ? '* ' : ''}${tell(words)}`,
+    ({ isCause, describe: describeStep }) => `${isCause ? '* ' : ''}${describeStep(strings)}`,
   );
 }
 
@@ -26,7 +26,7 @@ function partitionedServer(name: string): string {
   return server;
 }
 
-describe('the story of a run', () => {
+describe('the list of steps for a run', () => {
   it('follows the same request when the verdict is reworded in either language', () => {
     const { header, events } = recorded('eureka/reference/no-registry');
     for (const sentence of [
@@ -34,152 +34,157 @@ describe('the story of a run', () => {
       text('order-2 was paid.', '支付成功。'),
     ]) {
       const reworded = events.map((event) => (event.type === 'verdict' ? { ...event, sentence } : event));
-      const story = told({ header, events: reworded });
-      assert.deepEqual(story, told({ header, events }));
+      const story = stepsOf({ header, events: reworded });
+      assert.deepEqual(story, stepsOf({ header, events }));
       assert.match(story.join(), /order-2/);
     }
   });
 
-  it('leads from what was done to a client to two who hold one lock', () => {
-    assert.deepEqual(told(wrongRelease('naive')), [
-      'A stands still',
-      'A’s lease runs out',
-      'B gets the lock',
-      '* A’s DEL removes B’s lock',
-      'C gets the lock as well, beside B',
+  it('leads from the injected fault to two clients holding the same lock', () => {
+    assert.deepEqual(stepsOf(wrongRelease('naive')), [
+      'A freezes',
+      'A’s lease expires',
+      'B acquires the lock',
+      '* A’s DEL deletes B’s lock',
+      'C acquires the lock while it is still held by B',
     ]);
-    assert.deepEqual(told(wrongRelease('naive'), 'zh-cn'), [
+    assert.deepEqual(stepsOf(wrongRelease('naive'), 'zh-cn'), [
       'A 卡住不动',
       'A 的租约到期',
       'B 拿到锁',
       '* A 的 DEL 删掉了 B 的锁',
-      'C 也拿到了锁，而 B 还没放手',
+      'C 也拿到了锁，而 B 仍在持有',
     ]);
   });
 
-  it('has a lock removed when the command came, though its sender had heard of its own grant just before', () => {
-    const tape = new HistoryBuilder('wrong-release', 'naive', ['A', 'B']);
-    tape.acquire('B', 20, 600, 'B', 600);
-    const late = tape.operation('A', 'acquire', [10, 625]);
-    const guilty = tape.release('A', 738, 'redis.del', 1, 'A');
+  it("shows a deletion at the time of its command, even if the sender's own acquire had only just returned", () => {
+    const builder = new HistoryBuilder('wrong-release', 'naive', ['A', 'B']);
+    builder.acquire('B', 20, 600, 'B', 600);
+    const late = builder.operation('A', 'acquire', [10, 625]);
+    const guilty = builder.release('A', 738, 'redis.del', 1, 'A');
     const blame = { sentence: text('', ''), operations: [late], guilty };
-    const { header, events } = tape.verdict(900, { outcome: 'violated', expected: true, ...blame });
+    const { header, events } = builder.verdict(900, { outcome: 'violated', expected: true, ...blame });
     const cause = storyOf(new RunModel(header, events)).find(({ isCause }) => isCause);
-    assert.equal(cause?.describe(stringsOf('en').story), 'A’s DEL removes B’s lock');
+    assert.equal(cause?.describe(stringsOf('en').story), 'A’s DEL deletes B’s lock');
     assert.equal(Math.floor(cause.time / 1e6), 738);
   });
 
-  it('tells an outage where it began, and nothing of how it was placed', () => {
-    const tape = new HistoryBuilder('wrong-release', 'naive', ['A', 'B']);
-    tape.fault('stop', 'A', 10, 12);
-    tape.fault('cut', 'A>redis', 11, 801);
-    for (const at of [15, 800]) tape.fault('sever', 'A>redis', at, at + 0.1);
-    tape.acquire('B', 20, 600, 'B', 600);
-    const blame = { sentence: text('', ''), operations: [], guilty: tape.release('A', 738, 'redis.del', 1, 'A') };
-    const story = told(tape.verdict(900, { outcome: 'violated', expected: true, ...blame }));
+  it('shows an outage once, at its start, and omits how it was injected', () => {
+    const builder = new HistoryBuilder('wrong-release', 'naive', ['A', 'B']);
+    builder.fault('stop', 'A', 10, 12);
+    builder.fault('cut', 'A>redis', 11, 801);
+    for (const at of [15, 800]) builder.fault('sever', 'A>redis', at, at + 0.1);
+    builder.acquire('B', 20, 600, 'B', 600);
+    const blame = { sentence: text('', ''), operations: [], guilty: builder.release('A', 738, 'redis.del', 1, 'A') };
+    const story = stepsOf(builder.verdict(900, { outcome: 'violated', expected: true, ...blame }));
     assert.deepEqual(story, [
-      'The connection from A to Redis breaks',
-      'A gives the lock back',
-      '* A’s DEL removes B’s lock',
+      'The connection from A to Redis drops',
+      'A releases the lock',
+      '* A’s DEL deletes B’s lock',
     ]);
   });
 
-  it('says of a run that held why it did', () => {
-    assert.deepEqual(told(wrongRelease('reference')).slice(3), [
-      'A finds that the lock is no longer its own',
-      'C gets the lock',
+  it('explains why a run passed', () => {
+    assert.deepEqual(stepsOf(wrongRelease('reference')).slice(3), [
+      'A finds that it no longer holds the lock',
+      'C acquires the lock',
     ]);
-    assert.deepEqual(told(crash()).slice(1), ['A is killed', 'A’s lease runs out', 'B gets the lock']);
-    assert.deepEqual(told(oneAtATime()), ['A gets the lock', 'B gets the lock', 'C gets the lock']);
+    assert.deepEqual(stepsOf(crash()).slice(1), ['A is killed', 'A’s lease expires', 'B acquires the lock']);
+    assert.deepEqual(stepsOf(oneAtATime()), ['A acquires the lock', 'B acquires the lock', 'C acquires the lock']);
   });
 
-  it('follows one order through the services, to the refusal that was ignored', () => {
-    assert.deepEqual(told(recorded('saga/naive/late-refusal')), [
-      'account-service does `charge` for order-2',
-      '* stock-service refuses `reserve` for order-2: sold out',
-      'coordinator answers “rejected” for order-2',
-      'Nobody asks account-service to take back `charge` for order-2',
+  it('follows one order through the services to the rejection that was not compensated', () => {
+    assert.deepEqual(stepsOf(recorded('saga/naive/late-refusal')), [
+      'account-service handles the `charge` request for order-2',
+      '* stock-service rejects the `reserve` request for order-2: sold out',
+      'coordinator returns “rejected” for order-2',
+      'account-service is never asked to undo the `charge` step for order-2',
     ]);
   });
 
-  it('tells that a late write went over another, or that it was refused', () => {
-    assert.equal(told(recorded('lease-pause/naive/frozen-writer')).at(-1), '* A writes over what B wrote');
-    assert.ok(told(recorded('lease-pause/reference/frozen-writer')).includes('The store refuses A’s write'));
+  it('shows whether a stale write overwrote newer data or was rejected', () => {
+    assert.equal(stepsOf(recorded('lease-pause/naive/frozen-writer')).at(-1), '* A overwrites B’s write');
+    assert.ok(stepsOf(recorded('lease-pause/reference/frozen-writer')).includes('The store rejects A’s write'));
   });
 
-  it('names the step that saved a run: who ignored what was old, gave up, or did not guess', () => {
-    const last = (name: string): string | undefined => told(recorded(name)).at(-1);
+  it('includes the step that prevented a violation, such as ignoring a stale request', () => {
+    const last = (name: string): string | undefined => stepsOf(recorded(name)).at(-1);
     assert.equal(
       last('request-order/reference/sent-again'),
-      'service-1 ignores `write` #1 for book: nothing is new in it',
+      'service-1 ignores the `write` #1 request for book as duplicate or stale',
     );
     assert.ok(
-      told(recorded('local-message-table/reference/poison')).includes(
-        'stock-service gives up on `inbox_trouble/ann,1`',
+      stepsOf(recorded('local-message-table/reference/poison')).includes(
+        'stock-service stops retrying `inbox_trouble/ann,1`',
       ),
     );
     const isolated = clientOf(partitionedServer('cap/reference/cut-leader'));
-    assert.ok(told(recorded('cap/reference/cut-leader')).includes(`${isolated} says that it does not know`));
+    assert.ok(
+      stepsOf(recorded('cap/reference/cut-leader')).includes(`${isolated} reports that the address is unknown`),
+    );
   });
 
-  it('has the step that its scene asks about', () => {
+  it('includes the step that the scene highlights', () => {
     for (const [name, step] of [
       ['zk-lock/naive/herd', '* 20 waiters watch the same node'],
       ['zk-lock/reference/herd', '20 waiters watch 20 different nodes'],
-      ['zk-sequential-lock/reference/middle-waiter', 'D is woken, looks at the queue again, and waits on'],
-      ['tcc/naive/refused', '* account-service does `cancel` for order-2'],
-      ['tcc/reference/refused', 'account-service does `cancel` for order-2'],
+      ['zk-sequential-lock/reference/middle-waiter', 'D wakes up, rechecks the queue and keeps waiting'],
+      ['tcc/naive/refused', '* account-service handles the `cancel` request for order-2'],
+      ['tcc/reference/refused', 'account-service handles the `cancel` request for order-2'],
       [
         'cap/reference/cut-follower',
-        `${partitionedServer('cap/reference/cut-follower')} reaches the other servers again`,
+        `${partitionedServer('cap/reference/cut-follower')} reconnects to the other servers`,
       ],
     ] as const) {
-      assert.ok(told(recorded(name)).includes(step), `${name}: ${told(recorded(name)).join(' · ')}`);
+      assert.ok(stepsOf(recorded(name)).includes(step), `${name}: ${stepsOf(recorded(name)).join(' · ')}`);
     }
   });
 
-  it('lets nobody write after its death', () => {
-    assert.equal(told(recorded('reliable-message/naive/dies-after-committing')).at(-1), 'order-service is killed');
+  it('never shows a process writing after it was killed', () => {
+    assert.equal(stepsOf(recorded('reliable-message/naive/dies-after-committing')).at(-1), 'order-service is killed');
   });
 
-  it('follows a half message through its copies, and a payment to the instance that lives', () => {
-    assert.equal(told(recorded('rocketmq/reference/slow-transaction')).at(-1), 'RocketMQ delivers order-1 again');
-    assert.equal(told(recorded('eureka/reference/self-preservation')).at(-1), 'payments-2 does `charge` for order-3');
+  it('follows a half message through its redeliveries, and a payment to the surviving instance', () => {
+    assert.equal(stepsOf(recorded('rocketmq/reference/slow-transaction')).at(-1), 'RocketMQ delivers order-1 again');
+    assert.equal(
+      stepsOf(recorded('eureka/reference/self-preservation')).at(-1),
+      'payments-2 handles the `charge` request for order-3',
+    );
   });
 
-  it('is not made of what is only done again and again to be measured', () => {
-    assert.deepEqual(told(recorded('request-order/lock/cost')), []);
-    assert.equal(told(recorded('request-order/reference/sent-again')).length, 3);
+  it('omits operations that are repeated only for measurement', () => {
+    assert.deepEqual(stepsOf(recorded('request-order/lock/cost')), []);
+    assert.equal(stepsOf(recorded('request-order/reference/sent-again')).length, 3);
   });
 
   const names = recordedNames();
 
-  it('is looked for in runs of every lab', () => {
+  it('is tested with recordings from every lab', () => {
     assert.equal(new Set(names.map((name) => name.split('/')[0])).size, labs.length);
   });
 
-  it('has two to five moments, in the order in which they happened, of which one at the most is to blame', () => {
-    const silent: string[] = [];
+  it('has two to five steps in chronological order, with at most one marked as the cause', () => {
+    const withoutSteps: string[] = [];
     for (const name of names) {
       const { header, events } = recorded(name);
       const model = new RunModel(header, events);
-      const moments = storyOf(model);
-      if (moments.length === 0) {
-        silent.push(name);
+      const steps = storyOf(model);
+      if (steps.length === 0) {
+        withoutSteps.push(name);
         continue;
       }
-      assert.ok(moments.length >= 2 && moments.length <= 5, `${name}: ${moments.length}`);
-      assert.ok(moments.filter(({ isCause }) => isCause).length <= 1, name);
-      for (const [i, { seen, time }] of moments.entries()) {
-        assert.ok(seen <= model.end && time >= (moments[i - 1]?.time ?? 0), `${name}: ${i}`);
-        assert.equal(stepAt(moments, seen), i, `${name}: the playhead tells each moment from the next`);
+      assert.ok(steps.length >= 2 && steps.length <= 5, `${name}: ${steps.length}`);
+      assert.ok(steps.filter(({ isCause }) => isCause).length <= 1, name);
+      for (const [i, { seen, time }] of steps.entries()) {
+        assert.ok(seen <= model.end && time >= (steps[i - 1]?.time ?? 0), `${name}: ${i}`);
+        assert.equal(stepAt(steps, seen), i, `${name}: each step must have its own playhead position`);
       }
     }
-    // Of a few nothing can be told that is more than their verdict.
-    assert.ok(silent.length < names.length / 20, silent.join('\n'));
+    // A few runs have no steps that would add anything to the verdict.
+    assert.ok(withoutSteps.length < names.length / 20, withoutSteps.join('\n'));
   });
 
-  it('is told in short clauses that name somebody, in both languages', () => {
+  it('uses short clauses that each name a participant, in both languages', () => {
     for (const name of names) {
       const history = recorded(name);
       const { processes, services } = history.header;
@@ -192,7 +197,7 @@ describe('the story of a run', () => {
         '等待者',
       ];
       for (const language of ['en', 'zh-cn'] as const) {
-        for (const clause of told(history, language)) {
+        for (const clause of stepsOf(history, language)) {
           assert.ok(clause.length < 110, `${name}: ${clause}`);
           assert.doesNotMatch(clause, /undefined|null|NaN|\[object|``|“”/, name);
           assert.ok(

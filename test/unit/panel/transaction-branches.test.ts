@@ -25,7 +25,7 @@ function at(model: RunModel, meanings: DataAnnotations, t: number): BranchesStat
   return moment;
 }
 
-/** 'order-1: confirming · orders confirmed · accounts confirmed × 2' */
+/** Formats each transaction, for example as 'order-1: confirming · orders confirmed · accounts confirmed × 2'. */
 function lines({ transactions }: BranchesState): string[] {
   return transactions.map(({ name, whole, branches }) => {
     const each = [...branches].map(
@@ -35,7 +35,7 @@ function lines({ transactions }: BranchesState): string[] {
   });
 }
 
-/** The same run, with a row that a server tells of once more at its end. */
+/** Returns a copy of the run with one more row state at the end. */
 function withRow(model: RunModel, service: string, key: string, row: object | null): RunModel {
   const value = row && JSON.stringify(row);
   const about = { service, key, value, owner: null, left: null, cause: row ? 'update' : 'delete' };
@@ -43,8 +43,8 @@ function withRow(model: RunModel, service: string, key: string, row: object | nu
   return new RunModel(model.header, [...model.events, event]);
 }
 
-describe('the transactions of a run', () => {
-  it('stand at each service as its rows say, and as a whole as the log of the coordinator says', () => {
+describe('the transaction branches view', () => {
+  it("reads branch states from each service's rows, and the overall state from the coordinator's log", () => {
     const decided = tcc.events.find(
       (event) => event.type === 'state' && event.key === 'tcc_log/order-1' && event.value?.includes('"confirm"'),
     );
@@ -53,14 +53,14 @@ describe('the transactions of a run', () => {
     ]);
   });
 
-  it('tell what was done twice, of a service that keeps no fence', () => {
+  it('shows a duplicate Confirm in a service without a fence table', () => {
     assert.deepEqual(lines(at(tcc, tccMeanings, tcc.end)), [
       'order-1: ended · accounts confirmed · inventory confirmed · orders confirmed',
       'order-2: ended · accounts confirmed × 2 · inventory confirmed · orders confirmed',
     ]);
   });
 
-  it('tell what is set aside, and what was taken out of nothing', () => {
+  it('shows reserved amounts, including a negative reservation', () => {
     const aside = tcc.events.find(
       (event) => event.type === 'state' && event.key === 'account/ann' && event.value?.includes('"reserved": 2500'),
     );
@@ -71,17 +71,17 @@ describe('the transactions of a run', () => {
     ]);
   });
 
-  it('have a column for each service with a database, also for one that knows nothing of them', () => {
+  it('has a column for every service with a database, even if the service has no branch yet', () => {
     const { services, hasWhole } = at(saga, sagaMeanings, 1000 * ms);
     assert.deepEqual([services, hasWhole], [['orders', 'inventory', 'accounts'], true]);
   });
 
-  it('are compensating where a step is done and the saga turns back', () => {
-    const turning = saga.events.find(
+  it('shows a completed step as compensating while the saga rolls back', () => {
+    const compensating = saga.events.find(
       (event) => event.type === 'state' && event.key.startsWith('saga/') && event.value?.includes('"compensating"'),
     );
-    assert.ok(turning);
-    const [, second] = lines(at(saga, sagaMeanings, turning.time));
+    assert.ok(compensating);
+    const [, second] = lines(at(saga, sagaMeanings, compensating.time));
     assert.match(second ?? '', /^order-3: compensating .*inventory compensating/);
     assert.deepEqual(lines(at(saga, sagaMeanings, saga.end)), [
       'order-1: done · accounts done · inventory done · orders done',
@@ -89,7 +89,7 @@ describe('the transactions of a run', () => {
     ]);
   });
 
-  it('have been so since the row began to say so, whatever else of it has changed', () => {
+  it("keeps a state's start time when other columns of its row change", () => {
     const [first] = at(tcc, tccMeanings, tcc.end).transactions;
     const row = { branch: 'order-1', state: 'confirmed', changed: '2026-11-26T19:06:31.000000+00:00' };
     const later = withRow(tcc, 'orders', 'tcc_fence/order-1', row);
@@ -97,13 +97,13 @@ describe('the transactions of a run', () => {
     assert.deepEqual(same?.branches.get('orders'), first?.branches.get('orders'));
   });
 
-  it('are no more where their row has gone', () => {
+  it('removes a branch when its row is deleted', () => {
     const gone = withRow(tcc, 'orders', 'tcc_fence/order-1', null);
     const [first] = at(gone, tccMeanings, gone.end).transactions;
     assert.equal(first?.branches.has('orders'), false);
   });
 
-  it('say nothing of rows that are none, and of words that mean nothing', () => {
+  it('ignores malformed rows and unrecognized states', () => {
     const odd = withRow(tcc, 'orders', 'tcc_fence/order-1', { branch: 'order-1', state: 'perhaps' });
     assert.equal(at(odd, tccMeanings, odd.end).transactions[0]?.branches.has('orders'), false);
     const event = { service: 'orders', key: 'tcc_fence/x', value: 'no row', owner: null, left: null, cause: 'seen' };
@@ -111,7 +111,7 @@ describe('the transactions of a run', () => {
     assert.equal(branchesAt(broken, tccMeanings, 2), undefined);
   });
 
-  it('are none of a lab that says nothing of its rows', () => {
+  it('is absent for a lab without data annotations', () => {
     assert.equal(branchesAt(tcc, undefined, tcc.end), undefined);
   });
 });

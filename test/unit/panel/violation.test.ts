@@ -8,13 +8,16 @@ import { wrongRelease } from '../../support/redis-lock-histories.ts';
 
 const [from, second] = [10, 1e9];
 
-/** What a violation of a second is called that these operations prove, each of another process and done before it. */
-function called(...names: readonly string[]): string {
-  return calledAfter({ to: from + second }, ...names);
+/**
+ * Returns the label for a one-second violation that involves the given operations. Each operation belongs to a
+ * different process and completes before the violation starts.
+ */
+function labelOf(...names: readonly string[]): string {
+  return labelWithEnds({ to: from + second }, ...names);
 }
 
-/** @param ends when the violation ended, and when the first operation did, ns */
-function calledAfter(ends: { readonly to: number; readonly first?: number }, ...names: readonly string[]): string {
+/** @param ends the end times of the violation and of the first operation, in nanoseconds */
+function labelWithEnds(ends: { readonly to: number; readonly first?: number }, ...names: readonly string[]): string {
   const { header } = wrongRelease('naive');
   const done = names.flatMap((operation, op): HistoryEvent[] => {
     const common = { index: 2 * op, op, operation, process: header.processes[op] ?? '', key: 'order' };
@@ -31,30 +34,30 @@ function calledAfter(ends: { readonly to: number; readonly first?: number }, ...
   return violationText(new RunModel(header, [...done, verdict]), stringsOf('en'));
 }
 
-describe('the stretch of a violation', () => {
-  it('is called after what two have done to a lock or to its store', () => {
-    assert.equal(called('acquire', 'acquire'), 'both hold · 1.00 s');
-    assert.equal(called('write', 'write'), `${stringsOf('en').store.stale} · 1.00 s`);
+describe('the label of a violation interval', () => {
+  it('is specific for two acquires or two writes', () => {
+    assert.equal(labelOf('acquire', 'acquire'), 'two holders · 1.00 s');
+    assert.equal(labelOf('write', 'write'), `${stringsOf('en').store.stale} · 1.00 s`);
   });
 
-  it('is only a violation where two have done something else', () => {
-    assert.equal(called('order', 'sell'), 'violation · 1.00 s');
-    assert.equal(called('acquire'), 'violation · 1.00 s');
+  it('is generic for other operations', () => {
+    assert.equal(labelOf('order', 'sell'), 'violation · 1.00 s');
+    assert.equal(labelOf('acquire'), 'violation · 1.00 s');
   });
 
-  it('is no lock that both hold where one of them still waited for it', () => {
+  it('does not report two holders when one client was still waiting', () => {
     const to = from + second;
-    assert.equal(calledAfter({ to, first: to + 1 }, 'acquire', 'acquire'), 'violation · 1.00 s');
+    assert.equal(labelWithEnds({ to, first: to + 1 }, 'acquire', 'acquire'), 'violation · 1.00 s');
   });
 
-  it('is called by the name of what was found, in both languages', () => {
+  it('is derived from the verdict name, in both languages', () => {
     const { header, events } = recorded('saga/naive/late-refusal');
     const model = new RunModel(header, events);
-    assert.match(violationText(model, stringsOf('en')), /^half done · /);
+    assert.match(violationText(model, stringsOf('en')), /^partially applied · /);
     assert.match(violationText(model, stringsOf('zh-cn')), /^只做了一半 · /);
   });
 
-  it('has no length where it is a moment', () => {
-    assert.equal(calledAfter({ to: from }, 'order', 'sell'), 'violation');
+  it('omits the duration of an instantaneous violation', () => {
+    assert.equal(labelWithEnds({ to: from }, 'order', 'sell'), 'violation');
   });
 });

@@ -10,10 +10,10 @@ import { herd } from '../../support/thundering-herd-history.ts';
 const ms = 1e6;
 const fixture = 'test/fixtures/zk-sequential-lock-middle-waiter-naive.jsonl';
 
-/** A run of the naive client: C, who waits between B and D, is killed, and its session ends. */
+/** Loads a run of the naive client in which C is killed while waiting between B and D, and its session expires. */
 function middleWaiter(): { readonly model: RunModel; readonly killed: number; readonly gone: number } {
   const { header, events } = parseHistory(readFileSync(fixture)).history;
-  const at = (fits: (event: (typeof events)[number]) => boolean): number => events.find(fits)?.time ?? Number.NaN;
+  const at = (matches: (event: (typeof events)[number]) => boolean): number => events.find(matches)?.time ?? Number.NaN;
   return {
     model: new RunModel(header, events),
     killed: at((event) => event.type === 'fault'),
@@ -23,30 +23,30 @@ function middleWaiter(): { readonly model: RunModel; readonly killed: number; re
 
 function queueAt(model: RunModel, t: number): QueueState {
   const [queue, ...others] = queuesAt(model, t);
-  assert.ok(queue && others.length === 0, 'there is one queue');
+  assert.ok(queue && others.length === 0, 'expected exactly one queue');
   return queue;
 }
 
-/** 'B>A': who watches whose node. */
+/** Formats the watches. 'B>A' means that B watches A's node. */
 function arrows({ nodes, watches }: QueueState): string[] {
   return watches
     .map(({ process, path }) => `${process}>${nodes.find((node) => node.path === path)?.owner ?? '-'}`)
     .toSorted();
 }
 
-describe('the queue in the panel', () => {
-  it('has the znodes in their order, and who watches the one before', () => {
+describe('the znode queue view', () => {
+  it('shows the znodes in order, with each waiter watching its predecessor', () => {
     const { model, killed } = middleWaiter();
     const queue = queueAt(model, killed - 1);
     assert.deepEqual(
       queue.nodes.map(({ owner }) => owner),
       ['A', 'B', 'C', 'D'],
     );
-    // D has just come, and looks round first.
+    // D has just joined the queue and has not set its watch yet.
     assert.deepEqual(arrows(queue), ['B>A', 'C>B']);
   });
 
-  it('tells who is woken by an end, and leaves out who is dead', () => {
+  it("shows which client a deletion wakes, and omits a killed client's watch", () => {
     const { model, killed, gone } = middleWaiter();
     assert.deepEqual(arrows(queueAt(model, killed + 100 * ms)), ['B>A', 'D>C']);
     const queue = queueAt(model, gone + 20 * ms);
@@ -57,7 +57,7 @@ describe('the queue in the panel', () => {
     assert.deepEqual([...queue.woken], ['D']);
   });
 
-  it('tells whose session is silent, for how long it lasts, and that it has ended', () => {
+  it('shows an unresponsive session, its timeout and its expiration', () => {
     const { model, killed, gone } = middleWaiter();
     assert.deepEqual(sessionsAt(model, 'zookeeper', killed - 1), []);
     const [silent] = sessionsAt(model, 'zookeeper', killed + 200 * ms);
@@ -66,7 +66,7 @@ describe('the queue in the panel', () => {
     assert.deepEqual([ended?.process, ended?.ended], ['C', true]);
   });
 
-  it('shows the herd: twenty watch one node, and one end wakes them all', () => {
+  it('shows a thundering herd, in which one deletion wakes twenty watchers', () => {
     const { header, events } = herd();
     const model = new RunModel(header, events);
     const before = queueAt(model, 200 * ms);
@@ -79,7 +79,7 @@ describe('the queue in the panel', () => {
     assert.equal(queueAt(model, 400 * ms).watches.length, 19);
   });
 
-  it('makes one key of a queue, whose spans are its holders, and names the delete that ended a turn', () => {
+  it('represents the queue as one key with a span per holder, and names the delete that ended each span', () => {
     const { model } = middleWaiter();
     const keys = model.service('zookeeper')?.keys ?? [];
     assert.deepEqual(
@@ -92,9 +92,9 @@ describe('the queue in the panel', () => {
     );
   });
 
-  it('ends the right of a holder with its session, whatever the holder believes', () => {
+  it("ends a holder's lease when its session expires, even if the holder does not notice", () => {
     const { header, events } = herd();
-    // A neither releases nor hears of it: its node goes with its session.
+    // A's node is deleted when its session expires. A is not notified and never releases the lock.
     const expired = events
       .filter((event) => !('operation' in event && event.operation === 'release'))
       .map((event) => (event.type === 'state' && event.value === null ? { ...event, cause: 'closeSession' } : event));
@@ -104,7 +104,7 @@ describe('the queue in the panel', () => {
     assert.deepEqual([kept?.leaseEnd, kept?.sessionEnded], [undefined, false]);
   });
 
-  it('is not there for a lab without znodes', () => {
+  it('is absent for a lab without znodes', () => {
     const { header, events } = wrongRelease('naive');
     assert.deepEqual(queuesAt(new RunModel(header, events), 1000 * ms), []);
   });

@@ -122,7 +122,7 @@ describe('architecture', () => {
     assertNone(findFiles('src/**/{answers,recorded,*.test.ts}'));
   });
 
-  it('spells the published names of fault cases in one file', () => {
+  it('defines the published fault case names in only one file', () => {
     // Single words such as 'outage' have other uses.
     const names = publishedCaseNames.filter((name) => name.includes('-') && !faultKinds.some((kind) => kind === name));
     const pattern = new RegExp(`'(${names.join('|')})'`);
@@ -147,7 +147,7 @@ describe('architecture', () => {
     forbidImports(({ target, eager }) => eager && target.startsWith('testcontainers'));
   });
 
-  it('registers the controls of the toolkit in one module', () => {
+  it("registers the toolkit's controls in one module", () => {
     const users = imports.filter(({ target }) => target.startsWith('@vscode/webview-ui-toolkit'));
     assert.deepEqual([...new Set(users.map(({ file }) => file))], ['webview/toolkit.ts']);
   });

@@ -20,6 +20,6 @@ describe('formatDuration', () => {
     [185_000_000_000, '3 min 05 s'],
     [-1_370_000_000, '-1.37 s'],
   ];
-  for (const [ns, written] of cases)
-    it(`writes ${ns} ns as ${written}`, () => assert.equal(formatDuration(ns), written));
+  for (const [ns, expected] of cases)
+    it(`formats ${ns} ns as ${expected}`, () => assert.equal(formatDuration(ns), expected));
 });

@@ -1,4 +1,7 @@
-/** Both guides of a lab: made alike, and drawn as they are meant. What a scene needs is checked by `describeLab`. */
+/**
+ * Checks that each lab's two guides have the same structure and render correctly. `describeLab` validates the scene
+ * sections.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,8 +11,9 @@ import { labsFolder } from '../../src/platform/package-paths.ts';
 const [punctuation, space] = [/[\p{P}\p{S}]/u, /\s/];
 
 /**
- * Places where `**` stays two asterisks on the page: Markdown wants it beside a letter, or a space or a mark on its other side
- * (CommonMark 0.31, 6.2). In Chinese there is no space, so `**好。**再` is not bold.
+ * Finds each `**` that would render as literal asterisks. A delimiter needs a letter on its inner side, or else
+ * punctuation there and a space or punctuation on its outer side (CommonMark 0.31, section 6.2). Chinese has no spaces,
+ * so `**好。**再` is not bold.
  */
 function plainAsterisks(markdown: string): string[] {
   const text = markdown.replace(/```.*?```/gs, '').replace(/`[^`\n]*`/g, (code) => '`'.padEnd(code.length, 'x'));
@@ -24,14 +28,14 @@ function plainAsterisks(markdown: string): string[] {
   );
 }
 
-/** Code blocks without their comments. */
+/** Returns the code blocks without their comments. */
 const code = (markdown: string): string[] =>
   (markdown.match(/```\w+\n.*?```/gs) ?? []).map((block) => block.replace(/(?:\/\/|--) .*/g, '').replace(/ +$/gm, ''));
 
 const ids = (markdown: string): string[] => markdown.replace(/ look=[^}]+/g, '').match(/^#+ |\{[^}]+\}$/gm) ?? [];
 
-describe('the guides', () => {
-  it('would be caught with asterisks on the page', () => {
+describe('lab guides', () => {
+  it('detects bold markers that would render as asterisks', () => {
     assert.deepEqual(plainAsterisks('很**好。**再见。'), ['很**好。**再见。']);
     assert.deepEqual(plainAsterisks('很**好**。再见，**“好”**。Very **good.** Bye.'), []);
   });
@@ -41,13 +45,13 @@ describe('the guides', () => {
       readFileSync(join(labsFolder, id, name), 'utf8'),
     );
 
-    it(`of ${id} have the same headings and the same code`, () => {
+    it(`${id}: both languages have the same headings and code`, () => {
       assert.ok(ids(english).length > 10);
       assert.deepEqual(ids(chinese), ids(english));
       assert.deepEqual(code(chinese), code(english));
     });
 
-    it(`of ${id} have no asterisk on the page`, () => {
+    it(`${id}: no bold marker renders as asterisks`, () => {
       assert.deepEqual([...plainAsterisks(english), ...plainAsterisks(chinese)], []);
     });
   }

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { guideFile, parseGuide } from '../../src/course/guides/parse-guide.ts';
 import { lessons } from '../../src/protocol/inspector/warning-lessons.ts';
 
-describe('the lessons of Inspector warnings', () => {
+describe('lessons linked from Inspector warnings', () => {
   it('name scenes and headings that exist in both guides', async () => {
     for (const [warning, { lab, scene, heading }] of Object.entries(lessons)) {
       for (const language of ['en', 'zh-cn'] as const) {

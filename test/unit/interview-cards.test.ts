@@ -1,11 +1,11 @@
-/** The interview cards of the labs, and the page that they make. */
+/** Tests the labs' interview cards and the page that is generated from them. */
 import assert from 'node:assert/strict';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
 import type { LabInfo } from '../../src/protocol/catalogue.ts';
 import { questionsPage } from '../../src/protocol/interview-questions.ts';
 
-describe('the interview cards', () => {
+describe('interview cards', () => {
   let catalogue: readonly LabInfo[];
 
   before(async () => {
@@ -13,26 +13,26 @@ describe('the interview cards', () => {
   });
 
   for (const { id } of labs) {
-    it(`of ${id} has three questions that follow, each with a scene that a client of that lab plays`, () => {
+    it(`${id}: has three follow-up questions, each linked to an existing scene and client`, () => {
       const next = catalogue.find((lab) => lab.id === id)?.card?.next ?? [];
       assert.equal(next.length, 3);
       for (const { lab, scene, client } of next) {
-        const played = labs.find((one) => one.id === lab)?.scenes.find((one) => one.id === scene);
-        assert.ok(played, `${lab} has no scene ${scene}`);
-        assert.ok(client in played.expect, `${lab} says nothing of ${client} in ${scene}`);
+        const linked = labs.find((one) => one.id === lab)?.scenes.find((one) => one.id === scene);
+        assert.ok(linked, `${lab} has no scene ${scene}`);
+        assert.ok(client in linked.expect, `${lab} has no expected outcome for ${client} in ${scene}`);
       }
       assert.equal(new Set(next.map((one) => `${one.lab}/${one.scene}/${one.client}`)).size, 3);
     });
 
-    it(`of ${id} is answered in about half a minute`, () => {
+    it(`${id}: has an answer that takes about half a minute to say`, () => {
       const { en = '', 'zh-cn': zh = '' } = catalogue.find((lab) => lab.id === id)?.card?.answer ?? {};
-      const said = { words: en.split(/\s+/).length, characters: zh.length };
-      assert.ok(said.words > 40 && said.words <= 90, `${said.words} words`);
-      assert.ok(said.characters > 80 && said.characters <= 160, `${said.characters} characters`);
+      const size = { words: en.split(/\s+/).length, characters: zh.length };
+      assert.ok(size.words > 40 && size.words <= 90, `${size.words} words`);
+      assert.ok(size.characters > 80 && size.characters <= 160, `${size.characters} characters`);
     });
   }
 
-  it('are one page that has them all, with the scenes by their titles', () => {
+  it('all appear on one page, which refers to scenes by title', () => {
     for (const language of ['en', 'zh-cn'] as const) {
       const page = questionsPage(catalogue, language);
       for (const { card, title } of catalogue) {
@@ -46,7 +46,7 @@ describe('the interview cards', () => {
     assert.match(failover ?? '', /\*Redis 主从切换 · 确认过，还是丢了 · 加 WAIT\*$/);
   });
 
-  it('leave out a lab that has none', () => {
+  it('are optional, and the page omits a lab without a card', () => {
     const [first, second] = catalogue;
     assert.ok(first?.card && second?.card);
     const { card, ...without } = first;

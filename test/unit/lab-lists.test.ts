@@ -9,14 +9,14 @@ import { redisLockInfo } from '../support/panel-views.ts';
 
 const another: LabInfo = { ...redisLockInfo, id: 'fair', title: text('Read-write lock in a queue', '排队的读写锁') };
 
-describe('the lists of labs', () => {
+describe('generated lab lists', () => {
   let catalogue: readonly LabInfo[];
 
   before(async () => {
     catalogue = await catalogueOf(labs);
   });
 
-  for (const [file, said] of Object.entries({
+  for (const [file, content] of Object.entries({
     'package.json': '"command": "distributedLab.start.fair",\n        "title": "%command.start.fair%"',
     'package.nls.json': '"command.start.fair": "Start Read-Write Lock in a Queue"',
     'package.nls.zh-cn.json': '"command.start.fair": "开始实验：排队的读写锁"',
@@ -25,11 +25,11 @@ describe('the lists of labs', () => {
     'docs/labs.md': '| [Read-write lock in a queue](../src/labs/fair/guide.md) |',
     'docs/labs.zh-cn.md': '| [排队的读写锁](../src/labs/fair/guide.zh-cn.md) |',
   })) {
-    it(`in ${file} take in a new lab, and keep nothing of one that is gone`, () => {
-      const list = listings[file] ?? assert.fail('It is not written.');
+    it(`${file}: adds a new lab and leaves no trace of a removed lab`, () => {
+      const list = listings[file] ?? assert.fail('no generator is registered for this file');
       const before = list(readFileSync(file, 'utf8'), catalogue);
       const more = list(before, [...catalogue, another]);
-      assert.ok(more.includes(said));
+      assert.ok(more.includes(content));
       assert.equal(list(more, catalogue), before);
     });
   }
@@ -38,10 +38,10 @@ describe('the lists of labs', () => {
     ['docs/labs.md', 'en'],
     ['docs/labs.zh-cn.md', 'zh-cn'],
   ] as const) {
-    it(`are followed by what is often said, with scenes that there are, in ${file}`, () => {
-      const [, said = ''] = readFileSync(file, 'utf8').split('<!-- end of labs -->');
-      const rows = [...said.matchAll(/\| \[([^\]]+)\]\(\.\.\/([^)]+)\) · ([^|]+) \|\n/g)];
-      assert.equal(rows.length, said.match(/^\| /gm)?.length ? (said.match(/^\| /gm)?.length ?? 0) - 2 : 0);
+    it(`${file}: the table after the list refers only to existing labs and scenes`, () => {
+      const [, content = ''] = readFileSync(file, 'utf8').split('<!-- end of labs -->');
+      const rows = [...content.matchAll(/\| \[([^\]]+)\]\(\.\.\/([^)]+)\) · ([^|]+) \|\n/g)];
+      assert.equal(rows.length, content.match(/^\| /gm)?.length ? (content.match(/^\| /gm)?.length ?? 0) - 2 : 0);
       for (const [row, title, path, scene] of rows) {
         const lab = catalogue.find((one) => guideOf(one, language) === path);
         assert.equal(title, lab?.title[language], row);

@@ -2,18 +2,18 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { labs } from '../../src/labs/index.ts';
 
-describe('the labs', () => {
+describe('lab tracks', () => {
   for (const track of new Set(labs.map((lab) => lab.track))) {
-    it(`of ${track} are played on real servers`, () => {
+    it(`${track}: has a test file that runs its labs on real servers`, () => {
       assert.ok(existsSync(`test/labs/${track}.test.ts`), `there is no test/labs/${track}.test.ts`);
     });
   }
 });
 
-describe('what a lab says its rows mean', () => {
+describe('lab data annotations', () => {
   for (const { id, meanings, services } of labs) {
     if (!meanings) continue;
-    it(`${id}: is of tables and columns that its databases have`, () => {
+    it(`${id}: refer only to existing tables and columns`, () => {
       const schema = services.map(({ content = '' }) => content).join('\n');
       const columns = (table: string): string => {
         const created = new RegExp(`CREATE TABLE (?:IF NOT EXISTS )?${table} \\(([^;]*)`).exec(schema)?.[1] ?? '';

@@ -9,7 +9,7 @@ describe('libraries', () => {
     for (const library of libraries) assert.match(versionOf(library), /^\d+\.\d+\.\d+$/, library.id);
   });
 
-  it('are told of by dlab', () => {
+  it('are listed in the dlab help', () => {
     for (const { id, labs } of libraries) {
       for (const language of ['en', 'zh-cn'] as const) {
         const unwrapped = helpLines('run', language)

@@ -1,4 +1,4 @@
-/** The judges, on real runs that were recorded: of every scene, with every client and every kept answer. */
+/** Runs the checkers on recordings of real runs, which cover every scene, client and recorded sample solution. */
 
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
@@ -13,56 +13,60 @@ import { codesOf, isAsClaimed, type Run, recordingsOf, runsOf } from '../support
 for (const lab of labs) {
   describe(`recorded runs of ${lab.id}`, () => {
     let runs: readonly Run[] = [];
-    const anew = `npm run record -- ${lab.id}`;
+    const recordCommand = `npm run record -- ${lab.id}`;
 
     before(() => {
       runs = codesOf(lab).flatMap((code) => runsOf(lab, code));
     });
 
-    it('are all there, of the lab and the answers as they are now', () => {
-      assert.deepEqual(runs.filter(({ isCurrent }) => !isCurrent).map(nameOf), [], `To record these anew: ${anew}`);
+    it('are complete and up to date with the lab and its sample solutions', () => {
+      assert.deepEqual(
+        runs.filter(({ isCurrent }) => !isCurrent).map(nameOf),
+        [],
+        `To record these runs again: ${recordCommand}`,
+      );
       const files = globSync(join(recordingsOf(lab), '**', '*.br')).sort();
-      assert.deepEqual(files, runs.map(({ file }) => file).sort(), `To remove what is no more: ${anew}`);
+      assert.deepEqual(files, runs.map(({ file }) => file).sort(), `To remove obsolete recordings: ${recordCommand}`);
     });
 
-    it('leave answers to the search that are changes of the solution as it is now', () => {
+    it('are supplemented by distinct fault search samples that apply to the current solution', () => {
       const sources = searchedAnswersOf(lab).map(({ file }) => sourceOf(lab, file));
       assert.ok(sources.length > 0);
       assert.equal(new Set(sources).size, sources.length);
     });
 
-    it('come to what is said of the code', () => {
+    it('have the expected outcomes', () => {
       const others = runs.filter((run) => !isAsClaimed(run, run.judgement?.outcome));
       assert.deepEqual(others.map(headOf), []);
       const wrong = codesOf(lab).filter(({ kind }) => kind === 'wrong');
-      const unseen = wrong.filter(
+      const undetected = wrong.filter(
         ({ id }) => runs.findLast(({ code }) => code.id === id)?.judgement?.outcome === 'holds',
       );
       assert.deepEqual(
-        unseen.map(({ id }) => id),
+        undetected.map(({ id }) => id),
         [],
-        'no scene calls these wrong',
+        'these incorrect sample solutions pass every scene',
       );
     });
 
-    it('are told in the words of verdicts.txt', () => {
+    it('produce the messages in verdicts.txt', () => {
       const file = join(recordingsOf(lab), 'verdicts.txt');
-      const text = wordsIn(lab, runs);
+      const text = formatVerdicts(lab, runs);
       keepGolden(file, text);
       sameAsGolden(file, text, golden(file));
     });
   });
 }
 
-/** Scene by scene, and what is said alike of several runs once: so a word that changes makes few lines in a diff. */
-function wordsIn({ scenes }: Lab, runs: readonly Run[]): string {
+/** Formats the verdicts by scene. Runs with identical messages are grouped, so that rewording produces a small diff. */
+function formatVerdicts({ scenes }: Lab, runs: readonly Run[]): string {
   return scenes
     .flatMap((scene) => {
-      const alike = Map.groupBy(
+      const byMessage = Map.groupBy(
         runs.filter((run) => run.scene === scene),
         ({ judgement }) => (judgement ? wordsOf(judgement) : ''),
       );
-      return [...alike].map(([words, some]) => `${some.map(headOf).join('')}${words}`);
+      return [...byMessage].map(([messages, some]) => `${some.map(headOf).join('')}${messages}`);
     })
     .join('\n');
 }
@@ -71,7 +75,7 @@ function nameOf({ scene, code }: Run): string {
   return `${scene.id} · ${code.id}`;
 }
 
-/** 'wrong-release · naive · violated · held-by-two · redis-lock/naive.ts:17' */
+/** Formats a run's heading, such as 'wrong-release · naive · violated · held-by-two · redis-lock/naive.ts:17'. */
 function headOf(run: Run): string {
   const { outcome, name, line, ...more }: Partial<Verdict> = run.judgement ?? {};
   const where = line && `${line.file}:${line.line}`;

@@ -1,10 +1,10 @@
-/** One thing has one name: in the palette, the tree, the panel, the guides, the README and what the terminal says. */
+/** Checks that terms are consistent across the Command Palette, tree view, panel, guides, README and CLI output. */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { labs } from '../../src/labs/index.ts';
 
-/** What we say, and what it is not called. */
-const names: readonly (readonly [ours: string, others: RegExp])[] = [
+/** Each preferred term, with a pattern for the alternatives to avoid. */
+const names: readonly (readonly [preferred: string, avoided: RegExp])[] = [
   ['开始实验', /启动实验/],
   ['环境诊断', /环境检查|检查本机/],
   ['没守住', /被?打破了?/],
@@ -21,8 +21,8 @@ const names: readonly (readonly [ours: string, others: RegExp])[] = [
 const json = (file: string): Record<string, string> => JSON.parse(readFileSync(file, 'utf8')) as Record<string, string>;
 const titles = { en: json('package.nls.json'), 'zh-cn': json('package.nls.zh-cn.json') };
 
-/** Whatever a person reads, but for the verdicts: their sentences are held by each lab's `verdicts.txt`. */
-const read = globSync([
+/** Files with user-facing text. Verdicts are covered by each lab's `verdicts.txt` instead. */
+const files = globSync([
   'README*.md',
   'docs/labs*.md',
   '{sample,media/walkthrough}/*.md',
@@ -36,28 +36,28 @@ const read = globSync([
   'webview/strings/*.ts',
 ]);
 
-describe('our words', () => {
-  it('are looked for in what is there', () => {
-    assert.ok(read.length > 150, `${read.length} files`);
+describe('user-facing text', () => {
+  it('is collected from more than 150 files', () => {
+    assert.ok(files.length > 150, `${files.length} files`);
   });
 
-  for (const [ours, others] of names) {
-    it(`are ${ours}, and no others`, () => {
-      const lines = read.flatMap((file) =>
+  for (const [preferred, avoided] of names) {
+    it(`uses ${preferred} consistently`, () => {
+      const lines = files.flatMap((file) =>
         readFileSync(file, 'utf8')
           .split('\n')
-          .filter((line) => /\p{Script=Han}/u.test(line) && others.test(line))
+          .filter((line) => /\p{Script=Han}/u.test(line) && avoided.test(line))
           .map((line) => `${file}: ${line.trim().slice(0, 80)}`),
       );
       assert.deepEqual(lines, []);
     });
   }
 
-  it('for a command are those of the palette, wherever it is named', () => {
+  it('refers to commands by their Command Palette titles', () => {
     const known = new Set(
       Object.values(titles).flatMap((all) => Object.values<string>(all).map((title) => title.trim())),
     );
-    const pages = read.filter((file) => !file.startsWith('l10n'));
+    const pages = files.filter((file) => !file.startsWith('l10n'));
     const named = pages.flatMap((file) =>
       [...readFileSync(file, 'utf8').matchAll(/(?:["“`]|\*\*)Distributed Lab[:：] ?([^"”`*]+)/g)].map(
         (match) => match[1],
@@ -70,9 +70,9 @@ describe('our words', () => {
     );
   });
 
-  it('for a lab are its title in the guides, and not the name of its folder', () => {
+  it('refers to labs by title instead of folder name in the guides', () => {
     const folders = new RegExp(`\`(${labs.map(({ id }) => id).join('|')})\``, 'g');
-    const guides = read.filter((file) => /guide(\.zh-cn)?\.md$/.test(file));
+    const guides = files.filter((file) => /guide(\.zh-cn)?\.md$/.test(file));
     assert.equal(guides.length, 2 * labs.length);
     assert.deepEqual(
       guides.flatMap((file) => [...readFileSync(file, 'utf8').matchAll(folders)].map(([name]) => `${file}: ${name}`)),

@@ -11,7 +11,7 @@ import { scratchFolder } from '../../support/scratch-folder.ts';
 import { encodedVariants } from '../../support/text-encodings.ts';
 import { anyHistory } from './random-histories.ts';
 
-describe('histories and pages as people save them', function () {
+describe('history format detection', function () {
   this.timeout(60_000);
   const { write } = scratchFolder();
   const run = recorded('redis-lock/naive/crash');
@@ -25,7 +25,7 @@ describe('histories and pages as people save them', function () {
     page = `<!DOCTYPE html>\n<script type="application/json" id="run">${shared}</script>\n${historyElement(run)}\n`;
   });
 
-  it('recognizes both under any name', async () => {
+  it('recognizes histories and exported pages under any file name', async () => {
     for (const name of ['run.htm', 'run.HTML', 'run.html', 'run.html.txt', 'run.jsonl', 'run']) {
       for (const content of [page, lines]) {
         const file = await write(name, content);
@@ -38,7 +38,7 @@ describe('histories and pages as people save them', function () {
 
   it('reads a page after an editor, a browser or a formatter has saved it', async () => {
     const rewritten = {
-      'CR line ends': page.replaceAll('\n', '\r'),
+      'CR line endings': page.replaceAll('\n', '\r'),
       indented: page.replaceAll('\n', '\n    '),
       'with a comment': `\n<!-- saved from url=(0014)about:internet -->\n${page}`,
       minified: page
@@ -52,18 +52,18 @@ describe('histories and pages as people save them', function () {
     }
   });
 
-  it('reads a history with any Unicode encoding and line end', async () => {
+  it('reads a history with any Unicode encoding and line ending', async () => {
     for (const [how, content] of [...encodedVariants(lines), ['CR', lines.replaceAll('\n', '\r')] as const]) {
       assert.deepEqual(await readHistory(await write('run.jsonl', content)), expected, how);
     }
   });
 
-  it("reports an incomplete download, and damage at the page's own line", async () => {
+  it('reports an incomplete download, and locates corruption by its line in the page', async () => {
     assert.equal((await readHistory(await write('cut.html', page.slice(0, -30)))).truncated, true);
     await assert.rejects(readHistory(await write('bad.html', page.replace('"index":0', '"index":x'))), { line: 5 });
   });
 
-  it('names the cause for forms that it cannot read', async () => {
+  it('explains why an unsupported format cannot be read', async () => {
     const forms: [string | Buffer, RegExp][] = [
       [gzipSync(lines), /compressed/],
       [JSON.stringify(run.header, null, 2), /one JSON object per line/],

@@ -1,4 +1,4 @@
-/** Writes history for ever, as fast as it can, to the file it is given; made to be killed. */
+/** Writes events to the given file as fast as possible, until it is killed or reaches the optional event limit. */
 import { HistoryWriter } from '../../../src/history/write.ts';
 import type { RunHeader } from '../../../src/protocol/history.ts';
 
@@ -15,11 +15,11 @@ const header: RunHeader = {
   services: [],
 };
 
-const [path = '', most = 'Infinity'] = process.argv.slice(2);
+const [path = '', limit = 'Infinity'] = process.argv.slice(2);
 const writer = await HistoryWriter.create(path, header);
-for (let index = 0; index < Number(most); index++) {
+for (let index = 0; index < Number(limit); index++) {
   writer.append({ type: 'log', index, time: index, of: 'A', text: '锁'.repeat(20) });
-  // Says how far it has come, and lets the writer write.
+  // Report progress, and yield to the event loop so that the writer can flush.
   if (index % 1_000 === 0)
     await new Promise<void>((done) => void process.stdout.write(`${index}\n`, () => setImmediate(done)));
 }

@@ -19,7 +19,7 @@ const document = await readFile(resolve(import.meta.dirname, '../../../docs/hist
 describe('docs/history.md', () => {
   const [, example = ''] = /```jsonl\n(.*?)```/s.exec(document) ?? [];
 
-  it('shows a history that can be read, with the verdict that it says', () => {
+  it('has an example history that parses and produces the verdict it shows', () => {
     const { history, truncated } = parseHistory(example, 'docs/history.md');
     assert.equal(truncated, false);
     const last = history.events.at(-1);
@@ -32,7 +32,7 @@ describe('docs/history.md', () => {
 
   const schemas = { runHeader, invoke, completion, fault, serverState, life, logLine, verdict };
   for (const [name, schema] of Object.entries(schemas)) {
-    it(`names every field of ${name}`, () => {
+    it(`documents every field of ${name}`, () => {
       for (const field of Object.keys(schema.entries)) assert.ok(document.includes(`\`${field}\``), field);
     });
   }

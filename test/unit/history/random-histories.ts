@@ -1,4 +1,4 @@
-/** Histories of any content that the format allows. */
+/** Generates arbitrary histories that are valid in the file format. */
 import fc from 'fast-check';
 import type { History, HistoryEvent, RunHeader, Unrecorded } from '../../../src/protocol/history.ts';
 
@@ -6,7 +6,7 @@ const name = fc.string({ unit: 'binary', maxLength: 8 });
 const natural = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 const bilingual = fc.record({ en: name, 'zh-cn': name });
 const line = fc.record({ file: name, line: fc.integer({ min: 1, max: 9999 }) });
-/** As it comes out of JSON: -0 does not. */
+/** A value that survives a JSON round trip, which excludes -0. */
 const json = fc.json({ maxDepth: 3 }).map((text): unknown => JSON.parse(text));
 
 const header: fc.Arbitrary<RunHeader> = fc.record({
@@ -108,7 +108,7 @@ const completed = fc.record(
   { requiredKeys: ['type'] },
 );
 
-/** Something that happens: an operation begins, the oldest or the newest open one ends, anything else. */
+/** A pause followed by an invocation, the completion of the oldest or newest pending operation, or another event. */
 const step = fc.tuple(
   fc.nat({ max: 3 }),
   fc.oneof(
@@ -120,7 +120,7 @@ const step = fc.tuple(
 
 export const anyHistory: fc.Arbitrary<History> = fc
   .tuple(header, fc.array(step, { maxLength: 12 }))
-  // Cloned, for plain prototypes: that is what comes out of a file.
+  // Cloning gives the objects plain prototypes, like objects parsed from a file.
   .map(([first, steps]) => structuredClone({ header: first, events: run(steps) }));
 
 function run(steps: readonly (typeof step extends fc.Arbitrary<infer S> ? S : never)[]): HistoryEvent[] {
@@ -149,7 +149,7 @@ function run(steps: readonly (typeof step extends fc.Arbitrary<infer S> ? S : ne
   return events;
 }
 
-/** The file of a history. */
+/** Serializes a history as JSON Lines. */
 export function fileOf({ header: first, events }: History): string {
   return [first, ...events].map((value) => `${JSON.stringify(value)}\n`).join('');
 }

@@ -39,7 +39,7 @@ describe('stored histories', function () {
     assert.equal(status, 0);
   });
 
-  it('report the cap in the result of the run, with the outcome unchanged', async () => {
+  it("report the cap in the run's result without changing the outcome", async () => {
     const ignore = (): void => {};
     const options = { historyFolder: () => path(''), log: ignore, services: new ServerSet({ log: ignore }) };
     const verdict = run.events.find((event) => event.type === 'verdict') ?? assert.fail('no verdict');
@@ -53,12 +53,12 @@ describe('stored histories', function () {
     assert.match(kept.verdict.cause?.en ?? '', /timeline is unreliable after 0/);
   });
 
-  it('are refused for too many lines before any line is parsed', async () => {
+  it('are rejected before parsing if they have too many lines', async () => {
     const file = await write('long.jsonl', '{}\n'.repeat(maxHistoryLines + 1));
     await assert.rejects(readHistory(file), { code: 'file-too-large', message: /2,000,000 lines/ });
   });
 
-  it('never contain a value that the reader would refuse', async () => {
+  it('never contain a value that the reader would reject', async () => {
     const value: unknown = JSON.parse(`${'['.repeat(1000)}${']'.repeat(1000)}`);
     const file = await storeAfter([{ type: 'invoke', time: 0, process: 'A', operation: 'work', op: 99, value }]);
     const { events } = (await readHistory(file)).history;

@@ -21,7 +21,7 @@ describe('writing a history', function () {
   });
   afterEach(() => rm(folder, { recursive: true }));
 
-  it('writes what can be read again', async () => {
+  it('writes histories that read back unchanged', async () => {
     let files = 0;
     await fc.assert(
       fc.asyncProperty(anyHistory, async (history) => {
@@ -38,7 +38,7 @@ describe('writing a history', function () {
     );
   });
 
-  it('keeps order and loses nothing when events come faster than the disk takes them', async () => {
+  it('keeps every event in order when events arrive faster than the disk can write them', async () => {
     const [history] = fc.sample(anyHistory, { numRuns: 1, seed: 6 });
     assert.ok(history);
     const events = Array.from({ length: 12_000 }, (_, index) => ({
@@ -53,7 +53,7 @@ describe('writing a history', function () {
     for (const [i, event] of events.entries()) {
       writer.append(event);
       if (i === 11_000) {
-        // 12 MB came in one turn, more than may wait: most of them are on disk before anything could happen beside.
+        // 12 MB in one event loop turn exceeds the buffer limit, so the writer must have flushed synchronously.
         assert.ok((await stat(path)).size > 4_000_000);
       }
     }
@@ -61,7 +61,7 @@ describe('writing a history', function () {
     assert.equal(await readFile(path, 'utf8'), fileOf({ header: history.header, events }));
   });
 
-  it('leaves a readable beginning when its process is killed in full flow', async () => {
+  it('leaves a readable prefix when the process is killed while writing', async () => {
     const path = join(folder, 'killed.jsonl');
     const child = spawn(process.execPath, [endless, path], { stdio: ['ignore', 'pipe', 'inherit'] });
     const ended = once(child, 'exit');
@@ -74,7 +74,7 @@ describe('writing a history', function () {
     assert.ok(history.events.every(({ index }, i) => index === i));
   });
 
-  it('has on disk what was recorded, without being closed', async () => {
+  it('flushes events to disk before the writer is closed', async () => {
     const [history] = fc.sample(anyHistory, { numRuns: 1, seed: 6 });
     assert.ok(history);
     const path = join(folder, 'open.jsonl');
@@ -87,7 +87,7 @@ describe('writing a history', function () {
     await writer.close();
   });
 
-  it('says so at the end when the disk refuses', async () => {
+  it('reports a write error when the writer is closed', async () => {
     const path = join(folder, 'full.jsonl');
     const command = `ulimit -f 64; exec "$0" "$@"`;
     const child = spawn('sh', ['-c', command, process.execPath, endless, path, '5000'], {
@@ -102,7 +102,7 @@ describe('writing a history', function () {
     assert.ok(truncated && history.events.length > 100);
   });
 
-  it('does not write over another history', async () => {
+  it('does not overwrite an existing history', async () => {
     const [history] = fc.sample(anyHistory, { numRuns: 1, seed: 6 });
     assert.ok(history);
     const path = join(folder, 'once.jsonl');

@@ -12,7 +12,10 @@ const clientFiles = labs.flatMap(({ clients, exercise, scenes, search }) => {
   return [exercise.solution, ...[exercise, ...clients, ...participants].flatMap(({ file }) => file ?? [])];
 });
 
-/** The files, relative to `src/`, and the packages that these lab files load at run time, directly or not. */
+/**
+ * Returns the files (relative to `src/`) and packages that the given lab files load at run time, directly or
+ * indirectly.
+ */
 async function loadedBy(files: readonly string[]): Promise<string[]> {
   const { metafile } = await build({
     absWorkingDir: dirname(labsFolder),

@@ -12,8 +12,8 @@ function has({ header, events }: History, name: string): boolean {
   );
 }
 
-describe('the lanes that a scene asks to look at', () => {
-  it('are in its runs', async () => {
+describe('lanes that a guide highlights', () => {
+  it("exist in the scene's recorded runs", async () => {
     const named = (await catalogueOf(labs)).flatMap(({ id, scenes, clients }) =>
       scenes.flatMap(({ id: scene, look = [] }) =>
         look.map((name) => ({ name, runs: clients.map((client) => `${id}/${client.id}/${scene}`) })),

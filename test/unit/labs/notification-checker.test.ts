@@ -6,19 +6,21 @@ import { checkNotifications } from '../../../src/labs/best-effort-notification/c
 import { checkRetries } from '../../../src/labs/best-effort-notification/retry-checker.ts';
 import { recorded } from '../../support/read-recording.ts';
 
-/** A refund that was committed; its service was killed before it could say so. */
+/** A run in which a service commits a refund and is killed before it can respond. */
 const { history } = parseHistory(readFileSync('test/fixtures/best-effort-notification-refund-unanswered.jsonl'));
-const told = history.events.filter(({ type }) => type !== 'verdict');
+const refundEvents = history.events.filter(({ type }) => type !== 'verdict');
 
-describe('the verdict on notifications', () => {
-  it('does not hold a service to what it said before something was asked for that it never answered', () => {
-    assert.equal(checkNotifications(told).outcome, 'holds');
+describe('checkNotifications', () => {
+  it('allows a request without a response to change a previously reported status', () => {
+    assert.equal(checkNotifications(refundEvents).outcome, 'holds');
   });
 
-  it('holds it to what it said last', () => {
-    const refund = told.find((event) => event.type === 'invoke' && event.operation === 'refund');
-    const unasked = told.filter((event) => !('op' in event) || !refund || !('op' in refund) || event.op !== refund.op);
-    const { outcome, name } = checkNotifications(unasked);
+  it('otherwise requires the final status to match the last reported status', () => {
+    const refund = refundEvents.find((event) => event.type === 'invoke' && event.operation === 'refund');
+    const withoutRefund = refundEvents.filter(
+      (event) => !('op' in event) || !refund || !('op' in refund) || event.op !== refund.op,
+    );
+    const { outcome, name } = checkNotifications(withoutRefund);
     assert.deepEqual([outcome, name], ['violated', 'false-success']);
   });
 });

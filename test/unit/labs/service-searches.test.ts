@@ -1,4 +1,7 @@
-/** What the searches of services say of a run that did not come to rest: a right client that only needed more time is not called wrong. */
+/**
+ * Tests how the service labs' fault searches check runs that end with work in progress. Correct code must not fail just
+ * because it needed more time.
+ */
 
 import assert from 'node:assert/strict';
 import { capConsul } from '../../../src/labs/cap-consul/lab.ts';
@@ -18,7 +21,7 @@ function verdictOf({ check }: Pick<ReturnType<typeof sagaSearch>, 'check'>, scri
   return `${outcome}: ${name}`;
 }
 
-describe('a search of the message table', () => {
+describe('the transactional outbox search', () => {
   const search = messageTableSearch(base);
 
   function ordered(script: ServicesScript, at: number, number: number): void {
@@ -30,7 +33,7 @@ describe('a search of the message table', () => {
     script.state(at, 'inventory', `withdrawal/${at}`, { order_id: `order-${number}` }, { cause: 'insert' });
   }
 
-  it('calls lost what a later message has overtaken', () => {
+  it('reports a message as lost when a later message has overtaken it', () => {
     const script = new ServicesScript();
     ordered(script, 10, 1);
     ordered(script, 20, 2);
@@ -38,7 +41,7 @@ describe('a search of the message table', () => {
     assert.equal(verdictOf(search, script), 'violated: missing-effect');
   });
 
-  it('does not call lost what may be on its way', () => {
+  it('does not report a message that may still be in transit', () => {
     const script = new ServicesScript();
     ordered(script, 10, 1);
     ordered(script, 20, 2);
@@ -47,10 +50,10 @@ describe('a search of the message table', () => {
   });
 });
 
-describe('a search of the reliable message', () => {
+describe('the reliable messaging search', () => {
   const search = reliableMessageSearch(base);
 
-  /** An order of which the broker has a half message, and asks once. */
+  /** Builds a run in which the broker has an order's half message and sends one transaction status check. */
   function checked(type: 'ok' | 'fail' | 'info'): ServicesScript {
     const script = new ServicesScript();
     const payload = JSON.stringify({ id: 'order-1' });
@@ -63,16 +66,16 @@ describe('a search of the reliable message', () => {
     return script;
   }
 
-  it('blames a producer that answers that it does not know, or with an error', () => {
+  it('fails a producer that responds with an unknown status or an error', () => {
     for (const type of ['ok', 'fail'] as const)
       assert.equal(verdictOf(search, checked(type)), 'violated: missing-effect');
   });
 
-  it('does not blame one that was not heard', () => {
+  it("is inconclusive when the service's response was lost", () => {
     assert.equal(verdictOf(search, checked('info')), 'unknown: still-under-way');
   });
 
-  it('does not call lost what was delivered and not taken yet', () => {
+  it('does not report a message as lost while it is waiting to be consumed', () => {
     const script = new ServicesScript();
     script.state(10, 'orders', 'orders/order-1', { id: 'order-1' }, { cause: 'insert' });
     assert.equal(verdictOf(search, script), 'violated: missing-effect');
@@ -81,12 +84,12 @@ describe('a search of the reliable message', () => {
   });
 });
 
-describe('a search of TCC', () => {
+describe('the TCC search', () => {
   const search = tccSearch(base, () => {
-    throw new Error('nothing is played here');
+    throw new Error('this test does not run a workload');
   });
 
-  /** An order that all but the account service have confirmed. */
+  /** Builds a run in which every service except the account service has confirmed an order. */
   function confirmed(type: 'fail' | 'info'): ServicesScript {
     const script = new ServicesScript();
     const op = script.operation([0, 90], 'coordinator', 'order', { id: 'order-1' }, { reply: { state: 'placed' } });
@@ -100,25 +103,25 @@ describe('a search of TCC', () => {
     return script;
   }
 
-  it('blames an account service that answers a confirm with an error', () => {
+  it('fails an account service that responds to Confirm with an error', () => {
     assert.equal(verdictOf(search, confirmed('fail')), 'violated: half-done');
   });
 
-  it('does not blame one that was not heard', () => {
+  it("is inconclusive when the service's response was lost", () => {
     assert.equal(verdictOf(search, confirmed('info')), 'unknown: still-under-way');
   });
 
-  it('blames one that has taken what was not set aside, whatever else is under way', () => {
+  it('fails a service that deducts more than it reserved, even while other work is in progress', () => {
     const script = confirmed('info');
     script.state(70, 'accounts', 'account/ann', { owner: 'ann', balance: 12_500, reserved: -2500 });
     assert.equal(verdictOf(search, script), 'violated: reservation-overdrawn');
   });
 });
 
-describe('a search of the saga', () => {
+describe('the saga search', () => {
   const search = sagaSearch(base, []);
 
-  /** An order that was opened, after which the coordinator was not answered so often. */
+  /** Builds a run in which an order is opened, and the coordinator's next `unanswered` calls receive no response. */
   function opened(unanswered: number, end?: number): ServicesScript {
     const script = new ServicesScript();
     const op = script.operation([0, end], 'coordinator', 'order', { id: 'order-1' }, { reply: { state: 'pending' } });
@@ -132,21 +135,21 @@ describe('a search of the saga', () => {
     return script;
   }
 
-  it('blames a coordinator that gives up', () => {
+  it('fails a coordinator that gives up too early', () => {
     assert.equal(verdictOf(search, opened(1, 900)), 'violated: left-open');
   });
 
-  it('does not blame one that is at it still, or that has asked often enough to leave it to a person', () => {
+  it('is inconclusive when the coordinator is still retrying, or has retried enough to escalate to an operator', () => {
     assert.equal(verdictOf(search, opened(1)), 'unknown: still-under-way');
     assert.equal(verdictOf(search, opened(10, 900)), 'unknown: still-under-way');
   });
 });
 
-describe('a search of payments', () => {
+describe('the idempotency search', () => {
   const payment = { key: 'key-1', order: 'order-1', customer: 'ann', amount: 2500 };
   const search = paymentSearch(base, [payment, payment], () => assert.fail());
 
-  /** A payment that is asked for again and again, with what each request was told. */
+  /** Builds a run in which the same payment is requested once for each of the given response statuses. */
   function paid(...statuses: number[]): ServicesScript {
     const script = new ServicesScript();
     script.state(5, 'accounts', 'account/ann', { balance: 10_000 }, { cause: 'insert' });
@@ -159,52 +162,52 @@ describe('a search of payments', () => {
     return script;
   }
 
-  it('takes an error for no answer while the payment is asked for once more', () => {
+  it('tolerates an error response that is followed by a successful retry', () => {
     assert.equal(verdictOf(search, paid(500, 201)), 'holds: idempotent');
   });
 
-  it('blames a service that ends with an error when nothing is in its way', () => {
+  it('fails a service whose final response is an error although no fault is active', () => {
     assert.equal(verdictOf(search, paid(201, 500)), 'violated: answer-not-repeated');
   });
 
-  it('says what is wrong with a 201 that names another charge', () => {
+  it('explains a 201 response that contains the wrong charge ID', () => {
     const script = paid(201);
     script.operation([50, 60], 'balancer', 'pay', payment, { reply: { status: 201, body: { charge: '7' } } });
-    assert.match(search.check(script.events).sentence.en, /does not name that charge/);
+    assert.match(search.check(script.events).sentence.en, /does not contain that charge's ID/);
   });
 
-  /** The verdict on a payment that is charged, and one more request that is answered with `status`. */
-  function beside(other: Partial<typeof payment>, status: number, span: [number, number] = [50, 60]): string {
+  /** Returns the verdict for a successful payment plus another request that receives `status`. */
+  function withOtherRequest(other: Partial<typeof payment>, status: number, span: [number, number] = [50, 60]): string {
     const script = paid(201);
     script.operation(span, 'balancer', 'pay', { ...payment, ...other }, { reply: { status, body: { charge: '1' } } });
     return verdictOf(search, script);
   }
 
-  it('wants a refusal for a key that comes for another order', () => {
-    assert.equal(beside({ order: 'order-2' }, 422), 'holds: idempotent');
-    assert.equal(beside({ order: 'order-2' }, 201), 'violated: reused-key-accepted');
+  it('requires a rejection when a key is reused for another order', () => {
+    assert.equal(withOtherRequest({ order: 'order-2' }, 422), 'holds: idempotent');
+    assert.equal(withOtherRequest({ order: 'order-2' }, 201), 'violated: reused-key-accepted');
   });
 
-  it('lets either of two requests have a key, unless the first was answered before the second came', () => {
-    assert.equal(beside({ amount: 1 }, 422, [8, 30]), 'holds: idempotent');
-    assert.equal(beside({ amount: 1 }, 201, [8, 30]), 'violated: reused-key-accepted');
-    assert.equal(beside({ amount: 1 }, 422, [6, 8]), 'violated: wrong-amount');
+  it('lets either of two requests claim a key only if they are concurrent', () => {
+    assert.equal(withOtherRequest({ amount: 1 }, 422, [8, 30]), 'holds: idempotent');
+    assert.equal(withOtherRequest({ amount: 1 }, 201, [8, 30]), 'violated: reused-key-accepted');
+    assert.equal(withOtherRequest({ amount: 1 }, 422, [6, 8]), 'violated: wrong-amount');
   });
 
-  it('wants 402 where there is not enough money, and only there', () => {
-    const dear = { key: 'key-2', order: 'order-2', amount: 20_000 };
-    assert.equal(beside(dear, 402), 'holds: idempotent');
-    assert.equal(beside(dear, 504), 'violated: answer-not-repeated');
-    assert.equal(beside(dear, 201), 'violated: false-success');
-    assert.equal(beside({ ...dear, amount: 1 }, 402), 'violated: never-succeeded');
+  it('requires status 402 if and only if the funds are insufficient', () => {
+    const expensive = { key: 'key-2', order: 'order-2', amount: 20_000 };
+    assert.equal(withOtherRequest(expensive, 402), 'holds: idempotent');
+    assert.equal(withOtherRequest(expensive, 504), 'violated: answer-not-repeated');
+    assert.equal(withOtherRequest(expensive, 201), 'violated: false-success');
+    assert.equal(withOtherRequest({ ...expensive, amount: 1 }, 402), 'violated: never-succeeded');
   });
 });
 
-describe('a search of Consul', () => {
+describe('the Consul search', () => {
   const twoLeaders = scenarioOf(capConsul, 'two-leaders');
 
-  /** consul-1 is cut off from 20 to 50 ms, and its client is asked. */
-  function asked(span: [number, number], reply: object): string | undefined {
+  /** Returns the verdict name for a lookup by consul-1's client. consul-1 is partitioned from 20 to 50 ms. */
+  function lookupVerdict(span: [number, number], reply: object): string | undefined {
     const script = new ServicesScript();
     script.fault(20, 'cut', 'consul-1');
     script.fault(50, 'cut', 'consul-1', 'end');
@@ -212,29 +215,31 @@ describe('a search of Consul', () => {
     return twoLeaders.check?.(script.events)?.name;
   }
 
-  it('blames an address that a server gives while it is cut off', () => {
-    assert.equal(asked([30, 40], { address: 'here' }), 'read-without-majority');
+  it('fails a lookup that returns an address from a partitioned server', () => {
+    assert.equal(lookupVerdict([30, 40], { address: 'here' }), 'read-without-majority');
   });
 
-  it('does not blame one that the others may have vouched for, nor that nobody knows', () => {
-    assert.equal(asked([10, 30], { address: 'here' }), undefined);
-    assert.equal(asked([30, 60], { address: 'here' }), undefined);
-    assert.equal(asked([30, 40], { unknown: 'No cluster leader' }), undefined);
+  it('accepts a lookup that may have reached a quorum, or that reports the address as unknown', () => {
+    assert.equal(lookupVerdict([10, 30], { address: 'here' }), undefined);
+    assert.equal(lookupVerdict([30, 60], { address: 'here' }), undefined);
+    assert.equal(lookupVerdict([30, 40], { unknown: 'No cluster leader' }), undefined);
   });
 });
 
-describe('a search of two-phase commit', () => {
-  /** A promise at 10 ms, the last recovery from 20 on, and what the server says after it. */
-  function afterRecovery(said: object | null): string {
+describe('the two-phase commit search', () => {
+  /**
+   * Returns the verdict for a transaction that is prepared at 10 ms and has the given state after the final recovery.
+   */
+  function afterRecovery(finalState: object | null): string {
     const script = new ServicesScript();
     script.operation([1, 15], 'coordinator', 'order', { id: 'order-1' });
     script.state(10, 'orders', 'prepared/order-1:orders', { gid: 'order-1:orders' }, { cause: 'prepared' });
     script.operation([20, 30], 'standby', 'recover', {});
-    script.state(40, 'orders', 'prepared/order-1:orders', said, { cause: said ? 'seen' : 'aborted' });
+    script.state(40, 'orders', 'prepared/order-1:orders', finalState, { cause: finalState ? 'seen' : 'aborted' });
     return verdictOf(twoPhaseCommit.search ?? assert.fail(), script);
   }
 
-  it('calls left open what the last recovery has left, and not what it has ended', () => {
+  it('reports a prepared transaction as unfinished only if the final recovery did not resolve it', () => {
     assert.equal(afterRecovery({ gid: 'order-1:orders' }), 'violated: left-open');
     assert.doesNotMatch(afterRecovery(null), /violated/);
   });

@@ -1,4 +1,4 @@
-/** What a report does not know is not held against what it says. */
+/** A report may omit fields from an unavailable service, but its remaining fields must be correct. */
 import assert from 'node:assert/strict';
 import { checkReports } from '../../../src/labs/split-system/checker.ts';
 import type { Line } from '../../../src/labs/split-system/naive.ts';
@@ -8,7 +8,7 @@ const where = { order: 3, customer: 'Ada', city: 'Oslo' };
 const dune: Line = { ...where, title: 'Dune', quantity: 1, price: 900, inStock: 12, arriving: 20 };
 const emma: Line = { ...where, title: 'Emma', quantity: 3, price: 700, inStock: 0, arriving: 0 };
 
-/** Of a report to which goods gave no answer. */
+/** Returns the verdict sentence for a report whose call to the goods service received no response. */
 function verdictOn(lines: readonly Line[]): string {
   const script = new ServicesScript();
   const report = script.operation([10, 60], 'orders', 'report', {}, { reply: lines });
@@ -18,16 +18,16 @@ function verdictOn(lines: readonly Line[]): string {
   return checkReports(script.events).sentence.en;
 }
 
-describe('a report of which the titles are not known', () => {
+describe('a report with missing titles', () => {
   const untitled = [emma, dune].map((line): Line => ({ ...line, title: null }));
 
-  it('is right in whatever order its lines come', () => {
-    assert.match(verdictOn(untitled), /^The report is right/);
-    assert.match(verdictOn(untitled.toReversed()), /^The report is right/);
+  it('passes regardless of the order of its lines', () => {
+    assert.match(verdictOn(untitled), /^The report is correct/);
+    assert.match(verdictOn(untitled.toReversed()), /^The report is correct/);
   });
 
-  it('is wrong where a line says something else', () => {
+  it('fails when a line has an incorrect value', () => {
     const wrong = untitled.map((line) => (line.quantity === 1 ? { ...line, inStock: 11 } : line));
-    assert.match(verdictOn(wrong), /Dune in order 3: inStock 11\. .* say 12/);
+    assert.match(verdictOn(wrong), /Dune in order 3, the report shows inStock as 11, but .* has 12/);
   });
 });

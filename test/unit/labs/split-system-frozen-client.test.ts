@@ -4,7 +4,10 @@ import { isCall, reportsOf } from '../../../src/labs/split-system/report-history
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import { recorded, recordedNames } from '../../support/read-recording.ts';
 
-/** A run of the reference whose report leaves the customers open; `target` is frozen for so many s after all have answered. */
+/**
+ * Returns a reference run, modified so that its report omits the customers and `target` freezes for the given time
+ * after all services have responded.
+ */
 function withoutCustomers(target: string, seconds: number): HistoryEvent[] {
   const runs = recordedNames().filter((name) => name.startsWith('split-system/reference/'));
   const { events } =
@@ -25,12 +28,12 @@ function withoutCustomers(target: string, seconds: number): HistoryEvent[] {
   });
 }
 
-describe('a report that leaves open what was answered', () => {
-  it('is not blamed when it was frozen for longer than anybody waits', () => {
+describe('a report that omits data that a service returned', () => {
+  it('passes when the reporting process was frozen for longer than any reasonable timeout', () => {
     assert.equal(checkReports(withoutCustomers('orders', 2.5)).outcome, 'holds');
   });
 
-  it('is blamed after a short pause, or the pause of another', () => {
+  it('fails when the freeze was short or affected another process', () => {
     assert.equal(checkReports(withoutCustomers('orders', 0.4)).name, 'wrong-line');
     assert.equal(checkReports(withoutCustomers('dba', 2.5)).name, 'wrong-line');
   });

@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { readFiles } from '../../../src/sharing/source-files.ts';
 
-describe('the code that goes with a run', () => {
-  it('is what people can read, and no compiled program', async () => {
+describe('the files exported with a run', () => {
+  it('include source code but not compiled programs', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'dlab-files-'));
     try {
       const files = ['lock.py', 'lock.jar', 'lock'].map((name) => join(folder, name));
       for (const file of files) await writeFile(file, 'PK');
-      const shelves = { package: folder, isOwn: () => true };
-      const read = await readFiles(files, new Date().toISOString(), shelves);
+      const locations = { package: folder, isOwn: () => true };
+      const read = await readFiles(files, new Date().toISOString(), locations);
       assert.deepEqual(
         read.map(({ file }) => basename(file)),
         ['lock.py'],

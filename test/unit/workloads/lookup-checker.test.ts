@@ -4,35 +4,38 @@ import { parseHistory } from '../../../src/history/read.ts';
 import { cap } from '../../../src/labs/cap/lab.ts';
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
 
-describe('the verdict on who answers', () => {
-  const judgeLookups = cap.scenes[0]?.check ?? assert.fail();
+describe('the lookup checker', () => {
+  const checkLookups = cap.scenes[0]?.check ?? assert.fail();
   const { events } = parseHistory(readFileSync('test/fixtures/cap-deposed-leader-sync.jsonl')).history;
-  const told = events.filter(({ type }) => type !== 'verdict');
+  const recordedEvents = events.filter(({ type }) => type !== 'verdict');
 
-  it('says how long the address had been out of date, and whom the sync had asked', () => {
-    const { name, cause } = judgeLookups(told);
+  it('reports a stale read and names the server involved', () => {
+    const { name, cause } = checkLookups(recordedEvents);
     assert.equal(name, 'stale-read');
-    // The one that leads has answered no sync.
+    // The sync was handled by the old leader, not the current leader.
     assert.match(cause?.en ?? '', /zookeeper-\d/);
   });
 
-  it('goes by the servers: what none of them had told of yet was not out of date', () => {
-    const untold = told.filter((event) => event.type !== 'state' || event.value !== '10.0.0.2:8080');
-    // Whoever said the second address would then have made it up.
-    const first = untold.filter((event) => !JSON.stringify(event).includes('10.0.0.2:8080'));
-    assert.equal(judgeLookups(first).outcome, 'holds');
-    assert.equal(judgeLookups(untold).name, 'made-up-answer');
+  it('treats an address as stale only after a newer address was observed on a server', () => {
+    const withoutUpdate = recordedEvents.filter((event) => event.type !== 'state' || event.value !== '10.0.0.2:8080');
+    // Without those states, a lookup that returns the second address counts as fabricated.
+    const first = withoutUpdate.filter((event) => !JSON.stringify(event).includes('10.0.0.2:8080'));
+    assert.equal(checkLookups(first).outcome, 'holds');
+    assert.equal(checkLookups(withoutUpdate).name, 'made-up-answer');
   });
 
   const refusing = (event: HistoryEvent): HistoryEvent =>
     event.type === 'ok' && event.operation === 'lookup' ? { ...event, value: { unknown: 'no idea' } } : event;
 
-  it('does not take a refusal where a majority could be had', () => {
-    assert.equal(judgeLookups(told.map(refusing)).name, 'needless-refusal');
+  it('fails a rejected lookup when a majority was available', () => {
+    assert.equal(checkLookups(recordedEvents.map(refusing)).name, 'needless-refusal');
   });
 
-  it('takes it in a search that has struck a server, so that right code holds at every place', () => {
-    assert.equal(cap.search?.check(told.map(refusing)).outcome, 'holds');
-    assert.equal(cap.search?.check(told.map(refusing).filter(({ type }) => type !== 'fault')).outcome, 'violated');
+  it('allows a rejected lookup after the search injects a server fault, so that correct code always passes', () => {
+    assert.equal(cap.search?.check(recordedEvents.map(refusing)).outcome, 'holds');
+    assert.equal(
+      cap.search?.check(recordedEvents.map(refusing).filter(({ type }) => type !== 'fault')).outcome,
+      'violated',
+    );
   });
 });

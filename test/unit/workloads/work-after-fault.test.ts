@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Unrecorded } from '../../../src/protocol/history.ts';
 import { trackMinimumWork } from '../../../src/workloads/locks/work-after-fault.ts';
 
-function hearing(...events: readonly object[]): (process: string) => number {
+function trackEvents(...events: readonly object[]): (process: string) => number {
   const listeners: ((event: Unrecorded) => void)[] = [];
   const listen = (listener: (event: Unrecorded) => void): (() => void) => {
     listeners.push(listener);
@@ -14,17 +14,23 @@ function hearing(...events: readonly object[]): (process: string) => number {
 }
 
 const freeze = (target: string, phase: string): object => ({ type: 'fault', fault: 'freeze', target, phase });
-const won = (process: string): object => ({ type: 'ok', process, operation: 'acquire' });
-const heard = (process: string, session: string): object => ({ type: 'ok', process, session });
+const acquired = (process: string): object => ({ type: 'ok', process, operation: 'acquire' });
+const response = (process: string, session: string): object => ({ type: 'ok', process, session });
 
-describe('work in the wake of a fault', () => {
-  it('is long, once, for whoever got in while another stood still', () => {
-    const atLeast = hearing(freeze('A', 'begin'), won('B'), freeze('A', 'end'), won('C'));
+describe('trackMinimumWork', () => {
+  it('extends the work once for a client that acquired the lock while another was frozen', () => {
+    const atLeast = trackEvents(freeze('A', 'begin'), acquired('B'), freeze('A', 'end'), acquired('C'));
     assert.deepEqual(['A', 'B', 'B', 'C'].map(atLeast), [0, 400, 0, 0]);
   });
 
-  it('outlasts the session before, for whoever has begun another', () => {
-    const atLeast = hearing(heard('A', '0x1'), heard('B', '0x2'), heard('A', '0x3'), heard('B', '0x2'), won('A'));
+  it("extends the work past the old session's expiration for a client that started a new session", () => {
+    const atLeast = trackEvents(
+      response('A', '0x1'),
+      response('B', '0x2'),
+      response('A', '0x3'),
+      response('B', '0x2'),
+      acquired('A'),
+    );
     assert.deepEqual(['A', 'B'].map(atLeast), [2400, 0]);
   });
 });

@@ -1,0 +1,119 @@
+/**
+ * Follows the tutorial against a real Redis server. A `ts` block replaces the exercise, a `diff` block edits it, and a
+ * `console` block contains a command and its output. `console exit=1` declares a nonzero exit code.
+ */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { itInFullSuite } from '../support/full-suite.ts';
+import { scratchFolder } from '../support/scratch-folder.ts';
+
+const root = join(import.meta.dirname, '../..');
+const pages = { en: 'docs/tutorial.md', 'zh-cn': 'docs/tutorial.zh-cn.md' } as const;
+const exercise = '.distributed-lab/redis-lock.ts';
+const maxAttempts = 3;
+
+type Locale = keyof typeof pages;
+
+interface Command {
+  readonly kind: 'console';
+  readonly args: readonly string[];
+  readonly exitCode: number;
+  readonly output: readonly string[];
+}
+
+type Step = Command | { readonly kind: 'ts' | 'diff'; readonly code: string };
+
+function readSteps(locale: Locale): Step[] {
+  const blocks = readFileSync(join(root, pages[locale]), 'utf8').matchAll(/^```(.*)\n([\s\S]*?)^```$/gm);
+  return [...blocks].map(([, info = '', code = '']): Step => {
+    if (info === 'ts' || info === 'diff') return { kind: info, code };
+    const [, exitCode = '0'] = /^console(?: exit=(\d+))?$/.exec(info) ?? assert.fail(`Unknown block type '${info}'.`);
+    const [command = '', ...output] = code.trimEnd().split('\n');
+    assert.match(command, /^\$ dlab /);
+    return { kind: 'console', args: command.split(' ').slice(2), exitCode: Number(exitCode), output };
+  });
+}
+
+function applyDiff(source: string, diff: string): string {
+  const without = (lines: RegExp): string => diff.replace(lines, '').replace(/^./gm, '');
+  const parts = source.split(without(/^\+.*\n/gm));
+  assert.equal(parts.length, 2, `The diff must match the exercise exactly once:\n${diff}`);
+  return parts.join(without(/^-.*\n/gm));
+}
+
+/** Masks timings, counts and seeds, but not line numbers. In a search, any client can win the lock. */
+function normalize(line: string, isSearch: boolean): string {
+  const masked = line.trim().replace(/(?<![\w:-])\d+(\.\d+)?( m?s\b)?/g, '#');
+  return isSearch ? masked.replace(/\b[ABC]\b/g, 'client') : masked;
+}
+
+/** Returns the first line on the page that does not appear, in order, in the output. `…` matches any text. */
+function firstMissingLine({ args, output }: Command, stdout: string): string | undefined {
+  const isSearch = args[0] === 'break';
+  let remaining = stdout.split('\n').map((line) => normalize(line, isSearch));
+  for (const line of output.filter((each) => each.trim() !== '…')) {
+    const pattern = new RegExp(`^${normalize(line, isSearch).split('…').map(RegExp.escape).join('.*')}$`);
+    const index = remaining.findIndex((printed) => pattern.test(printed));
+    if (index < 0) return line;
+    remaining = remaining.slice(index + 1);
+  }
+  return undefined;
+}
+
+/**
+ * Returns whether machine load can explain unexpected output: a search exposed the bug with a different fault, or ended
+ * with inconclusive cases. A search that passes buggy code or fails correct code is never retried.
+ */
+function dependsOnTiming({ args }: Command, stdout: string): boolean {
+  const failed = /^✗ /m.test(stdout);
+  return args[0] === 'break' ? failed : args.includes('--places') && !failed && /^\? /m.test(stdout);
+}
+
+describe('the tutorial', function () {
+  this.timeout(900_000);
+  const folder = scratchFolder();
+
+  async function checkCommand(command: Command, locale: Locale): Promise<void> {
+    // Make the searches independent of machine speed. `break` stops when it finds the bug, so its limit can be generous.
+    // `run --places` continues past its limit until it is complete, so a short limit skips only the random schedules.
+    const search = { seconds: command.args[0] === 'break' ? 240 : 1 };
+    const settings = await folder.write('settings.json', JSON.stringify({ runtime: 'processes', search }));
+    const args = [join(root, 'bin/dlab.mjs'), ...command.args, '--locale', locale];
+    if (command.args[0] !== 'exercise') args.push('--settings', settings);
+    const options = { cwd: folder.path('.'), encoding: 'utf8', timeout: 360_000 } as const;
+
+    for (let attempt = 1; ; attempt++) {
+      const { status, stdout, stderr } = spawnSync(process.execPath, args, options);
+      const missing = firstMissingLine(command, stdout);
+      if (status === command.exitCode && missing === undefined) return;
+      const report = [
+        `dlab ${command.args.join(' ')} exited with ${status} (expected ${command.exitCode}).`,
+        ...(missing === undefined ? [] : [`This line of ${pages[locale]} was not printed: ${missing}`]),
+        stdout,
+      ].join('\n');
+      assert.ok(attempt < maxAttempts && dependsOnTiming(command, stdout), report + stderr);
+      console.log(`Retrying after attempt ${attempt} of ${maxAttempts}: ${report}`);
+    }
+  }
+
+  async function follow(locale: Locale): Promise<void> {
+    const steps = readSteps(locale);
+    assert.deepEqual(new Set(steps.map(({ kind }) => kind)), new Set(['console', 'ts', 'diff']));
+    for (const step of steps) {
+      if (step.kind === 'console') await checkCommand(step, locale);
+      else if (step.kind === 'ts') await folder.write(exercise, step.code);
+      else await folder.write(exercise, applyDiff(readFileSync(folder.path(exercise), 'utf8'), step.code));
+    }
+  }
+
+  it('has the same commands, exit codes and code in both languages', () => {
+    const withoutOutput = (step: Step): object => ({ ...step, output: [] });
+    assert.deepEqual(readSteps('zh-cn').map(withoutOutput), readSteps('en').map(withoutOutput));
+  });
+
+  it('produces the output shown on the English page', () => follow('en'));
+
+  itInFullSuite('produces the output shown on the Chinese page', () => follow('zh-cn'));
+});

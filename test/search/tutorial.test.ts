@@ -12,7 +12,6 @@ import { scratchFolder } from '../support/scratch-folder.ts';
 const root = join(import.meta.dirname, '../..');
 const pages = { en: 'docs/tutorial.md', 'zh-cn': 'docs/tutorial.zh-cn.md' } as const;
 const exercise = '.distributed-lab/redis-lock.ts';
-const maxAttempts = 3;
 
 type Locale = keyof typeof pages;
 
@@ -43,10 +42,13 @@ function applyDiff(source: string, diff: string): string {
   return parts.join(without(/^-.*\n/gm));
 }
 
-/** Masks timings, counts and seeds, but not line numbers. In a search, any client can win the lock. */
+/**
+ * Masks timings, counts and seeds, but not line numbers. In a search, any client can win the lock and several faults
+ * expose the same race, so only the first sentence of each line is compared.
+ */
 function normalize(line: string, isSearch: boolean): string {
   const masked = line.trim().replace(/(?<![\w:-])\d+(\.\d+)?( m?s\b)?/g, '#');
-  return isSearch ? masked.replace(/\b[ABC]\b/g, 'client') : masked;
+  return isSearch ? masked.replace(/\b[ABC]\b/g, 'client').replace(/(\. |[。：]).*/, '') : masked;
 }
 
 /** Returns the first line on the page that does not appear, in order, in the output. `…` matches any text. */
@@ -62,15 +64,6 @@ function firstMissingLine({ args, output }: Command, stdout: string): string | u
   return undefined;
 }
 
-/**
- * Returns whether machine load can explain unexpected output: a search exposed the bug with a different fault, or ended
- * with inconclusive cases. A search that passes buggy code or fails correct code is never retried.
- */
-function dependsOnTiming({ args }: Command, stdout: string): boolean {
-  const failed = /^✗ /m.test(stdout);
-  return args[0] === 'break' ? failed : args.includes('--places') && !failed && /^\? /m.test(stdout);
-}
-
 describe('the tutorial', function () {
   this.timeout(900_000);
   const folder = scratchFolder();
@@ -84,18 +77,11 @@ describe('the tutorial', function () {
     if (command.args[0] !== 'exercise') args.push('--settings', settings);
     const options = { cwd: folder.path('.'), encoding: 'utf8', timeout: 360_000 } as const;
 
-    for (let attempt = 1; ; attempt++) {
-      const { status, stdout, stderr } = spawnSync(process.execPath, args, options);
-      const missing = firstMissingLine(command, stdout);
-      if (status === command.exitCode && missing === undefined) return;
-      const report = [
-        `dlab ${command.args.join(' ')} exited with ${status} (expected ${command.exitCode}).`,
-        ...(missing === undefined ? [] : [`This line of ${pages[locale]} was not printed: ${missing}`]),
-        stdout,
-      ].join('\n');
-      assert.ok(attempt < maxAttempts && dependsOnTiming(command, stdout), report + stderr);
-      console.log(`Retrying after attempt ${attempt} of ${maxAttempts}: ${report}`);
-    }
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, options);
+    const transcript = `$ dlab ${command.args.join(' ')}\n${stdout}${stderr}`;
+    assert.equal(status, command.exitCode, transcript);
+    const missing = firstMissingLine(command, stdout);
+    assert.equal(missing, undefined, `This line of ${pages[locale]} was not printed: ${missing}\n${transcript}`);
   }
 
   async function follow(locale: Locale): Promise<void> {

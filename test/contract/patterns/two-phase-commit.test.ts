@@ -57,7 +57,8 @@ function coordinator(
   const commands = new Commands();
   const application = uniqueId('coordinator');
   const open = (node: ServerNode, server: string): TestDatabase => {
-    const database = new TestDatabase(node.endpoint, <T>(command: string, send: () => Promise<T>) =>
+    const config = { ...node.endpoint, application_name: application };
+    const database = new TestDatabase(config, <T>(command: string, send: () => Promise<T>) =>
       commands.around(command, () => between(server, command, send) as Promise<T>),
     );
     opened.push(database);

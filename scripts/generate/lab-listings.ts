@@ -79,7 +79,9 @@ function imageDescription(kind: ServerKind): Text {
 
 /** Converts to title case, the convention for VS Code commands. */
 function titleCase(title: string): string {
-  return title.replace(/(?<=[ -])(?!(?:an?|the|and|or|in|on|of|to|vs|with)\b)[a-z]/g, (letter) => letter.toUpperCase());
+  return title.replace(/(?<=[ (-])(?!(?:an?|the|and|or|in|on|of|to|vs|with)\b)[a-z]/g, (letter) =>
+    letter.toUpperCase(),
+  );
 }
 
 export const guideOf = ({ id }: LabInfo, language: Language): string =>

@@ -124,7 +124,7 @@ export const judge = v.variant('check', [
     v.strictObject({ check: v.literal('self-wait'), key: v.optional(key) }),
     about(
       'Checks that a client does not wait for its own lock after a lost response.',
-      '回复丢失的客户端不会干等自己的锁。',
+      '响应丢失的客户端不会干等自己的锁。',
     ),
   ),
 ]);

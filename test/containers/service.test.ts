@@ -185,7 +185,7 @@ for (const kind of [...commonKinds, 'mariadb'] as const) {
       });
       const down = reportedDown(node);
       await place.murder(node);
-      assert.match(await down, /SIGKILL|signal 9|no response|no answer/);
+      assert.match(await down, /SIGKILL|signal 9|no response/);
       assert.equal(reports, 1);
     });
 

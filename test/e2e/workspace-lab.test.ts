@@ -16,7 +16,7 @@ describe('a workspace lab', function () {
     await row.waitFor();
     await window.startFromTree(row);
     // The panel may still show the previous test's lab.
-    await window.status('Order lock · One at a time · ready').waitFor();
+    await window.status('Order lock · Mutual exclusion · ready').waitFor();
     const panel = new PanelPage(window);
     await panel.scene(4);
     await window.tab('naive.ts').waitFor();

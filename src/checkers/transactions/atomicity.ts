@@ -241,7 +241,7 @@ function describeAtomic(outcomes: readonly TransactionOutcome[]): Text {
             );
     const [caveat, zh] =
       silent.length > 0
-        ? [`, although no response was received for ${silent.length} of them`, `，其中 ${silent.length} 笔没有等到回复`]
+        ? [`, although no response was received for ${silent.length} of them`, `，其中 ${silent.length} 笔没有等到响应`]
         : ['', ''];
     return text(`${summary.en}${caveat}.`, `共 ${outcomes.length} 笔事务${zh}：${summary['zh-cn']}。`);
   }
@@ -254,7 +254,7 @@ function describeAtomic(outcomes: readonly TransactionOutcome[]): Text {
   return silent.length > 0
     ? text(
         `${transaction} ${outcome.en}, although no response was received.`,
-        `${transaction} 虽然没等到回复，${outcome['zh-cn']}。`,
+        `${transaction} 虽然没等到响应，${outcome['zh-cn']}。`,
       )
     : text(`${transaction} ${outcome.en}.`, `${transaction} ${outcome['zh-cn']}。`);
 }

@@ -40,7 +40,7 @@ export function disconnectionError({ service, lostAt }: Gap): HumanError {
   return new HumanError(
     'observer-disconnected',
     text(
-      `Distributed Lab lost its monitoring connection to ${service} at ${ms} ms and may have missed changes, so this run is inconclusive.`,
+      `Distributed Lab lost its monitoring connection to ${service} at ${ms} ms and may have missed changes, so this run was aborted.`,
       `Distributed Lab 与 ${service} 的监控连接在 ${ms} ms 时中断，可能漏记了数据变更，因此这次运行无法判断代码的对错。`,
     ),
     text(

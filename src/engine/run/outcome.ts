@@ -60,13 +60,13 @@ function starved(sentence: Text): Outcome {
 function waited(late: number): Text {
   const seconds = (late / 1000).toFixed(2);
   return text(
-    `This run is inconclusive because the machine was too busy: a process waited ${seconds} s for CPU time.`,
+    `This run was aborted because the machine was too busy: a process waited ${seconds} s for CPU time.`,
     `这台机器太忙：有进程等了 ${seconds} 秒才轮到执行，这次运行不能说明代码的对错。`,
   );
 }
 
 /** Servers do not report their scheduling lag, so this message has no figure. */
 const slowServer = text(
-  'This run is inconclusive because a server did not respond in time.',
+  'This run was aborted because a server did not respond in time.',
   '有服务器未能及时响应，这次运行不能说明代码的对错。',
 );

@@ -263,7 +263,7 @@ export class Run {
     const gone = new HumanError(
       'service-down',
       text(
-        `This run is inconclusive because ${service} exited unexpectedly during the scene (${reason}).`,
+        `This run was aborted because ${service} exited unexpectedly during the scene (${reason}).`,
         `场景进行中 ${service} 意外退出（${reason}），这次运行不能说明客户端的对错。`,
       ),
       text('Run the scene again. The server’s final output is in the log.', '请重新运行场景；服务器最后的输出见日志。'),

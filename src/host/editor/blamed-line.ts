@@ -32,7 +32,7 @@ export function blamedLineOf(header: RunHeader, verdict: Verdict): BlamedLine | 
   return {
     line,
     message: cause ? text(`${sentence.en}\n${cause.en}`, `${sentence['zh-cn']}\n${cause['zh-cn']}`) : sentence,
-    short: outcome === 'violated' ? shortOf(cause ?? sentence, /[:.] |[：（。]/) : shortOf(sentence, undefined),
+    short: outcome === 'violated' ? shortOf(cause ?? sentence, /:,? |\. |[：（。]/) : shortOf(sentence, undefined),
     related: places.filter(({ op, line: { file } }) => op !== blamed && isAbsolute(file)),
   };
 }

@@ -154,7 +154,7 @@ function givenUp(events: readonly HistoryEvent[], attempts: readonly Operation[]
     attempts.length === 1
       ? text(`once (at ${at})`, `只在 ${at} 通知过 ${receiver} 一次`)
       : text(
-          `${attempts.length} times (most recently at ${at})`,
+          `${attempts.length} times (the last attempt came ${at} into the run)`,
           `一共通知了 ${receiver} ${attempts.length} 次，最后一次在 ${at}`,
         );
   const answer =

@@ -55,8 +55,8 @@ function findUnconfirmedRead(events: readonly HistoryEvent[], registry: Registry
       `${server} 已经被断开，无法确认地址，${client} 却仍然返回了 payments 的地址。`,
     ),
     cause: text(
-      'The address happened to be correct this time. The leader relies on its lease to serve reads, but the other servers can elect a new leader before that lease expires.',
-      '这一次地址碰巧还没变。Leader 只凭租约处理读请求，可租约还没到期，其他节点就可能已经选出了新 Leader。',
+      'The leader relies on its lease to serve reads. The address happened to be correct this time, but the other servers can elect a new leader before that lease expires.',
+      'Leader 只凭租约处理读请求，可租约还没到期，其他节点就可能已经选出了新 Leader。这一次只是地址碰巧还没变。',
     ),
     operations: [op],
     ...blame(operations, lastCommandOf(operations, op)),

@@ -41,7 +41,7 @@ export function explainDoubleCharge(
   }
   if (callOf(operations, one)?.completion?.type !== 'ok') {
     return text(
-      `The response from ${a} was lost. The retry went to ${b}, which treated it as a new payment.`,
+      `${b} treated the retry as a new payment after the response from ${a} was lost.`,
       `${a} 的响应丢了；重试落到 ${b}，被当成了一笔新的付款。`,
     );
   }

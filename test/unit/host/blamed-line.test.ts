@@ -57,6 +57,11 @@ describe('the line that a verdict blames', () => {
     );
   });
 
+  it('is labeled with the anomaly when a time follows its name', () => {
+    const cause = text('Lost update: at 1.2 s, the refund overwrote the balance.', '丢失更新：退款覆盖了余额。');
+    assert.deepEqual(blamedLineOf(header, { ...violated, cause })?.short, text('Lost update', '丢失更新'));
+  });
+
   it('is the line that threw, with the location omitted from the label', () => {
     const mark = blamedLineOf(header, threw);
     assert.equal(mark?.line.line, 5);

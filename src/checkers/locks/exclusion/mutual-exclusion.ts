@@ -45,11 +45,11 @@ export function exclusionSentence({ key, violation, acquisitions, unknown }: Exc
   if (acquisitions === 1) {
     return text(
       `${key} was acquired once and never had more than one holder.${extra.en}`,
-      `${key} 从未被两个人同时持有：加锁成功 1 次${extra['zh-cn']}。`,
+      `${key} 从未被两个客户端同时持有：加锁成功 1 次${extra['zh-cn']}。`,
     );
   }
   return text(
     `${key} was acquired ${formatTimes(acquisitions)} and never had more than one holder.${extra.en}`,
-    `${key} 从未被两个人同时持有：加锁成功 ${acquisitions} 次，一次一个${extra['zh-cn']}。`,
+    `${key} 从未被两个客户端同时持有：加锁成功 ${acquisitions} 次，一次一个${extra['zh-cn']}。`,
   );
 }

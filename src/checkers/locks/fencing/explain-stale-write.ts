@@ -46,12 +46,12 @@ function noToken(events: readonly HistoryEvent[], { write, turn, state }: Accept
   const lostAt = formatDuration(Math.min(turn.told ?? turn.to, state.time));
   return wasFrozen(events, a, turn.to)
     ? text(
-        `${a} lost the lock at ${lostAt} while frozen. Its write at ${written} carried no fencing token, so the store could not reject it.`,
-        `${a} 的锁在 ${lostAt} 就没了，当时 ${a} 卡住了。它在 ${written} 的写入没有带令牌，存储无从拒绝。`,
+        `${a}'s write at ${written} carried no fencing token, so the store could not reject it. ${a} had lost the lock at ${lostAt} while frozen.`,
+        `${a} 在 ${written} 的写入没有带令牌，存储无从拒绝。${a} 的锁在 ${lostAt} 就没了，当时 ${a} 卡住了。`,
       )
     : text(
-        `${a} lost the lock at ${lostAt}. Its write at ${written} carried no fencing token, so the store could not reject it.`,
-        `${a} 的锁在 ${lostAt} 就没了。它在 ${written} 的写入没有带令牌，存储无从拒绝。`,
+        `${a}'s write at ${written} carried no fencing token, so the store could not reject it. ${a} had lost the lock at ${lostAt}.`,
+        `${a} 在 ${written} 的写入没有带令牌，存储无从拒绝。${a} 的锁在 ${lostAt} 就没了。`,
       );
 }
 

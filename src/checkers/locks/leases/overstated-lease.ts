@@ -71,13 +71,13 @@ function sampledLeaseEnd(
 function fromReply(process: string): Text {
   return text(
     `${process} timed the lease from the response, but the lease had already started by then. Read the clock before you send the request.`,
-    `${process} 从收到回复才开始计时，可那时租约早已在倒计时了。应该在发出请求之前就记下时间。`,
+    `${process} 从收到响应才开始计时，可那时租约早已在倒计时了。应该在发出请求之前就记下时间。`,
   );
 }
 
 function fromRetry(process: string): Text {
   return text(
     `${process} timed the lease from its last retry, but an earlier attempt had acquired the lock. Start timing from the first attempt that received no response.`,
-    `${process} 从最后一次尝试开始计时，可锁是更早那次就拿到的。应该从第一次没等到回复的请求算起。`,
+    `${process} 从最后一次尝试开始计时，可锁是更早那次就拿到的。应该从第一次没等到响应的请求算起。`,
   );
 }

@@ -40,7 +40,7 @@ export function checkOrphanNode(events: readonly HistoryEvent[], key: string): C
   }
   const sentence = text(
     `No response was lost after a client's node joined the queue for ${key}.`,
-    `没有出现“节点已经进了 ${key} 的队列、回复却丢失”的情况。`,
+    `没有出现“节点已经进了 ${key} 的队列、响应却丢失”的情况。`,
   );
   return inconclusive('no-reply-lost', sentence);
 }
@@ -75,7 +75,7 @@ function outcome(process: string, key: string, first: QueueNode, second: QueueNo
   const [one, two] = [shortNodeName(first), shortNodeName(second)];
   const made = text(
     `${process}'s CREATE added ${one} to the queue for ${key}, but the response was lost, so ${process} also created ${two}.`,
-    `${process} 的 CREATE 的回复丢了，其实 ${one} 已经在 ${key} 的队列里；${process} 又建了 ${two}。`,
+    `${process} 的 CREATE 的响应丢了，其实 ${one} 已经在 ${key} 的队列里；${process} 又建了 ${two}。`,
   );
   if (first.end !== 'closeSession') return made;
   return text(
@@ -88,7 +88,7 @@ function found({ invoke, completion }: Operation, node: QueueNode): CheckResult 
   const length = formatDuration((completion?.time ?? node.from) - node.from);
   const sentence = text(
     `The response to ${invoke.process}'s CREATE was lost, but ${invoke.process} recognized ${shortNodeName(node)} as its own node and acquired the lock ${length} after creating it.`,
-    `${invoke.process} 的 CREATE 的回复丢了；它认出 ${shortNodeName(node)} 就是自己的，节点建好 ${length} 后拿到了锁。`,
+    `${invoke.process} 的 CREATE 的响应丢了；它认出 ${shortNodeName(node)} 就是自己的，节点建好 ${length} 后拿到了锁。`,
   );
   return passed('lost-reply-survived', sentence, [invoke.op]);
 }

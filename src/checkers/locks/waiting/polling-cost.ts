@@ -87,7 +87,7 @@ export function checkPollingCost(
   const figures = { commands, handoverP50: p50, handoverP99: p99, fairness };
   const each = commands.toFixed(1);
   const measured = text(
-    `Handover time was ${formatDuration(p50)} (p50) and ${formatDuration(p99)} (p99), and the fairness index was ${fairness.toFixed(2)}.`,
+    `Handoff time was ${formatDuration(p50)} (p50) and ${formatDuration(p99)} (p99), and the fairness index was ${fairness.toFixed(2)}.`,
     `交接一次要 ${formatDuration(p50)}（p50）、${formatDuration(p99)}（p99）；公平性 ${fairness.toFixed(2)}。`,
   );
   if (commands <= most) {

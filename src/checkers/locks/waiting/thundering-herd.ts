@@ -34,7 +34,7 @@ export function checkThunderingHerd(
     );
     return inconclusive('no-two-waiters', sentence);
   }
-  const cost = `In total, ${formatCount(count, 'handover')} caused ${formatCount(wakeUps, 'wakeup')}, with ${requests} requests per handover.`;
+  const cost = `In total, ${formatCount(count, 'handoff')} caused ${formatCount(wakeUps, 'wakeup')}, with ${requests} requests per handoff.`;
   if (largest.woken.length <= mostWoken) {
     const sentence = text(
       `No release woke more than ${formatCount(largest.woken.length, 'waiter')}. ${cost}`,

@@ -199,7 +199,7 @@ export function checkSelfWait(events: readonly HistoryEvent[], key: string): Che
   }
   const sentence = text(
     `No response was lost after a client had been granted ${key}.`,
-    `没有出现“服务器已授予 ${key}、回复却丢失”的情况。`,
+    `没有出现“服务器已授予 ${key}、响应却丢失”的情况。`,
   );
   return inconclusive('no-reply-lost', sentence);
 }
@@ -244,7 +244,7 @@ function waited(grant: UnknownGrant): Text {
   const [time, command] = [formatDuration(until - grantedAt), commandName(unanswered.operation)];
   return text(
     `The response to ${process}'s ${command} was lost, so ${process} waited ${time} for a lock it already held.`,
-    `${process} 白等了 ${time}，等的是自己手里的锁：它那条 ${command} 的回复丢了。`,
+    `${process} 白等了 ${time}，等的是自己手里的锁：它那条 ${command} 的响应丢了。`,
   );
 }
 
@@ -252,7 +252,7 @@ function refused({ process, unanswered }: UnknownGrant, key: string): Text {
   const command = commandName(unanswered.operation);
   return text(
     `The response to ${process}'s ${command} was lost, so ${process} gave up on ${key} even though it already held the lock.`,
-    `${process} 以为 ${key} 被别人占用而放弃，其实锁就是它自己的：它那条 ${command} 的回复丢了。`,
+    `${process} 以为 ${key} 被别人占用而放弃，其实锁就是它自己的：它那条 ${command} 的响应丢了。`,
   );
 }
 
@@ -262,11 +262,11 @@ function describeRecovery(grant: UnknownGrant, key: string): Text {
   if (lost !== undefined) {
     return text(
       `The response to ${process}'s ${command} was lost, but ${process} acquired ${key} ${time} later without waiting for the lease to expire.`,
-      `${process} 的 ${command} 的回复丢了；${time} 后 ${process} 仍拿到了 ${key}，没有干等租约到期。`,
+      `${process} 的 ${command} 的响应丢了；${time} 后 ${process} 仍拿到了 ${key}，没有干等租约到期。`,
     );
   }
   return text(
     `The response to ${process}'s ${command} was lost, but ${time} later ${process} detected that it already held ${key}.`,
-    `${process} 的 ${command} 的回复丢了；${time} 后 ${process} 发现 ${key} 已经是自己的。`,
+    `${process} 的 ${command} 的响应丢了；${time} 后 ${process} 发现 ${key} 已经是自己的。`,
   );
 }

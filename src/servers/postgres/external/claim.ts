@@ -43,7 +43,7 @@ export async function claimPostgres(endpoint: Endpoint, owner: string): Promise<
   const database = await closeOnError(acquire(client, endpoint), () => disconnect(client));
 
   const loss = new ClaimLoss();
-  client.on('end', () => loss.lose('no answer'));
+  client.on('end', () => loss.lose('no response'));
   return {
     endpoint: database.endpoint,
     onLost: loss.onLost,

@@ -111,8 +111,8 @@ export async function claimRedis(endpoint: Endpoint, owner: string): Promise<Cla
     await refuseForeignKeys(redis, endpoint);
     await deleteLabKeys(redis);
   };
-  redis.on('end', () => lose('no answer'));
-  const timer = setInterval(() => renew().catch(() => lose('no answer')), claimLeaseMs / 5);
+  redis.on('end', () => lose('no response'));
+  const timer = setInterval(() => renew().catch(() => lose('no response')), claimLeaseMs / 5);
   return {
     endpoint,
     onLost: loss.onLost,

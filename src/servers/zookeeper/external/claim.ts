@@ -82,7 +82,7 @@ export async function claimZooKeeper(endpoint: Endpoint, owner: string): Promise
 
   const loss = new ClaimLoss();
   session.onBroken(() => {
-    loss.lose('no answer');
+    loss.lose('no response');
     void session.close();
   });
   const reset = async (): Promise<void> => {

@@ -21,7 +21,7 @@ const causes: readonly (readonly [RegExp, Text])[] = [
   ],
   [
     /requires go >=|invalid go version|requires? a different Python|class file has wrong version/i,
-    text('Install a newer version of that language.', '请安装该语言的更新版本。'),
+    text('Install a newer toolchain for that language.', '请安装该语言的更新版本。'),
   ],
   [
     /dial tcp|reading http|proxyconnect|x509:|ProxyError|ConnectionError|SSLError|timed out|ECONN|ENOTFOUND|EAI_AGAIN|ETIMEDOUT|\bE40[137]\b|_CERT_/,

@@ -171,7 +171,7 @@ function zooKeeperClient(): DoctorFinding {
     id: 'zookeeper-client',
     status: 'info',
     text: text(
-      'Clients connect to ZooKeeper with the pure JavaScript node-zookeeper-client, because the native client has not been compiled for this Node version. Labs work the same with either.',
+      'Clients connect to ZooKeeper with the pure JavaScript node-zookeeper-client, because the native client has not been compiled for this Node version. Labs work the same with either client.',
       '客户端通过纯 JavaScript 的 node-zookeeper-client 访问 ZooKeeper；当前 Node 没有编译好的原生客户端。两者做实验没有区别。',
     ),
   };

@@ -120,7 +120,7 @@ export const strings = {
     'The server runs the next command, but the client never receives the reply.',
     '服务器会执行下一条命令，但客户端收不到响应。',
   ),
-  resumeForFaults: text('Resume the view to inject faults.', '回到实时视图后才能注入故障。'),
+  resumeForFaults: text('Return to the live view to inject faults.', '回到实时视图后才能注入故障。'),
 
   timeline: text('Timeline', '时间线'),
   playhead: text('Playhead', '播放头'),
@@ -135,7 +135,7 @@ export const strings = {
   fit: text('Zoom to fit', '显示全部'),
   emptyRange: text('No locks or transactions in this period', '这段时间内没有锁或事务'),
   discarded: text('not retained', '未保留'),
-  discardedHint: text('The timeline no longer reaches back to this warning.', '这条警告已超出时间线保留的范围。'),
+  discardedHint: text('This warning is too old to show on the timeline.', '这条警告已超出时间线保留的范围。'),
   otherLocks: (count: number): Text => text(`${count} more locks`, `另外 ${count} 把锁`),
   otherSessions: (count: number): Text => text(`${count} more sessions`, `另外 ${count} 个会话`),
   faults: text('Faults', '故障'),
@@ -156,7 +156,7 @@ export const strings = {
 
   latestCommands: text('Latest commands', '最新命令'),
   commandsAtPlayhead: text('Commands around the playhead', '播放头前后的命令'),
-  noCommands: text('No commands are retained from before this moment.', '没有这一刻之前的命令记录。'),
+  noCommands: text('No commands are available before this point.', '没有这一刻之前的命令记录。'),
   goToCommand: text('Move the playhead to this command', '把播放头移到这条命令'),
   rows: (count: number): Text => text(counted(count, 'row'), `${count} 行`),
   succeeded: text('done', '完成'),

@@ -1,6 +1,7 @@
 /** Formatting helpers for verdicts in both languages. */
 import { isStatement, verbOf } from '../../protocol/command-classification.ts';
 import type { Invoke } from '../../protocol/history.ts';
+import { serverName } from '../../protocol/server-kinds.ts';
 import { type Text, text } from '../../protocol/text.ts';
 
 /** Returns a command's display name, such as DEL for 'redis.del'. Names of client operations are unchanged. */
@@ -21,6 +22,17 @@ export function formatList(names: readonly string[]): Text {
   if (others.length === 0) return text(last, last);
   const before = others.toReversed();
   return text(`${before.join(', ')} and ${last}`, `${before.join('、')} 和 ${last}`);
+}
+
+/** Formats the ID of a database or broker in English, such as 'Redis', 'the broker' or 'the orders database'. */
+export function formatStore(id: string): string {
+  if (serverName(id) !== id) return serverName(id);
+  return id === 'broker' ? 'the broker' : `the ${id} database`;
+}
+
+/** Formats database IDs in English, such as 'the orders database' or 'the orders and accounts databases'. */
+export function formatDatabases(ids: readonly string[]): string {
+  return `the ${formatList(ids).en} ${ids.length === 1 ? 'database' : 'databases'}`;
 }
 
 /** Formats a count with a regular English noun, such as '1 write' or '3 writes'. */

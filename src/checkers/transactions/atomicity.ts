@@ -8,7 +8,7 @@ import type { HistoryEvent, Invoke, Life, ServerState } from '../../protocol/his
 import { type Text, text } from '../../protocol/text.ts';
 import { blame } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
-import { commandPhrase, formatList, joinSentences } from '../core/message-formatting.ts';
+import { commandPhrase, formatDatabases, formatList, formatStore, joinSentences } from '../core/message-formatting.ts';
 import { exitAfter, lastCommandOf, type Operation, type Operations, operationsOf } from '../core/operations.ts';
 import { lastStates } from '../core/row-changes.ts';
 
@@ -141,7 +141,7 @@ function isContradicted({ done, said }: TransactionOutcome): boolean {
 function describePartial({ transaction, done, undone, said }: TransactionOutcome): Text {
   const [yes, no] = [formatList(done), formatList(undone)];
   const half = text(
-    `${transaction} was only partially committed: it took effect in ${yes.en}, but not in ${no.en}`,
+    `${transaction} was only partially committed: it took effect in ${formatDatabases(done)}, but not in ${undone.join(' or ')}`,
     `${transaction} 只做了一半：在 ${yes['zh-cn']} 生效了，在 ${no['zh-cn']} 却没有`,
   );
   if (!said) return text(`${half.en}.`, `${half['zh-cn']}。`);
@@ -160,7 +160,7 @@ function contradiction({ transaction, done, said }: TransactionOutcome): Text {
     );
   }
   return text(
-    `${by} reported that ${transaction} was rejected, but it was committed in ${where.en}.`,
+    `${by} reported that ${transaction} was rejected, but it was committed in ${formatDatabases(done)}.`,
     `${by} 报告 ${transaction} 被拒绝，其实它已在 ${where['zh-cn']} 提交。`,
   );
 }
@@ -200,14 +200,16 @@ function describeCrash(events: readonly HistoryEvent[], asked: Operation): Text 
   }
   const [phrase, to] = [commandPhrase(last.invoke), last.invoke.service ?? ''];
   // An RPC is recorded as 'call charge', but reads as 'its charge call' in English.
-  const request = phrase.replace(/^call (.+)/, '$1 call');
+  const request = phrase.startsWith('call ')
+    ? `${phrase.slice('call '.length)} call to ${to}`
+    : `${phrase} on ${formatStore(to)}`;
   return last.completion?.type === 'ok'
     ? text(
-        `${process} crashed at ${at}, right after its ${request} to ${to}.`,
+        `${process} crashed at ${at}, right after its ${request}.`,
         `${process} 在 ${at} 宕机，当时刚对 ${to} 做完 ${phrase}。`,
       )
     : text(
-        `${process} crashed at ${at}, during its ${request} to ${to}.`,
+        `${process} crashed at ${at}, during its ${request}.`,
         `${process} 在 ${at} 宕机，对 ${to} 的 ${phrase} 还没有结果。`,
       );
 }
@@ -217,7 +219,10 @@ function describePrepared(events: readonly HistoryEvent[], { undone }: Transacti
   if (left.length === 0) return undefined;
   const services = [...new Set(left.map(({ service }) => service))];
   const where = formatList(services);
-  return text(`The transaction is still prepared in ${where.en}.`, `该事务在 ${where['zh-cn']} 里仍处于已准备状态。`);
+  return text(
+    `The transaction is still prepared in ${formatDatabases(services)}.`,
+    `该事务在 ${where['zh-cn']} 里仍处于已准备状态。`,
+  );
 }
 
 function describeAtomic(outcomes: readonly TransactionOutcome[]): Text {
@@ -236,12 +241,14 @@ function describeAtomic(outcomes: readonly TransactionOutcome[]): Text {
         : done === 0
           ? text(`${all} transactions rolled back in every database`, '都已撤销')
           : text(
-              `Of ${outcomes.length} transactions, ${done} committed and ${undone} rolled back, consistently across all databases`,
+              `Of ${outcomes.length} transactions, ${done} committed and ${undone} rolled back, each atomically`,
               `${done} 笔各库都已提交，${undone} 笔已撤销`,
             );
+    const any = outcomes.length === 2 ? 'either' : 'any of them';
+    const which = silent.length === outcomes.length ? any : `${silent.length} of them`;
     const [caveat, zh] =
       silent.length > 0
-        ? [`, although no response was received for ${silent.length} of them`, `，其中 ${silent.length} 笔没有等到响应`]
+        ? [`, although the caller got no response for ${which}`, `，其中 ${silent.length} 笔没有等到响应`]
         : ['', ''];
     return text(`${summary.en}${caveat}.`, `共 ${outcomes.length} 笔事务${zh}：${summary['zh-cn']}。`);
   }
@@ -249,11 +256,11 @@ function describeAtomic(outcomes: readonly TransactionOutcome[]): Text {
   const where = formatList(done);
   const outcome =
     done.length > 0
-      ? text(`committed in ${where.en}`, `在 ${where['zh-cn']} 都已提交`)
+      ? text(`committed in ${formatDatabases(done)}`, `在 ${where['zh-cn']} 都已提交`)
       : text('rolled back in every database', '在各库都已撤销');
   return silent.length > 0
     ? text(
-        `${transaction} ${outcome.en}, although no response was received.`,
+        `${transaction} ${outcome.en}, although the caller got no response.`,
         `${transaction} 虽然没等到响应，${outcome['zh-cn']}。`,
       )
     : text(`${transaction} ${outcome.en}.`, `${transaction} ${outcome['zh-cn']}。`);

@@ -234,7 +234,7 @@ function dirtyRead(
     outcome: 'violated',
     name: 'dirty-read',
     sentence: text(
-      `Dirty read: at ${at}, ${process} read ${value} from ${key}, which included a change by ${saga} that was compensated at ${compensatedAt}.`,
+      `Dirty read: at ${at}, ${process} read ${value} from ${key}. That value included ${saga}'s change, which was compensated at ${compensatedAt}.`,
       `脏读：${process} 在 ${at} 读到 ${key} 是 ${value}，其中 ${saga} 的改动在 ${compensatedAt} 又被撤销了。`,
     ),
     operations: [command?.invoke.parent, op].filter((one) => one !== undefined),

@@ -6,6 +6,7 @@ import { serverName } from '../../protocol/server-kinds.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { blameCommands } from '../core/blame.ts';
 import { type CheckResult, passed } from '../core/check-result.ts';
+import { formatStore } from '../core/message-formatting.ts';
 import { mentionsTransaction, type Operation, type Operations, operationsOf } from '../core/operations.ts';
 import { commandOf, rowId } from '../core/row-changes.ts';
 import { longestWait, waitsOf } from './row-lock-waits.ts';
@@ -81,7 +82,7 @@ export function checkUnfinished(events: readonly HistoryEvent[], openIn?: OpenIt
   const where = serverName(service);
   const count = others.length;
   const more = text(
-    count === 1 ? ' 1 other item was also left unfinished.' : ` ${count} other items were also left unfinished.`,
+    count === 1 ? ' One other item was also left unfinished.' : ` ${count} other items were also left unfinished.`,
     `另外还有 ${count} 项也没收尾。`,
   );
   const rest = count > 0 ? more : text('', '');
@@ -91,7 +92,7 @@ export function checkUnfinished(events: readonly HistoryEvent[], openIn?: OpenIt
     outcome: 'violated',
     name: 'left-open',
     sentence: text(
-      `At the end of the run, ${where} still had ${what.en} (${id}).${rest.en}`,
+      `At the end of the run, ${formatStore(service)} still had ${what.en} (${id}).${rest.en}`,
       `${where} 里还留着${what['zh-cn']}（${id}），没有人收尾。${rest['zh-cn']}`,
     ),
     ...(cause ? { cause } : {}),

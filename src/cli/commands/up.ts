@@ -45,7 +45,7 @@ function kindNamed(name: string): InspectedKind {
   if (kind) return kind;
   const known = inspectedKinds.join(', ');
   const choices = text(
-    `Choose from ${known}. Put a command after --, and use dlab inspect for a URL.`,
+    `Choose from ${known}. To run a command, put it after --. To inspect a server by URL, use dlab inspect.`,
     `可选：${known}。命令请写在 -- 之后；URL 请用 dlab inspect。`,
   );
   throw usageError(

@@ -90,7 +90,7 @@ function notStarted(program: string, code: string | undefined): HumanError {
     'command-not-found',
     text(`Command not found: ${program}`, `找不到命令：${program}`),
     text(
-      `Check the name and PATH. The command runs without a shell; to use one, write: ${example}`,
+      `Check the command name and your PATH. The command runs without a shell; to use one, write: ${example}`,
       `请检查命令名和 PATH。命令不经过 shell 运行；如需 shell，请写成：${example}`,
     ),
   );

@@ -198,14 +198,14 @@ function cause(scene: Scene, client: string, { verdict, file }: SavedRun): Claim
   const about = { claim: 'cause', scene: scene.id, client, history: file } as const;
   if (scene.brokenAnyway && actual === 'violated') {
     const explanation = text(
-      'The client also fails without faults, as the scene declares.',
+      'The client also fails without faults, as expected for this scene.',
       '不注入故障也守不住，与场景的说明一致。',
     );
     return { ...about, proven: true, sentence: explanation };
   }
   if (actual === 'violated') {
     const explanation = text(
-      `The client also fails without faults, so they are not the cause: ${verdict.sentence.en}`,
+      `The client also fails without faults, so the faults are not the cause: ${verdict.sentence.en}`,
       `不注入故障也守不住，可见原因不是故障：${verdict.sentence['zh-cn']}`,
     );
     return { ...about, proven: false, sentence: explanation };

@@ -45,7 +45,7 @@ const rules: readonly (readonly [patterns: readonly RegExp[], advice: Text])[] =
   [
     [/^The program exited/],
     text(
-      'Check the output of the program for the cause. It must keep running until its standard input closes.',
+      'Check the program output for the cause. It must keep running until its standard input closes.',
       '请根据程序的输出查找原因。程序必须一直运行到标准输入关闭为止。',
     ),
   ],

@@ -44,7 +44,7 @@ export function disconnectionError({ service, lostAt }: Gap): HumanError {
       `Distributed Lab 与 ${service} 的监控连接在 ${ms} ms 时中断，可能漏记了数据变更，因此这次运行无法判断代码的对错。`,
     ),
     text(
-      'Run the scene again. If this keeps happening, check whether anything closes the server’s connections, or choose another runtime.',
+      'Run the scene again. If this keeps happening, check whether something is closing the server’s connections, or choose another runtime.',
       '请重新运行场景。如果反复出现，请检查是否有程序在关闭该服务器的连接，或换一种运行方式。',
     ),
   );

@@ -15,7 +15,7 @@ const byKind: Record<InspectedKind, readonly Limitation[]> = {
     {
       code: 'no-waiters',
       text: text(
-        'Clients that retry a Redis lock are invisible. Only Redisson waiters can be inferred, from their subscriptions.',
+        'Clients that poll for a Redis lock are not shown as waiters. Only Redisson waiters can be inferred, from their subscriptions.',
         '看不到正在重试加锁的 Redis 客户端，只能根据订阅推断 Redisson 的等待者。',
       ),
     },
@@ -31,7 +31,7 @@ const byKind: Record<InspectedKind, readonly Limitation[]> = {
     {
       code: 'token-only',
       text: text(
-        'Holders and waiters are known only by their session ID and node.',
+        'Holders and waiters are identified only by their session ID and node.',
         '只能通过会话 ID 和节点识别持有者与等待者。',
       ),
     },
@@ -49,7 +49,7 @@ const byKind: Record<InspectedKind, readonly Limitation[]> = {
     {
       code: 'latest-statement',
       text: text(
-        'MariaDB shows a statement only while it runs, and names blockers only for InnoDB locks.',
+        'MariaDB shows a statement only while it runs, and identifies blocking transactions only for InnoDB locks.',
         'MariaDB 只显示正在执行的语句，并且只报告 InnoDB 锁的阻塞者。',
       ),
     },

@@ -36,7 +36,7 @@ export function findFailedReconcile(events: readonly HistoryEvent[]): CheckResul
     outcome: 'violated',
     name: 'never-succeeded',
     sentence: text(
-      `The reconcile operation of ${receiver} keeps throwing although no fault was injected, so it never reaches the remaining orders.`,
+      `${receiver}'s reconcile operation keeps throwing even though no fault was injected, so it never reaches the remaining orders.`,
       `没有任何故障，${receiver} 的 reconcile 却一再抛异常：排在这笔订单后面的，永远查不到。`,
     ),
     operations: [op],
@@ -59,11 +59,11 @@ function checkAgreement(events: readonly HistoryEvent[]): CheckResult {
     if (orderIn(orderState)?.status !== status) return explain(events, { id, status }, orderState);
   }
   const all = payments.map(({ id, status }) => ({
-    en: `${id} is ${status}`,
+    en: `${id} as ${status}`,
     'zh-cn': `${id} ${statusLabel(status)['zh-cn']}`,
   }));
   const [en, zh] = [all.map((one) => one.en).join(' and '), all.map((one) => one['zh-cn']).join('，')];
-  const sentence = text(`${receiver} has recorded that ${en}.`, `${receiver} 的记录正确：${zh}。`);
+  const sentence = text(`${receiver} correctly recorded ${en}.`, `${receiver} 的记录正确：${zh}。`);
   return passed('services-agree', sentence);
 }
 
@@ -77,7 +77,7 @@ function explain(events: readonly HistoryEvent[], { id, status }: Paid, orderSta
   const operations = operationsOf(events);
   const [actual, recorded] = [statusLabel(status), statusLabel(orderIn(orderState)?.status ?? 'placed')];
   const sentence = text(
-    `${id} is ${actual.en} in the accounts database, but its status in the orders database is '${recorded.en}'.`,
+    `${id}'s status is '${actual.en}' in the accounts database but '${recorded.en}' in the orders database.`,
     `${id} 在 accounts 里${actual['zh-cn']}，在 orders 里却是${recorded['zh-cn']}。`,
   );
   const wrong = { outcome: 'violated', name: 'services-disagree', sentence } as const;
@@ -91,7 +91,7 @@ function explain(events: readonly HistoryEvent[], { id, status }: Paid, orderSta
     return {
       ...wrong,
       cause: text(
-        `${receiver} marked the order as ${actual.en} at ${since}, but the older '${recorded.en}' notification overwrote that status at ${at}.`,
+        `${receiver} applied an outdated '${recorded.en}' notification at ${at}. It had already marked the order as ${actual.en} at ${since}.`,
         `${receiver} 在 ${since} 已经知道它${actual['zh-cn']}，${at} 又照着更早的“${recorded['zh-cn']}”通知改了回去。`,
       ),
       ...blameCommands(operations, undone),
@@ -124,8 +124,8 @@ function idleReconcile(operations: Operations, id: string): Pick<CheckResult, 'c
     process === receiver && service === sender && JSON.stringify(value).includes(`"${id}"`);
   if (!reconcile || all.some(isQuery)) return undefined;
   const cause = text(
-    `${sender} may give up after a few attempts, so ${receiver} must query for missed updates. Its reconcile operation never queried ${id}.`,
-    `${sender} 重试几次后可以放弃，接下来该由 ${receiver} 主动查询；可它的 reconcile 没有查询过 ${id}。`,
+    `${receiver}'s reconcile operation never queried ${id}. It must look for missed updates, because ${sender} may give up after a few attempts.`,
+    `${receiver} 的 reconcile 没有查询过 ${id}。${sender} 重试几次后可以放弃，所以接收方必须主动查询。`,
   );
   return { cause, operations: [reconcile.invoke.op] };
 }

@@ -33,7 +33,7 @@ export function findFalseSuccess(events: readonly HistoryEvent[]): CheckResult |
   for (const [id, { status, op }] of confirmed) {
     const stored = payments.get(id);
     if (stored === status) continue;
-    const en = `${sender} confirmed that ${id} is ${status}, but the accounts database ${stored ? `shows it as ${stored}` : 'has no such payment'}.`;
+    const en = `${sender} reported ${id} as ${status}, but the accounts database ${stored ? `shows it as ${stored}` : 'has no such payment'}.`;
     const zh = `${sender} 确认 ${id} ${statusLabel(status)['zh-cn']}，accounts ${stored ? `里却是${statusLabel(stored)['zh-cn']}` : '里却没有这笔付款'}。`;
     const sentence = text(en, zh);
     return { outcome: 'violated', name: 'false-success', sentence, operations: [op], ...blame(operations, op) };

@@ -42,11 +42,11 @@ export function checkRetries(events: readonly HistoryEvent[]): CheckResult {
   const [count, length] = [longest.length, formatDuration(to - from)];
   const last = longest.at(-1)?.invoke;
   const { key = '?', body = 'paid' } = (last?.value ?? {}) as Partial<Notice>;
-  const what = text(`that ${key} is ${body}`, `“${key} ${statusLabel(body)['zh-cn']}”`);
+  const what = text(`that ${key} was ${body}`, `“${key} ${statusLabel(body)['zh-cn']}”`);
   const proof = { ...blameCommands(operations, longest.at(-1)), interval: { from, to } };
   if (count > maxAttempts) {
     const sentence = text(
-      `${sender} tried ${count} times in ${length} to notify ${receiver} ${what.en}, and did not give up.`,
+      `${sender} tried ${count} times in ${length} to notify ${receiver} ${what.en}, and never gave up.`,
       `${sender} 在 ${length} 里把${what['zh-cn']}通知了 ${receiver} ${count} 次，还不肯停。`,
     );
     return { outcome: 'violated', name: 'never-gives-up', sentence, ...proof };
@@ -68,7 +68,7 @@ export function checkRetries(events: readonly HistoryEvent[]): CheckResult {
     count === 1
       ? text('Each notification was sent once.', '每条通知只发了一次。')
       : text(
-          `Each notification took at most ${count} attempts, over ${length}.`,
+          `The longest retry sequence was ${count} attempts in ${length}.`,
           `每条通知最多发了 ${count} 次，历时 ${length}。`,
         );
   return passed('tries-bounded', sentence);

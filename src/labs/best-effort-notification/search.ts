@@ -147,7 +147,7 @@ const oneUnpaid = missed(
 const oneKnown = missed(
   'reconcile-past-known',
   text(
-    `${receiver} is notified of one payment but is down during the next. It then reconciles both orders.`,
+    `${receiver} is notified of one payment but is down when the next one is made. It then reconciles both orders.`,
     `${receiver} 收到了第一笔付款的通知，第二笔付款时却宕机了。它恢复后主动查询这两笔。`,
   ),
   [payment(1)],

@@ -60,7 +60,7 @@ export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
         shipped.length === 1
           ? text('One book was shipped.', '发货一次。')
           : text(
-              `${shipped.length === 0 ? 'No' : shipped.length} books were shipped.`,
+              `${shipped.length === 0 ? 'No' : `In total, ${shipped.length}`} books were shipped.`,
               shipped.length === 0 ? '没有发货。' : `发货 ${shipped.length} 次。`,
             );
       return passed('exactly-once', sentence);

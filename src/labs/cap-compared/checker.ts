@@ -31,7 +31,7 @@ export function checkRegistries(events: readonly HistoryEvent[], systems: readon
   if (stale) {
     const { client, servers, decisive } = stale;
     const cause = text(
-      `${client} returned ${decisive.address} when ${servers[0]} already had a different address.`,
+      `Client ${client} returned the stale address ${decisive.address}. ${servers[0]} already had a newer one.`,
       `${client} 返回 ${decisive.address} 时，${servers[0]} 上已经是另一个地址了。`,
     );
     return broken('stale-read', decisive, cause);
@@ -40,7 +40,7 @@ export function checkRegistries(events: readonly HistoryEvent[], systems: readon
   const unavailable = results.find(({ hasAnswered }) => !hasAnswered);
   if (!unavailable) return passed('no-stale-read', sentence);
   const cause = text(
-    `${unavailable.client} returned no address even before the partition.`,
+    `Client ${unavailable.client} returned no address, even before the partition.`,
     `${unavailable.client} 在分区之前也没有返回地址。`,
   );
   return broken('needless-refusal', unavailable.decisive, cause);

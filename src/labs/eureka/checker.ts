@@ -63,7 +63,10 @@ export function checkPayments(events: readonly HistoryEvent[]): CheckResult {
     }
     const { service } = charged.invoke;
     const sentence = cause
-      ? text(`${cause.en} Even so, ${id} reached ${service}.`, `${cause['zh-cn']}${id} 仍然在 ${service} 付款成功。`)
+      ? text(
+          `${cause.en} Even so, the payment for ${id} reached ${service}.`,
+          `${cause['zh-cn']}${id} 仍然在 ${service} 付款成功。`,
+        )
       : text('Every payment reached a live instance.', '每笔付款都送到了可用的实例。');
     return [passed(cause ? 'found-another-way' : 'all-served', sentence)];
   });

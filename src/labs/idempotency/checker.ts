@@ -148,16 +148,16 @@ function checkResponse(
       'answer-not-repeated',
       answer.status === 201
         ? text(
-            `${order} was charged, but a response from ${by} does not contain that charge's ID.`,
+            `Ann was charged for ${order}, but a response from ${by} does not contain that charge's ID.`,
             `${order} 已经扣款，${by} 的响应里却不是这笔扣款的编号。`,
           )
         : text(
-            `${order} was charged, but ${by} returned ${response}.`,
+            `Ann was charged for ${order}, but ${by} returned ${response}.`,
             `${order} 已经扣款，${by} 却返回 ${response}。`,
           ),
       text(
-        `Every request with this key must get the original response: 201, with charge ${charge.id}.`,
-        `带着同一个 key 的请求，都该得到第一次的响应：201，扣款编号 ${charge.id}。`,
+        `${by} did not return the original response. Every request with this key must get 201 with charge ID ${charge.id}.`,
+        `${by} 没有返回第一次的响应。带着同一个 key 的请求，都该得到同一个响应：201，扣款编号 ${charge.id}。`,
       ),
     );
   return undefined;
@@ -233,7 +233,7 @@ function holds(requests: readonly CompletedRequest[], charges: readonly Charge[]
       )
     : text('', '');
   const sentence = text(
-    `Charged exactly once: ${paid.en}. Identical requests got the same response.${rest.en}`,
+    `Ann was charged exactly once ${charges.length > 1 ? 'each ' : ''}for ${paid.en}. Identical requests got the same response.${rest.en}`,
     `只扣了一次款：${paid['zh-cn']}。同样的请求，得到的都是同一个响应。${rest['zh-cn']}`,
   );
   return passed('idempotent', sentence);

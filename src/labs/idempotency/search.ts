@@ -74,7 +74,7 @@ export function paymentSearch(
       {
         id: 'key-reuse',
         description: text(
-          'A key is reused with a different amount, then for a different order, and finally with the original request.',
+          'A key is reused with a different amount, then for a different order, and finally for a retry of the original request.',
           '同一个键先换了金额来了一次，又换了订单来了一次，最后原样再来一次。',
         ),
         async run(stage) {

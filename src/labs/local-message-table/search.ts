@@ -75,7 +75,7 @@ const backlog: Scenario = {
 const diesInBatch: Scenario = {
   id: 'consumer-crash-in-batch',
   description: text(
-    "Two customers' messages form a backlog, and stock-service crashes partway through it.",
+    "Two customers' messages form a backlog, and stock-service crashes while processing it.",
     '两位顾客的消息积压了好几条，stock-service 处理到一半宕机了。',
   ),
   async run(stage) {

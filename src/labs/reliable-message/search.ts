@@ -72,7 +72,7 @@ export function reliableMessageSearch(base: Pick<LabSearch, 'processes' | 'watch
       {
         id: 'slow-transaction-commits',
         description: text(
-          'A transaction stays open through ten status checks. It then commits, and order-service crashes.',
+          'A transaction stays open for ten status checks. It then commits, and order-service crashes.',
           '事务做到一半停住，其间被回查了十次；随后它提交了，order-service 紧接着宕机。',
         ),
         run: (stage) =>
@@ -81,7 +81,7 @@ export function reliableMessageSearch(base: Pick<LabSearch, 'processes' | 'watch
       {
         id: 'slow-transaction-aborts',
         description: text(
-          'A transaction stays open through ten status checks, and order-service crashes before committing it.',
+          'A transaction stays open for ten status checks, and order-service crashes before committing it.',
           '事务做到一半停住，其间被回查了十次；还没提交，order-service 就宕机了。',
         ),
         run: (stage) => settling(stage, (harness) => outlastChecks(stage, harness, { side: 'after', ...writing })),

@@ -58,11 +58,11 @@ function successSentence(sent: readonly (readonly SentChange[])[]): Text {
   const { key, version, quantity } = final;
   return quantity === null
     ? text(
-        `${key} is not in the cart, which matches change ${version}.`,
+        `The cart does not contain '${key}', as expected after change ${version}.`,
         `${key} 不在购物车里，和第 ${version} 次变更一致。`,
       )
     : text(
-        `The quantity of ${key} is ${quantity}, which matches change ${version}.`,
+        `The quantity of '${key}' is ${quantity}, as expected after change ${version}.`,
         `购物车里有 ${quantity} 个 ${key}，和第 ${version} 次变更一致。`,
       );
 }
@@ -76,12 +76,12 @@ function lostChangeResult(
 ): CheckResult {
   const wanted =
     quantity === null
-      ? text(`removed ${key}`, '已把它删除')
-      : text(`set the quantity of ${key} to ${quantity}`, `把它改成 ${quantity} 个`);
+      ? text(`removed '${key}'`, '已把它删除')
+      : text(`set the quantity of '${key}' to ${quantity}`, `把它改成 ${quantity} 个`);
   const found =
     actual === null
       ? text('the item is not in the cart', '购物车里却没有')
-      : text(`the quantity in the cart is ${actual}`, `购物车里却有 ${actual} 个`);
+      : text(`the cart shows a quantity of ${actual}`, `购物车里却有 ${actual} 个`);
   const late = changesOf(events).findLast(({ state }) => state.key === `entry/${key}`)?.state;
   const done = sending?.completion?.time ?? 0;
   const madeAt = late ? timeOf(late) : 0;

@@ -46,7 +46,7 @@ export function checkWithCost(events: readonly HistoryEvent[], measured: string)
     outcome: 'holds',
     name: 'cost-measured',
     sentence: text(
-      `The ${changes.length} measured changes averaged ${each} commands and calls each. Write latency was ${half} (p50) and ${most} (p99), at ${second} changes per second.`,
+      `The ${changes.length} measured changes averaged ${each} requests each (commands plus service calls). Write latency was ${half} (p50) and ${most} (p99), at ${second} changes per second.`,
       `测量了 ${changes.length} 次变更：平均每次 ${each} 条命令和调用，写入延迟 ${half}（p50）、${most}（p99）；每秒 ${second} 次变更。`,
     ),
     operations: [],

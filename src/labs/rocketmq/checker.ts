@@ -69,7 +69,7 @@ function describeDelivery(events: Events, id: string): { name: string; words: Te
   }
   if (times > 1) {
     const words = text(
-      `RocketMQ delivered ${id} ${formatTimes(times)}, but the consumer processed it only once.`,
+      `RocketMQ delivered ${id}'s message ${formatTimes(times)}, but the consumer processed it only once.`,
       `RocketMQ 把 ${id} 投递了 ${times} 次，库存只处理了一次。`,
     );
     return { name: 'duplicate-ignored', words };

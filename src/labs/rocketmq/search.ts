@@ -42,7 +42,7 @@ const checkedFirst: Scenario = {
 const lateResume: Scenario = {
   id: 'late-resume-after-check',
   description: text(
-    'Two orders pause, one after its transaction and one before. The broker checks both, and they resume several seconds later.',
+    'Two order requests pause, one before its local transaction and one after. The broker checks both half messages, and the requests resume several seconds later.',
     '两个订单都卡住了，一个事务已经提交，一个还没开始。broker 回查了它们，过了好几秒它们才继续。',
   ),
   async run(stage) {

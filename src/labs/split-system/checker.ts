@@ -27,15 +27,15 @@ export function checkReports(events: readonly HistoryEvent[]): CheckResult {
   }
   const [lines, calls] = [last.truth.length, last.commands.filter(isCall).length];
   const statements = last.commands.length - calls;
-  const [statementCount, callCount] = [count(statements, 'statement'), count(calls, 'call')];
+  const [statementCount, callCount] = [count(statements, 'SQL statement'), count(calls, 'service call')];
   const sentence =
     reports.length === 1
       ? text(
-          `The report is correct. Its ${lines} lines took ${statementCount} and ${callCount}.`,
+          `The report is correct. Generating its ${lines} lines took ${statementCount} and ${callCount}.`,
           `报表正确：共 ${lines} 行，用了 ${statements} 条语句、${calls} 次调用。`,
         )
       : text(
-          `${reports.length === 2 ? 'Both' : `All ${reports.length}`} reports are correct. The last one has ${lines} lines and took ${statementCount} and ${callCount}.`,
+          `${reports.length === 2 ? 'Both' : `All ${reports.length}`} reports are correct. Generating the last one (${lines} lines) took ${statementCount} and ${callCount}.`,
           `${reports.length} 份报表都正确；最后一份共 ${lines} 行，用了 ${statements} 条语句、${calls} 次调用。`,
         );
   return { outcome: 'holds', name: 'right-report', sentence, operations: [], figures: { calls, statements } };
@@ -61,10 +61,11 @@ export function checkOwnerDown(events: readonly HistoryEvent[]): CheckResult {
   const without = reportsOf(events).find(({ silent }) => silent.length > 0);
   if (reports.outcome !== 'holds' || !without) return reports;
   const silent = without.silent.join(', ');
+  const services = without.silent.length === 1 ? 'service' : 'services';
   const answered = answeredWithout(events, 'stock');
   const unknown = linesOf(without).filter((line) => Object.values(line).includes(null)).length;
   const sentence = text(
-    `${silent} did not respond, but the report was still generated, with unknown values marked in ${unknown} of its ${without.truth.length} lines. While stock was down, ${answered} of ${all.length} operations kept working. After it recovered, the report was complete.`,
+    `The ${without.silent.join(' and ')} ${services} did not respond, but the report was still generated, with values marked as unknown in ${unknown === without.truth.length ? 'all' : `${unknown} of`} ${without.truth.length} lines. During the outage, ${answered} of ${all.length} operations kept working. Afterward, the report was complete again.`,
     `${silent} 没有响应，报表照样出来了：${without.truth.length} 行里有 ${unknown} 行缺一项，并标明未知。stock 宕机期间，${all.length} 个操作中有 ${answered} 个照常；它恢复之后，报表又完整了。`,
   );
   return { ...reports, name: 'partial-report', sentence };
@@ -101,11 +102,11 @@ function checkCallCount(events: readonly HistoryEvent[]): CheckResult {
       outcome: 'violated',
       name: 'call-for-each-line',
       sentence: text(
-        `A report with ${truth.length} lines took ${calls.length} calls. One call per service would have been enough.`,
+        `Generating the ${truth.length}-line report took ${calls.length} service calls. One call per service would have been enough.`,
         `一份 ${truth.length} 行的报表用了 ${calls.length} 次调用；其实每个服务调用一次就够了。`,
       ),
       cause: text(
-        `${owner} was called ${ownerCalls.length} times for data that it could have returned in one batch.`,
+        `The ${owner} service was called ${ownerCalls.length} times for data that it could have returned in one batch.`,
         `${owner} 被调用了 ${ownerCalls.length} 次，其实一次批量查询就够了。`,
       ),
       operations: ownerCalls.map(({ invoke }) => invoke.op),

@@ -19,7 +19,7 @@ export function checkReportLines(operations: Operations, report: Report): CheckR
   };
   if (lines.length !== truth.length) {
     const sentence = text(
-      `The report has ${lines.length} ${lines.length === 1 ? 'line' : 'lines'}, but there are ${truth.length} order lines.`,
+      `The report has ${lines.length} ${lines.length === 1 ? 'line' : 'lines'}, but should have ${truth.length}, one per order line.`,
       `报表有 ${lines.length} 行，订单里却有 ${truth.length} 行。`,
     );
     return { ...proof, name: 'wrong-number-of-lines', sentence };
@@ -58,7 +58,7 @@ function wrongCell({ line, name, owner, actual, isSilent }: Cell): Pick<CheckRes
   return {
     sentence,
     cause: text(
-      `${owner} did not respond, so the value is unknown and the field must be null.`,
+      `The field should have been null, because the ${owner} service did not respond.`,
       `${owner} 当时没有响应，这个值无从得知，字段应该是 null。`,
     ),
   };

@@ -22,12 +22,13 @@ export function findReportFailure(events: readonly HistoryEvent[], report: Repor
   const table = failed && deniedTable(failed);
   if (failed && table !== undefined) {
     const owner = ownerOf(events, table, failed.invoke.time);
-    const whose = owner === undefined ? text('', '') : text(`, which belongs to ${owner}`, `（归 ${owner} 所有）`);
+    const whose =
+      owner === undefined ? text('', '') : text(`, which belongs to the ${owner} service`, `（归 ${owner} 所有）`);
     return {
       ...proof,
       name: 'permission-denied',
       sentence: text(
-        `Postgres rejected the report query from orders: permission denied for table ${table}${whose.en}.`,
+        `Postgres rejected the orders service's report query: permission denied for table ${table}${whose.en}.`,
         `Postgres 拒绝了 orders 的报表：没有权限读表 ${table}${whose['zh-cn']}。`,
       ),
       cause: text(
@@ -42,12 +43,12 @@ export function findReportFailure(events: readonly HistoryEvent[], report: Repor
       ...proof,
       name: 'failed-as-a-whole',
       sentence: text(
-        `The entire report failed because ${to} did not respond.`,
+        `The entire report failed because the ${to} service did not respond.`,
         `就因为 ${to} 没有响应，整份报表都没出来。`,
       ),
       cause: text(
-        `The report could still have included everything except the data from ${to}.`,
-        `除了 ${to} 的数据，其余内容本来都可以正常返回。`,
+        `The failed call to the ${to} service was not handled. The rest of the report could still have been generated.`,
+        `对 ${to} 的调用失败后没有降级。除了 ${to} 的数据，其余内容本来都可以正常返回。`,
       ),
     };
   }

@@ -73,7 +73,7 @@ export function checkImpact(events: readonly HistoryEvent[]): CheckResult {
   if (foreign.length > 0) {
     const who = unique(foreign.map(({ process }) => process)).join(', ');
     const sentence = text(
-      `${baseline.en}. After the split, it still broke queries outside the service that owns the table: ${who}.`,
+      `${baseline.en}. After the split, the same change still broke queries outside the service that owns the table: ${who}.`,
       `${baseline['zh-cn']}；拆分之后，并不拥有价格的 ${who} 也有语句失效。`,
     );
     return { outcome: 'violated', name: 'change-touches-others', sentence, operations: [], figures };
@@ -83,7 +83,7 @@ export function checkImpact(events: readonly HistoryEvent[]): CheckResult {
     outcome: 'holds',
     name: 'change-contained',
     sentence: text(
-      `${baseline.en}. After the split, it broke only ${after.broken.length}, all in orders. Another ${waiting} failed while the price API was broken, but needed no code changes.`,
+      `${baseline.en}. After the split, the same change broke only ${after.broken.length}, all in the orders service. Another ${waiting} failed while the price API was broken, but needed no code changes.`,
       `${baseline['zh-cn']}；拆分之后只有 ${after.broken.length} 个，全在 orders 里。另有 ${waiting} 个只是要等价格接口恢复，代码不用改。`,
     ),
     operations: [],
@@ -100,7 +100,7 @@ export function checkSecondImpact(events: readonly HistoryEvent[]): CheckResult 
   const figures = { touchedAgain: broken.length };
   if (who.some((name) => name !== 'price')) {
     const sentence = text(
-      `Adding a currency to prices broke queries in ${who.join(', ')}. Only the price service should read that table.`,
+      `Adding a currency to prices broke queries in the following services: ${who.join(', ')}. Only the price service should read the price table.`,
       `价格加上了货币，${who.join('、')} 的语句随之失效：读这张表的不只是 price。`,
     );
     return { outcome: 'violated', name: 'change-touches-others', sentence, operations: [], figures };
@@ -109,7 +109,7 @@ export function checkSecondImpact(events: readonly HistoryEvent[]): CheckResult 
     outcome: 'holds',
     name: 'change-contained',
     sentence: text(
-      `Adding a currency to prices broke queries in ${broken.length} of ${operations.length} operations, and only in the price service. Another ${behind.length} will work again as soon as that service is fixed.`,
+      `Adding a currency to prices broke queries only in the price service (${broken.length} of ${operations.length} operations). Another ${behind.length} will work again as soon as that service is fixed.`,
       `价格加上了货币：${operations.length} 个操作中只有 ${broken.length} 个的语句失效，就在 price 里。另有 ${behind.length} 个只是要等它恢复。`,
     ),
     operations: [],

@@ -3,6 +3,7 @@
 import { blame } from '../../checkers/core/blame.ts';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { allOf } from '../../checkers/core/combine-checks.ts';
+import { formatList, formatTimes } from '../../checkers/core/message-formatting.ts';
 import { lastCommandOf, operationsOf } from '../../checkers/core/operations.ts';
 import { checkExactlyOnce } from '../../checkers/messaging/exactly-once.ts';
 import { committed } from '../../checkers/messaging/message-effects.ts';
@@ -56,8 +57,8 @@ function blameService(events: readonly HistoryEvent[], result: CheckResult): Che
   return {
     ...result,
     cause: text(
-      `The account service's last call for this order was ${operation}, which returned ${response ?? 'nothing'}.`,
-      `账户服务收到的这笔订单的最后一个请求是 ${operation}，响应：${response ?? '无'}。`,
+      `account-service did not complete the payment. The last request it received for this order, '${operation}', returned ${response ?? 'nothing'}.`,
+      `账户服务没有完成付款。它收到的这笔订单的最后一个请求是 ${operation}，响应：${response ?? '无'}。`,
     ),
     operations: [op],
     ...blame(operations, lastCommandOf(operations, op)),
@@ -92,8 +93,8 @@ function confirms(events: readonly HistoryEvent[], { outcome, operations: proof 
   if (requests.length < 2) return undefined;
   const times = requests.map(({ invoke }) => formatDuration(invoke.time));
   return text(
-    `${process} received confirm for ${branch} ${times.length === 2 ? 'twice' : `${times.length} times`} (at ${times.join(', ')}). A coordinator retries when it gets no response.`,
-    `${process} 一共收到${times.length === 2 ? '两' : ` ${times.length} `}次对 ${branch} 的 confirm（${times.join('、')}）：协调者没收到响应就会重试。`,
+    `${process} applied a duplicate 'confirm' request for ${branch}. The request arrived ${formatTimes(times.length)} (at ${formatList(times).en}), because a coordinator retries when it gets no response.`,
+    `${process} 重复执行了 confirm。它一共收到${times.length === 2 ? '两' : ` ${times.length} `}次对 ${branch} 的 confirm（${times.join('、')}）：协调者没收到响应就会重试。`,
   );
 }
 

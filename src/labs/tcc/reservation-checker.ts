@@ -47,7 +47,7 @@ export function checkReservations(events: readonly HistoryEvent[]): CheckResult 
     outcome: 'violated',
     name: 'reservation-overdrawn',
     sentence: text(
-      `At ${at}, ${owner} had ${aside} reserved and ${free} available. More money was paid or released than had been reserved.`,
+      `At ${at}, account '${owner}' had ${aside} reserved and ${free} available. More money was paid or released than had been reserved.`,
       `${at} 时，${owner} 的预留成了 ${aside}，可用余额 ${free}：扣减或释放的金额超过了预留的金额。`,
     ),
     ...(taken ? { cause: causeOf(taken) } : {}),
@@ -84,7 +84,7 @@ function causeOf({ by, branch, amount }: Taken): Text {
   const { process, operation } = by.invoke;
   const formatted = formatMoney(amount);
   return text(
-    `${process}'s ${operation} for ${branch} deducted ${formatted} from the reserved money, but ${branch} had not reserved that amount.`,
+    `${process}'s '${operation}' operation deducted ${formatted} that ${branch} had not reserved.`,
     `${process} 为 ${branch} 执行 ${operation}，从预留里拿走了 ${formatted}，可 ${branch} 并没有预留这笔钱。`,
   );
 }
@@ -113,7 +113,7 @@ function cancelledBefore(operations: Operations, by: Operation | undefined): Par
   const at = formatDuration(cancelled.completion.time);
   return {
     cause: text(
-      `The ${operation} for ${branch} reserved this money even though ${process} had acknowledged the cancel for ${branch} at ${at}, so the money will never be released.`,
+      `${process}'s '${operation}' operation reserved money for a canceled order, ${branch}. The cancellation was acknowledged at ${at}, so the money will never be released.`,
       `这是 ${branch} 的 ${operation} 预留的，可 ${process} 在 ${at} 就已返回 ${branch} 取消成功，这笔钱再也不会被释放。`,
     ),
   };
@@ -128,7 +128,7 @@ function neverAnswered(operations: Operations, branch: string): Partial<CheckRes
   const error = last.completion?.error ?? '';
   return {
     cause: text(
-      `The order's ${operation} keeps failing in ${process}, so the coordinator has to retry forever: ${error}`,
+      `The order's '${operation}' request keeps failing in ${process}, so the coordinator has to retry forever: ${error}`,
       `${process} 执行这笔订单的 ${operation} 一直失败，协调者只能不断重试：${error}`,
     ),
     operations: [op],

@@ -100,7 +100,10 @@ export function tccSearch(
   /** Runs recovery while an order is paused at `where`, so that the same Confirm or Cancel is sent twice. */
   const concurrentDuplicate = (end: 'confirm' | 'cancel', where: CrashPointFilter): Scenario => ({
     id: `concurrent-duplicate-${end}`,
-    description: text(`Two copies of the same ${end} request arrive concurrently.`, `同一个 ${end} 同时到了两次。`),
+    description: text(
+      `Two copies of the same ${end === 'confirm' ? 'Confirm' : 'Cancel'} request arrive concurrently.`,
+      `同一个 ${end} 同时到了两次。`,
+    ),
     run: inLockstep('account-service', end, async (stage) => {
       const point = await stage.crashPoint('coordinator', where);
       const ordering = order(stage, 'order-1');
@@ -115,7 +118,7 @@ export function tccSearch(
   const repeated: Scenario = {
     id: 'duplicate-requests',
     description: text(
-      'A duplicate try request arrives while the money is reserved. After the order finishes, all of its requests are delivered again.',
+      'A duplicate Try request arrives while the money is reserved. After the order finishes, all of its requests are delivered again.',
       '钱还预留着，同一个 try 又来了一次；订单结束后，它的每个请求又都重来了一遍。',
     ),
     async run(stage) {
@@ -190,7 +193,7 @@ export function tccSearch(
       {
         id: 'try-after-cancel',
         description: text(
-          'A delayed try request runs several seconds after its order was canceled.',
+          'A delayed Try request runs several seconds after its order was canceled.',
           'cancel 之后又过了几秒，try 才开始执行。',
         ),
         async run(stage) {

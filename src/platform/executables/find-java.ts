@@ -68,7 +68,7 @@ export async function findJdk(
   if (older) return older;
   const path = skipped[0]?.path;
   const found = path
-    ? text(`${path} is older or has no compiler`, ` ${path} 版本过低或不含编译器`)
+    ? text(`${path} is too old or has no compiler`, ` ${path} 版本过低或不含编译器`)
     : text('Java was not found in JAVA_HOME or on the PATH', '在 JAVA_HOME 和 PATH 中都没有找到 Java');
   const hint = installHint(origin);
   throw new HumanError(

@@ -132,7 +132,7 @@ function whyOutdated(
   }
   return has('sync')
     ? text(
-        `${cutOff.en}, and ${other} had become the leader. A leader handles sync without a quorum, and ${client} was connected to the old leader.`,
+        `${cutOff.en}, and ${other} had become the leader. ${client}'s sync did not help, because the old leader handled it without contacting a quorum.`,
         `${cutOff['zh-cn']} Leader 已经换成了 ${other}。sync 由 Leader 独自处理，而 ${client} 连的正是旧 Leader。`,
       )
     : text(
@@ -177,7 +177,7 @@ function refusalResult(
       `${client} 没有返回 payments 的地址，可 ${server} 明明在多数派那边。`,
     ),
     cause: text(
-      `${registered} was readable on that server the whole time. To the caller, 'unknown' is no better than an outage.`,
+      `${client} gave up even though it could have read '${registered}' from ${server}. To the caller, 'unknown' is no better than an outage.`,
       `${registered} 在这台服务器上一直可读：这时还返回“未知”，和宕机没有区别。`,
     ),
     operations: [op],

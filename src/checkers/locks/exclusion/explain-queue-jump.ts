@@ -70,10 +70,10 @@ function predecessorDisappeared(process: string, before: QueueNode, ahead: Queue
   const gone = formatDuration(before.to);
   const why =
     before.end === 'closeSession'
-      ? text('disappeared when its session ended', '随会话消失')
+      ? text('was deleted when its session ended', '随会话消失')
       : text('was deleted', '被删除');
   return text(
-    `${process} assumed it held the lock when its predecessor, ${label(before)}, ${why.en} at ${gone}. However, ${label(ahead)} was still first in the queue.`,
+    `${process} assumed it held the lock once its predecessor was gone. That node, ${label(before)}, ${why.en} at ${gone}, but ${label(ahead)} was still first in the queue.`,
     `${process} 前面的节点 ${label(before)} 在 ${gone} ${why['zh-cn']}，${process} 就当是轮到自己了，其实排在最前的仍是 ${label(ahead)}。`,
   );
 }

@@ -32,7 +32,7 @@ export function describeOrderedWrites(
   const overlap = overlapIgnoringLeases(events, key);
   if (!overlap) {
     const sentence = text(
-      `The store accepted ${formatCount(taken.length, 'write')} in lock acquisition order.`,
+      `The store accepted ${formatCount(taken.length, 'write')}${taken.length === 1 ? ', which was not stale' : ' in lock acquisition order'}.`,
       `存储接受了 ${taken.length} 次写入，先后和拿锁的先后一致。`,
     );
     return { name: 'written-in-turn', sentence };

@@ -96,7 +96,7 @@ function withoutMajority(
   const contacted = new Set(childrenOf(operations, op).flatMap(({ invoke }) => invoke.service ?? []));
   const quorum = quorumOf(servers.length);
   const few = text(
-    `A quorum is ${quorum} of ${servers.length} masters. With fewer, another client can lock just as many at the same time.`,
+    `${process} proceeded without a quorum, which requires ${quorum} of ${servers.length} masters. Another client could acquire the lock at the same time.`,
     `${servers.length} 个节点至少要拿到 ${quorum} 票：少于这个数，别人也能同时拿到一样多的票。`,
   );
   const slow = text(
@@ -108,7 +108,7 @@ function withoutMajority(
     outcome: 'violated',
     name: 'without-majority',
     sentence: text(
-      `${process} believed it had acquired ${key}, but it held the lock on ${votes} of ${servers.length} masters.`,
+      `${process} believed it had acquired ${key}, but it held the lock on ${votes === 0 ? 'none' : `only ${votes}`} of the ${servers.length} masters.`,
       `${process} 以为自己拿到了 ${key}，其实 ${servers.length} 个节点里${votes === 0 ? '没有一个承认' : `只有 ${votes} 个承认`}。`,
     ),
     ...(isSlow ? { cause: slow } : votes < quorum ? { cause: few } : {}),
@@ -161,7 +161,7 @@ function explainDataLoss(
     const [at, other] = [formatDuration(time), second?.invoke.process ?? ''];
     return {
       cause: text(
-        `${target} restarted empty at ${at} and lost ${loser}'s key. It then granted the lock again, giving ${other} a majority too. Clients cannot detect this, so a crashed master must stay down for at least the longest lease duration.`,
+        `${target} lost ${loser}'s key when it restarted at ${at}. It then granted the lock again, giving ${other} a majority too. Clients cannot detect this, so a crashed master must stay down for at least the longest lease duration.`,
         `${target} 在 ${at} 重启，丢失了给 ${loser} 投票的记录：加上它这一票，${other} 也凑出了多数派。客户端无法发现这种情况，所以节点宕机后，要等最长的租约过期才能恢复服务。`,
       ),
     };

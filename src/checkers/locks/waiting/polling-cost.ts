@@ -107,7 +107,7 @@ export function checkPollingCost(
     outcome: 'violated',
     name: 'polling',
     sentence: text(
-      `The waiters polled, so each acquisition took ${each} commands on average. ${process} sent ${dearest.commands} commands to acquire ${key} once.`,
+      `The waiters polled, so each acquisition took ${each} commands on average. ${process} sent ${dearest.commands} commands for a single acquisition of ${key}.`,
       `每次加锁花 ${each} 条命令：等待者在不断轮询，${process} 发了 ${dearest.commands} 条命令才拿到 ${key}。`,
     ),
     cause: text(

@@ -49,7 +49,7 @@ export function checkThunderingHerd(
     outcome: 'violated',
     name: 'thundering-herd',
     sentence: text(
-      `${release.process}'s release woke ${woken.length} of ${waiters} waiters, but only one could acquire the lock.`,
+      `${release.process}'s release woke ${woken.length === waiters ? 'all' : `${woken.length} of`} ${waiters} waiters, but only one could acquire the lock.`,
       `${release.process} 的一次释放唤醒了 ${waiters} 个等待者中的 ${woken.length} 个，而能进来的只有一个。`,
     ),
     cause: text(

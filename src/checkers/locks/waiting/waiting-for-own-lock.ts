@@ -261,7 +261,7 @@ function describeRecovery(grant: UnknownGrant, key: string): Text {
   const [time, command] = [formatDuration(endOf(grant) - grant.grantedAt), commandName(unanswered.operation)];
   if (lost !== undefined) {
     return text(
-      `The response to ${process}'s ${command} was lost, but ${process} acquired ${key} ${time} later without waiting for the lease to expire.`,
+      `The response to ${process}'s ${command} was lost, but ${time} later ${process} acquired ${key} without waiting for the lease to expire.`,
       `${process} 的 ${command} 的响应丢了；${time} 后 ${process} 仍拿到了 ${key}，没有干等租约到期。`,
     );
   }

@@ -53,7 +53,7 @@ describe('the quorum checker with five masters', () => {
     votes(builder, 'A', [2], 112, 1500);
     const result = check(builder);
     assert.equal(verdictName(result), 'without-majority');
-    assert.match(result.sentence.en, /held the lock on 2 of 5 masters/);
+    assert.match(result.sentence.en, /held the lock on only 2 of the 5 masters/);
   });
 
   it('fails when the grants never formed a majority at the same time', () => {

@@ -202,7 +202,7 @@ const cases: readonly Case[] = [
         const died = commands.dieAt(boundary, sever);
         commit.transact(purchase()).catch(() => {});
         await died;
-        await gone(application);
+        await gone(application, sever);
         const after = coordinator(pattern);
         await recoverAll(after.commit, when);
         assert.deepEqual(await after.commit.recover(), { committed: [], aborted: [], untold: [] }, when);
@@ -672,10 +672,14 @@ async function waitingForReplica(): Promise<number> {
  * Waits until no server has a session with the given application name, so that none of its statements can still
  * execute.
  */
-async function gone(application: string): Promise<void> {
+async function gone(application: string, sever: () => void): Promise<void> {
   for (const name of names) {
     const sessions = 'SELECT FROM pg_stat_activity WHERE application_name = $1';
-    while ((await control[name].query(sessions, [application])).rowCount > 0) await pause(1);
+    while ((await control[name].query(sessions, [application])).rowCount > 0) {
+      // A connection that was still opening during the crash has not been dropped yet.
+      sever();
+      await pause(1);
+    }
   }
 }
 

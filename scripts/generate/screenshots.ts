@@ -22,7 +22,7 @@ import { CodeServer } from '../../test/support/code-server.ts';
 import { InspectorEditor } from '../../test/support/inspector-editor.ts';
 import { bundled, startBrowser } from '../../test/support/panel-browser.ts';
 import { PanelPage } from '../../test/support/panel-page.ts';
-import { recorded } from '../../test/support/read-recording.ts';
+import { rechecked } from '../../test/support/recheck-recording.ts';
 import { launchChromium, Window } from '../../test/support/vscode.ts';
 import { installChinese } from '../setup/chinese-language-pack.ts';
 import { root } from '../setup/project-paths.ts';
@@ -37,14 +37,8 @@ interface Shown {
   readonly verdict: Verdict;
 }
 
-/** Loads a recorded run and recomputes its verdict with the current checkers. */
 async function shownOf(lab: Lab, client: string, scene: Scene): Promise<Shown> {
-  const { header, events } = recorded(`${lab.id}/${client}/${scene.id}`);
-  const recordedVerdict = events.findLast((event) => event.type === 'verdict');
-  if (!recordedVerdict) throw new Error(`The recording ${lab.id}/${client}/${scene.id} has no verdict.`);
-  const before = events.filter((event) => event !== recordedVerdict);
-  const verdict = { ...recordedVerdict, ...scene.check(before) };
-  return { lab: await describeLab(lab), run: { header, events: [...before, verdict] }, verdict };
+  return { lab: await describeLab(lab), ...rechecked(lab, `${lab.id}/${client}/${scene.id}`) };
 }
 
 /**

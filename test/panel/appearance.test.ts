@@ -86,7 +86,7 @@ describe("the panel's appearance", () => {
       '客户端视角',
       'Redis 实际状态',
       '同时持有',
-      '这正是本实验要展示的',
+      '预期内的失败',
       'A 卡住不动',
     ]) {
       assert.ok(content.includes(expected), `${expected} in:\n${content}`);

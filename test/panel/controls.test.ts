@@ -260,8 +260,8 @@ describe("the panel's controls", () => {
       'Playback speed',
     ];
     assert.deepEqual(
-      [...order, ...then].map((name) => reached.findIndex((r) => r.startsWith(name))),
-      [...order, ...then].map((_, i) => i),
+      [...order, ...then].map((name, i) => reached[i]?.slice(0, name.length)),
+      [...order, ...then],
       reached.join(' | '),
     );
   });

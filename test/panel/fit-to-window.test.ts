@@ -9,6 +9,7 @@ import type { Language } from '../../src/protocol/text.ts';
 import { isFullSuite } from '../support/full-suite.ts';
 import { viewOf } from '../support/panel-views.ts';
 import { recorded, recordedNames } from '../support/read-recording.ts';
+import { rechecked } from '../support/recheck-recording.ts';
 import { onePanel } from './panel-fixture.ts';
 
 /** The panel's size when it is beside the code in a 1400 × 900 window. */
@@ -66,7 +67,7 @@ describe('a finished run', function () {
         if (bottom > size.height) below.push(`${what}: ${Math.ceil(bottom - size.height)} px`);
       };
       for (const name of names) {
-        await panel.snapshot(viewOf(recorded(name), { lab: info }));
+        await panel.snapshot(viewOf(rechecked(lab, name).run, { lab: info }));
         for (const language of ['en', 'zh-cn'] satisfies Language[]) {
           // The snapshot is already rendered in English.
           if (language !== 'en') await panel.send({ type: 'hello', language });
@@ -94,7 +95,7 @@ describe('a finished run', function () {
       const nameOf = (scene: string): string => `${lab.id}/${lab.clients[0]?.id}/${scene}`;
       const wordiest = info.scenes.toSorted((a, b) => wordinessOf(nameOf(b.id)) - wordinessOf(nameOf(a.id)));
       for (const { id, look } of wordiest.slice(0, isFullSuite ? undefined : 1)) {
-        const { header, events } = recorded(nameOf(id));
+        const { header, events } = rechecked(lab, nameOf(id)).run;
         await panel.snapshot(viewOf({ header: { ...header, client: 'mine' }, events }, { lab: info }));
         const [verdict, featured] = await Promise.all(
           ['.verdict', look ? '.picture .lanes' : '.card:not(.picture, .exercise, .is-folded)'].map((part) =>

@@ -40,7 +40,7 @@ export const storyEn = {
   isBack: (who: string) => `${who} restarts`,
   sends: (who: string, command: string, to: string) => `${who} sends ${command} to ${to}`,
   hearsNothing: (who: string, command: string, from: string, id: string) =>
-    `${who} gets no response from ${from} to its ${command} request${about(id)}`,
+    `${who} gets no response from ${from} to ${command}${about(id)}`,
   fails: (who: string, command: string, to: string, id: string) =>
     `The ${command} request${about(id)} from ${who} to ${to} fails`,
   /** @param id the ID of the related order or request */

@@ -304,7 +304,7 @@ export const zhCn: typeof en = {
   faultsOfRun: '场景运行时才能注入故障',
   judging: '正在记录，场景结束后给出判定。',
   outcomes: { holds: '守住了', violated: '没守住', unknown: '无法证明', aborted: '未判定' },
-  expectedViolation: '这正是本实验要展示的',
+  expectedViolation: '预期内的失败',
   beyondCode: '再好的代码也防不住',
   expectedHold: '符合预期',
   unexpectedViolation: '这个客户端本该守住',

@@ -1,0 +1,14 @@
+import type { Lab } from '../../src/course/lab.ts';
+import { findScene } from '../../src/course/lookup.ts';
+import type { History, Verdict } from '../../src/protocol/history.ts';
+import { recorded } from './read-recording.ts';
+
+/** Loads a recorded run and recomputes its verdict, because the stored verdict may have outdated wording. */
+export function rechecked(lab: Lab, name: string): { readonly run: History; readonly verdict: Verdict } {
+  const { header, events } = recorded(name);
+  const stored = events.findLast((event) => event.type === 'verdict');
+  if (!stored) throw new Error(`The recording ${name} has no verdict.`);
+  const before = events.filter((event) => event !== stored);
+  const verdict = { ...stored, ...findScene(lab, header.scene).check(before) };
+  return { run: { header, events: [...before, verdict] }, verdict };
+}

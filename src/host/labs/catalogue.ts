@@ -8,7 +8,7 @@ import { text } from '../../protocol/text.ts';
  * @throws HumanError 'no-catalogue' if the installation is corrupted.
  */
 export async function readCatalogue(file: string): Promise<readonly LabInfo[]> {
-  // Imported here so that activation does not load valibot.
+  // Imported here so that activation does not build the message schemas.
   const { readLabs } = await import('../processes/message-validation.ts');
   try {
     return readLabs(await readFile(file, 'utf8'));

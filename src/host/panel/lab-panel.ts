@@ -91,7 +91,7 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
   }
 
   async #check(message: unknown): Promise<void> {
-    // Imported here so that activation does not load valibot.
+    // Imported here so that activation does not build the message schemas.
     const { readFromPanel } = await import('../processes/message-validation.ts');
     const read = readFromPanel(message);
     if (!read) return;

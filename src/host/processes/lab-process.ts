@@ -39,7 +39,7 @@ export class LabProcess extends RequestProcess<LabRequest, Exclude<LabProcessMes
         ),
         fork,
         longRequests: ['open', 'compile', 'build', 'run', 'search', 'doctor', 'reset', 'close', 'maskable'],
-        // Imported here so that activation does not load valibot.
+        // Imported here so that activation does not build the message schemas.
         read: async (message) => (await import('./message-validation.ts')).readAnswer(message),
         notify: (notification, optionsOf) => {
           if (notification.type === 'view') listeners.view(notification.message);

@@ -1,6 +1,6 @@
 /**
  * Validates data from the lab process, the panel and the catalog. This is a separate module so that activation does not
- * load valibot.
+ * build the message schemas.
  */
 import * as v from 'valibot';
 import type { LabInfo } from '../../protocol/catalogue.ts';

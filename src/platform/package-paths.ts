@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { outsideNodeModules } from './files/copy-from-node-modules.ts';
 
 const bundled = !import.meta.filename.endsWith('.ts');
-/** dist/ or src/ */
+/** The root folder of the running code, either dist/ or src/. */
 const here = bundled ? import.meta.dirname : join(import.meta.dirname, '..');
 const built = join(here, '..', 'dist');
 /**
- * When running from source, clients also run from source unless DISTRIBUTED_LAB_CLIENTS is 'built'. The built client is
- * the version that users get, and it needs a third less work to start.
+ * When Distributed Lab runs from source, its clients also run from source unless DISTRIBUTED_LAB_CLIENTS is 'built'.
+ * The built client is the version shipped to users, and its startup cost is one-third lower.
  */
 const clients = bundled ? here : process.env.DISTRIBUTED_LAB_CLIENTS === 'built' ? built : undefined;
 
@@ -32,7 +32,10 @@ export const typeScriptHooks: string = bundled
   : join(here, 'clients', 'typescript', 'compile-hooks.ts');
 /** Entry point of the lab process. */
 export const labProcessEntry: string = bundled ? join(here, 'lab-process.mjs') : join(here, 'lab-process', 'main.ts');
-/** The driver hooks for users' Node programs: a bundle when packaged, otherwise its entry point. */
+/**
+ * The script that installs driver hooks in users' Node programs. The packaged build uses a bundle instead of the source
+ * file.
+ */
 export const nodePreloadEntry: string = bundled
   ? join(here, 'node-preload.cjs')
   : join(here, 'driver-hooks', 'node', 'preload.ts');

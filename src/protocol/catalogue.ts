@@ -22,11 +22,11 @@ export const sceneInfo = v.object({
   text: bilingual,
   processes: v.array(v.string()),
   /**
-   * The lanes that the description refers to: a process, a server, or a server's rows whose keys contain a given word
-   * ('orders:prepared').
+   * The timeline lanes that the description refers to. Each entry names a process, a server or a subset of a server's
+   * rows. For example, 'orders:prepared' selects the rows on the `orders` server that have 'prepared' in their key.
    */
   look: v.optional(v.array(v.string())),
-  /** Whether the scene shows a problem that no client code can fix, which excludes it from the exercise. */
+  /** Whether the scene shows a problem that client code cannot fix. Such scenes are excluded from the exercise. */
   beyond: v.optional(v.boolean()),
 });
 export type SceneInfo = v.InferOutput<typeof sceneInfo>;

@@ -6,8 +6,8 @@
 export const clientHeap = 256;
 
 /**
- * Flags that make a client run its own watchdog (`inside`) or report its event loop turns to the lab process
- * (`outside`).
+ * Command-line flags that select how a client is monitored. With `inside`, the client runs its own watchdog. With
+ * `outside`, the client sends event loop heartbeats to the lab process.
  */
 export const watchdogFlags = { inside: '--watched', outside: '--tells-turns' } as const;
 

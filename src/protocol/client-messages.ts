@@ -39,7 +39,10 @@ export type ClientEntry =
 
 /** Selects the nth matching command boundary at which a client should wait. Omitted fields match anything. */
 export interface Boundary {
-  /** Either before a command is sent, or after its response arrives but before the code receives it. */
+  /**
+   * 'before' is just before the command is sent. 'after' is when the response has arrived but has not yet been returned
+   * to the client's code.
+   */
   readonly side?: 'before' | 'after';
   /** The command's operation name: 'postgres.query', 'call reserve', 'redis.xadd'. */
   readonly operation?: string;
@@ -47,7 +50,7 @@ export interface Boundary {
   readonly service?: string;
   /** Case-insensitive text that the statement, arguments or request must contain, such as 'commit prepared'. */
   readonly words?: string;
-  /** The operation that issues the command: 'release'. */
+  /** The operation that issues the command, such as 'release'. */
   readonly during?: string;
   /** The source line that issues the command. */
   readonly line?: SourceLine;
@@ -84,9 +87,9 @@ export type ToClient =
       readonly key?: string;
       readonly value?: unknown;
     }
-  /** Arms a one-shot crash point. The client acknowledges with `armed`. */
+  /** Sets a crash point that triggers only once. The client responds with an `armed` message. */
   | { readonly type: 'arm'; readonly name: string; readonly id: number; readonly boundary: Boundary }
-  /** Disarms a crash point and resumes any operation that is waiting there. */
+  /** Removes a crash point and resumes any operation that is waiting at it. */
   | { readonly type: 'go'; readonly name: string; readonly id: number }
   /** Sets the clock skew in milliseconds. A negative value sets the clock back. */
   | { readonly type: 'clock'; readonly ahead: number }

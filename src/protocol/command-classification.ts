@@ -36,8 +36,8 @@ export function leavesTransactionOpen(statement: string, wasOpen: boolean): bool
 const reading = /^(redis\.(get|exists|p?ttl|hget|hgetall|hexists|time)|zookeeper\.(get|exists|children))$/;
 
 /**
- * Classifies a command's effect on shared state. Uncertain cases count as writes, because a SELECT may take locks or
- * call a function that writes.
+ * Classifies a command's effect on shared state. A command is treated as a write unless it is known to be read-only.
+ * Even a SELECT can acquire locks or call a function that modifies data.
  * @param words The command's text, on one line.
  */
 export function effectOf(operation: string, words: string): 'none' | 'reads' | 'writes' {

@@ -3,13 +3,19 @@ import type { FaultKind, TargetKind } from './faults.ts';
 import { type Text, text } from './text.ts';
 
 interface FaultCaseDefinition {
-  /** The process at the injection point, the server that it calls there, or the link between the two. */
+  /**
+   * The fault's target. 'client' is the process that reached the injection point, 'server' is the server being called,
+   * and 'link' is the connection between them.
+   */
   readonly on: TargetKind;
   /** The connection is severed when the fault ends, so the blocked traffic is lost. */
   readonly sever?: true;
-  /** Injected once per process, for the whole run. */
+  /** Set if the fault lasts for the whole run. Such a fault is tested only once per process. */
   readonly wholeRun?: true;
-  /** Also tested at points that only an earlier fault leads to. Each costs a run, and these find the most bugs. */
+  /**
+   * Set if the fault case is also tested at injection points that are reachable only after an earlier fault. Each test
+   * requires an extra run, so this flag is limited to the fault cases that find the most bugs.
+   */
   readonly followUp?: true;
   /** A category that groups similar cases in the search summary. */
   readonly group: Text;
@@ -22,7 +28,10 @@ const lostReply = { on: 'link', sever: true, group: text('lost responses', '响�
 const networkOutage = { on: 'link', group: text('network outages', '网络中断') } as const;
 const skew = { on: 'client', wholeRun: true, group: text('clock skew', '时钟偏差') } as const;
 
-/** An ID is a fault kind with an optional qualifier. A long fault outlasts the lease or session; a short one does not. */
+/**
+ * Each ID consists of a fault kind and an optional qualifier. A 'long' fault lasts until after the lease or session
+ * expires, while a 'short' fault ends before expiration.
+ */
 const definitions = {
   kill: { on: 'client', followUp: true, group: text('crashes', '宕机'), label: text('crashes', '宕机') },
   'freeze:long': { ...pause, label: text('has a long pause', '长时间停顿') },
@@ -30,7 +39,7 @@ const definitions = {
   'hold:discard-once': { ...lostReply, followUp: true, label: text('misses a response', '丢失响应') },
   'hold:discard-repeatedly': { ...lostReply, label: text('misses several responses', '连续丢失响应') },
   'cut:discard': { ...networkOutage, sever: true, label: text('has its requests dropped', '发出的请求全部丢失') },
-  // The command fails at once without reaching the server, and so does each retry.
+  // The command and all of its retries fail immediately, without reaching the server.
   'cut:refuse': {
     on: 'link',
     sever: true,

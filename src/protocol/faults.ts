@@ -7,7 +7,7 @@ export type TargetKind = (typeof targetKinds)[number];
 
 /** The names of a fault's targets, as shown in the list of steps. */
 export interface TargetNames {
-  /** A client, one or more servers, or the source process of one or more links. */
+  /** The name of the affected client or servers. For a link fault, this field names the source process. */
   readonly who: string;
   /** The links' destinations. */
   readonly to: string;
@@ -19,9 +19,12 @@ export interface TargetNames {
 export interface FaultBehavior {
   /** The description used in the documentation's fault tables. */
   readonly about: string;
-  /** 'heals' lasts until healed, 'instant' ends as soon as it is injected, and 'stays' may be permanent. */
+  /**
+   * The fault's duration. With 'heals', the fault lasts until it is healed. With 'instant', the fault ends immediately.
+   * With 'stays', the fault may be permanent.
+   */
   readonly duration: 'heals' | 'instant' | 'stays';
-  /** A prerequisite besides the target. Workspace labs support neither option. */
+  /** Set if the fault requires a server cluster ('group') or a crash point. Workspace labs cannot use such faults. */
   readonly needs?: 'group' | 'crash-point';
   /** Set if the fault pauses a client or may prevent a server from responding. */
   readonly silences?: true;
@@ -175,7 +178,7 @@ const entries = {
       describe: ({ who, many }) => text(`${who} ${are(many)} promoted to leader`, `${who} 成为主节点`),
     },
   },
-  // Histories record a wait at a crash point as 'stop'.
+  // The 'stop' fault represents a client waiting at a crash point.
   stop: {
     action: (t) => text(`Pause ${t.en} between two commands`, `让${t['zh-cn']}停在两条命令之间`),
     client: {
@@ -206,7 +209,8 @@ export function appliesTo<V extends TargetKind>(kind: FaultKind, targetKind: V):
 }
 
 /**
- * Returns a recorded fault's behavior. If the fault does not support the target kind, uses a kind that it does support.
+ * Returns the behavior of a recorded fault. If the fault does not support `targetKind`, this function falls back to the
+ * first supported target kind.
  */
 export function faultBehavior(kind: FaultKind, targetKind: TargetKind): FaultBehavior {
   const [behavior] = [targetKind, ...targetKinds].flatMap((one) => faults[kind][one] ?? []);

@@ -60,11 +60,17 @@ export const runHeader = v.object({
   runtime: v.string(),
   /** The wall-clock time at which the run began, in ISO 8601 format. For display only. */
   startedAt: v.string(),
-  /** The names of the run's processes: either clients that share one role, or parts that each run their own code. */
+  /**
+   * The names of the run's processes. The processes are either clients with the same role, or application components
+   * that each run different code (see `parts`).
+   */
   processes: v.array(v.string()),
   /** The links from a process to a server (`"A>redis"`) or to another process (`"orders>accounts"`). */
   links: v.optional(v.array(v.string())),
-  /** The part that each process runs, if any. After a kill, these processes can be restarted under the same name. */
+  /**
+   * The application component that each process runs, if any. A process listed here can be restarted under the same
+   * name after it is killed.
+   */
   parts: v.optional(v.record(v.string(), v.string())),
   /** The run's servers. */
   services: v.array(runService),
@@ -84,8 +90,8 @@ const operationFields = {
   /** The operation's ID. It is unique within the run and shared by an invocation and its completion. */
   op: index,
   /**
-   * For a command, the `op` of the operation that issued it. For an operation requested by another process, the `op` of
-   * that call.
+   * The `op` of the parent operation. A command's parent is the operation that issued the command. If another process
+   * requested this operation, the parent is that process's call.
    */
   parent: v.optional(index),
   /** For a command, the `id` of the target server or the name of the called process. */
@@ -93,9 +99,9 @@ const operationFields = {
   /** The key that the operation acts on. Always present for `acquire` and `release`. */
   key: v.optional(v.string()),
   /**
-   * The arguments in an invocation, or the result in a completion. `null` is the server's nil. A `release` returns
-   * whether the lock was still held, a `write` returns whether it was applied, and `work` returns `false` if it stopped
-   * because the lock was lost.
+   * The arguments (in an invocation) or the result (in a completion). `null` represents a nil response from the server.
+   * For `release`, the result indicates whether the lock was still held. For `write`, it indicates whether the write
+   * was applied. For `work`, it is `false` if the client stopped working because it lost the lock.
    */
   value: v.optional(json),
   /**
@@ -114,8 +120,8 @@ export const completion = v.object({
   /** The fencing token, as a decimal string. */
   fence: v.optional(v.string()),
   /**
-   * The lock's lease. It starts at `from`, when the successful request was sent, and lasts at most `length`
-   * nanoseconds. `stated` is set if the code reported the lease's expiration itself.
+   * The lock's lease. `from` is the time at which the successful request was sent. The lease lasts at most `length`
+   * nanoseconds from that time. `stated` is set if the expiration time was reported by the client's code.
    */
   lease: v.optional(v.object({ from: time, length: time, stated: v.optional(v.literal(true)) })),
   /** For a ZooKeeper response, the ID of the client session that received it, in hexadecimal. */
@@ -124,7 +130,10 @@ export const completion = v.object({
   error: v.optional(v.string()),
 });
 
-/** A one-time change notification for the client that set a watch. Like commands, it is reported by the client. */
+/**
+ * A one-time change notification sent to a client that set a watch. The client reports this event, just as it reports
+ * its commands.
+ */
 export const watch = v.object({
   type: v.literal('watch'),
   index,
@@ -139,7 +148,7 @@ export const watch = v.object({
   event: v.string(),
   /** The `op` of the command that set the watch. */
   setBy: index,
-  /** The `op` of the operation that issued that command. The operation may have already completed. */
+  /** The `op` of the operation during which the watch was set. That operation may have already completed. */
   parent: index,
   /** The source line that set the watch. */
   line: v.optional(sourceLine),
@@ -148,7 +157,8 @@ export const watch = v.object({
 export const faultKind = v.picklist(faultKinds);
 
 /**
- * A command boundary: either before a command is sent, or after its response arrives but before the code receives it.
+ * A command boundary. The `before` boundary is just before the command is sent. The `after` boundary is when the
+ * response has arrived but has not yet been returned to the client's code.
  */
 export const passed = v.object({
   side: v.picklist(['before', 'after']),
@@ -209,9 +219,9 @@ export const serverState = v.object({
   /** For a Postgres change, the server's transaction ID, which is shared by all changes in the transaction. */
   transaction: v.optional(v.string()),
   /**
-   * When this state began according to the server's clock, in nanoseconds since the run began. For a change read from a
-   * journal, this is the time of the write, which may be long before the commit. Adjusting the server's wall clock in
-   * the meantime shifts this value by the same amount.
+   * The time at which the key entered this state, measured by the server's clock in nanoseconds since the run began. If
+   * the change was read from a journal, the value is the time of the write, which may be long before the commit. If the
+   * server's wall clock is adjusted before the change is observed, the value shifts by the same amount.
    */
   since: v.optional(time),
 });
@@ -247,26 +257,31 @@ export const verdict = v.object({
    */
   outcome: v.picklist(['holds', 'violated', 'unknown', 'aborted']),
   /**
-   * Why the run was aborted, such as `"service-down"`, `"cancelled"`, `"timeout"` or `"observer-disconnected"`.
-   * Problems in the client's code are `"does-not-compile"`, `"does-not-fit"`, `"threw"`, `"hung"`, `"ended-early"`,
-   * `"flooded"` and `"out-of-memory"`. `"starved"` means that the machine was overloaded.
+   * The reason the run was aborted, such as `"service-down"`, `"cancelled"`, `"timeout"` or `"observer-disconnected"`.
+   * The following reasons indicate a problem in the client's code: `"does-not-compile"`, `"does-not-fit"`, `"threw"`,
+   * `"hung"`, `"ended-early"`, `"flooded"` and `"out-of-memory"`. The reason `"starved"` means that the machine was
+   * overloaded.
    */
   reason: v.optional(v.string()),
   /**
-   * A stable ID for the finding, such as `"held-by-two"`, `"stale-read"` or `"exactly-once"`. It is the same in every
-   * lab and does not change when `sentence` is reworded, so scripts and tests can rely on it. If several checks passed,
-   * it comes from the first. Absent for aborted runs (see `reason`) and in histories that predate this field.
+   * A stable ID for the finding, such as `"held-by-two"`, `"stale-read"` or `"exactly-once"`. Scripts and tests can
+   * rely on the ID, because it is the same in every lab and does not change when `sentence` is reworded. If several
+   * checks passed, the first check's ID is used. This field is absent for aborted runs (see `reason`) and in older
+   * histories.
    */
   name: v.optional(v.string()),
   /** Whether the lab expects this outcome for this client. */
   expected: v.boolean(),
   /** A plain-language summary of the result. */
   sentence: bilingual,
-  /** An explanation of the cause, as far as the history proves it. */
+  /** An explanation of the cause, based only on evidence in the history. */
   cause: v.optional(bilingual),
   /** The `op`s of the smallest set of operations that proves a violation. */
   operations: v.array(index),
-  /** The source line of each of those operations, taken from its last command. */
+  /**
+   * The source line for each entry in `operations`. An operation's source line is the line that issued its last
+   * command.
+   */
   places: v.optional(v.array(v.object({ op: index, process: v.string(), line: sourceLine }))),
   /** The `op` of the operation that caused the violation. */
   guilty: v.optional(index),
@@ -275,11 +290,12 @@ export const verdict = v.object({
   /** The time interval in which the violation occurred. */
   interval: v.optional(v.object({ from: time, to: time })),
   /**
-   * Measurements. `commands`: commands per lock acquisition. `handoverP50`, `handoverP99`: nanoseconds from a release
-   * to the next acquisition. `fairness`: Jain's index, which is 1 if all clients acquired the lock equally often.
-   * `recovery`: nanoseconds from the holder's crash to the next acquisition. `calls`, `statements`: the number needed
-   * for one report. `touchedBefore`, `touchedAfter`, `touchedAgain`: the number of operations whose SQL a schema change
-   * broke in the monolith, after the first split and after the second split.
+   * Measurements from the run. `commands` is the number of commands per lock acquisition. `handoverP50` and
+   * `handoverP99` measure the time from a release to the next acquisition, in nanoseconds. `fairness` is Jain's index,
+   * which is 1 if all clients acquired the lock equally often. `recovery` is the time from the holder's crash to the
+   * next acquisition, in nanoseconds. `calls` and `statements` count the calls and SQL statements needed to produce one
+   * report. Three values count the operations whose SQL was broken by a schema change: `touchedBefore` (in the
+   * monolith), `touchedAfter` (after the first split) and `touchedAgain` (after the second split).
    */
   figures: v.optional(v.record(v.string(), v.number())),
   /** The number of events that were checked but not stored, because the history reached a limit. */

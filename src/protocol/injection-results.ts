@@ -9,15 +9,16 @@ import { bilingual } from './text-schema.ts';
 /** An injection point and the outcome of each fault case tested there. */
 export const pointResult = v.object({
   process: v.string(),
-  /** The operation that issues the command: 'release'. */
+  /** The operation that issues the command, such as 'release'. */
   during: v.string(),
-  /** Either before the command is sent or after its response arrives. */
+  /** Whether the fault is injected before the command is sent or after its response arrives. */
   side: v.picklist(['before', 'after']),
   /** The command's display name, such as 'COMMIT'. */
   command: v.string(),
   line: v.optional(sourceLine),
   /**
-   * A description of the earlier fault that leads the code to this point. Each case here is injected after that fault.
+   * A description of the fault that must occur before the code can reach this injection point. That fault is injected
+   * first, followed by the fault case being tested.
    */
   behind: v.optional(bilingual),
   trials: v.array(
@@ -45,7 +46,10 @@ export function countOutcomes(places: readonly PointResult[]): Readonly<Tally> {
   return tally;
 }
 
-/** Returns the injection points that no fault case reached in any process that runs the same line. */
+/**
+ * Returns the injection points at which no fault could be injected. An injection point is omitted if a fault was
+ * injected at the same code location in another process.
+ */
 export function unreachedPoints(places: readonly PointResult[]): readonly PointResult[] {
   const isInjected = ({ trials }: PointResult): boolean => trials.some(({ outcome }) => outcome !== 'unreached');
   return places.filter(
@@ -53,7 +57,7 @@ export function unreachedPoints(places: readonly PointResult[]): readonly PointR
   );
 }
 
-/** Returns whether two points are the same code location in different processes. */
+/** Returns whether two injection points refer to the same code location in different processes. */
 function isSameCode(a: PointResult, b: PointResult): boolean {
   const isSameLine = a.line !== undefined && a.line.file === b.line?.file && a.line.line === b.line.line;
   return a.process !== b.process && isSameLine && describePoint(a).en === describePoint(b).en;
@@ -73,7 +77,7 @@ export function listFaultGroups(trials: PointResult['trials']): Text {
   return text(en, kinds.map((kind) => kind['zh-cn']).join('、'));
 }
 
-/** Describes the earlier fault that leads the code to an injection point. */
+/** Describes the fault that must occur before the code can reach an injection point. */
 export function describePrecondition(behind: Text): Text {
   return text(`Reached only after this fault: ${behind.en}`, `出了这个故障才会走到这里：${behind['zh-cn']}`);
 }

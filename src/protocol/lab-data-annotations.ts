@@ -3,7 +3,10 @@
  */
 import * as v from 'valibot';
 
-/** The state of a global transaction or of its branch in one service. The first five states are in progress. */
+/**
+ * The state of a global transaction or a branch transaction. The first five states mean that the transaction is still
+ * in progress.
+ */
 export const transactionState = v.picklist([
   'running',
   'trying',
@@ -27,7 +30,10 @@ const branchRows = v.object({
   services: v.optional(v.array(v.string())),
   /** The column that holds the transaction ID. */
   transaction: v.string(),
-  /** Either the state implied by a row's existence, or a mapping from a column's values to states. */
+  /**
+   * The transaction state that a row represents. The state is either the same for all rows or looked up from a column's
+   * value.
+   */
   state: v.union([transactionState, v.object({ column: v.string(), words: v.record(v.string(), transactionState) })]),
   /** Whether the rows describe the global transaction, as in a coordinator's log. */
   whole: v.optional(v.boolean()),
@@ -44,8 +50,8 @@ const halfMessages = v.object({
   /** The entry field that holds the transaction ID. */
   transaction: v.string(),
   /**
-   * A hash of the half messages that are no longer checked, keyed by entry ID. If absent, each entry has its own
-   * `checks` and `state` fields.
+   * The key of the Redis hash that stores half messages, by entry ID, after their status checks have stopped. If no
+   * hash is specified, each stream entry has its own `checks` and `state` fields.
    */
   parked: v.optional(v.string()),
 });

@@ -22,7 +22,9 @@ const choice = {
 /** The interpreter selected in the editor, and the trusted folder that may hold a virtual environment. */
 const python = v.optional(v.object({ selected: v.optional(v.string()), workspace: v.optional(v.string()) }));
 
-/** Requests to the lab process. Each gets one response, which `progress` messages may precede. */
+/**
+ * Requests to the lab process. Each request receives exactly one response, possibly preceded by `progress` messages.
+ */
 export const request = v.variant('method', [
   /** Validates raw settings and applies them at the next `open`. Fails if a setting is invalid. */
   v.object({
@@ -34,7 +36,10 @@ export const request = v.variant('method', [
     /** The editor's proxy. Its URL may contain a password, so it must not be displayed or logged. */
     proxy: v.optional(v.object({ url: v.string(), bypass: v.array(v.string()) })),
   }),
-  /** Makes a lab current and starts any of its servers that are not running. `results` holds its earlier results. */
+  /**
+   * Switches to a lab and starts any required servers that are not already running. `results` contains the lab's
+   * earlier results.
+   */
   v.object({ id, method: v.literal('open'), lab: v.string(), results: v.optional(v.array(result)) }),
   /**
    * Loads the labs in these workspace folders (absolute paths) without running their code. Returns {@link
@@ -46,8 +51,8 @@ export const request = v.variant('method', [
   /** Downloads a library and builds its client on first use. Returns the path of the program to run. */
   v.object({ id, method: v.literal('build'), library: v.string(), python }),
   /**
-   * Runs a scene and returns its verdict event. `debug` names a client that waits for a debugger. `aside` runs the
-   * scene in the background, in parallel with other such requests.
+   * Runs a scene and returns its verdict event. If `debug` is set, the client with that name waits for a debugger to
+   * attach. If `aside` is set, the scene runs in the background, in parallel with other background scenes.
    */
   v.object({
     id,

@@ -43,7 +43,10 @@ export const toPanel = v.variant('type', [
   v.object({ type: v.literal('view'), message: viewMessage }),
   v.object({ type: v.literal('chosen'), chosen }),
   v.object({ type: v.literal('exercise'), ...exerciseProgress.entries }),
-  /** A scene's latest run with each client, followed by each client's previous run. Excludes the run in the view. */
+  /**
+   * Earlier runs of a scene, excluding the displayed run. The most recent run for each client comes first, followed by
+   * the second most recent run for each client.
+   */
   v.object({ type: v.literal('past'), runs: v.array(run) }),
   /** Moves the playhead to the events of a source line that the user selected. */
   v.object({ type: v.literal('reveal'), line: sourceLine }),

@@ -25,7 +25,7 @@ export const result = v.object({
   scene: v.string(),
   client: v.string(),
   outcome,
-  /** Why the run was aborted. */
+  /** The reason the run was aborted. */
   reason: v.optional(v.string()),
   expected: v.boolean(),
   /** The measurements from the verdict. */
@@ -36,7 +36,10 @@ export const result = v.object({
   before: v.optional(v.string()),
 });
 
-/** The selection that Run scene uses. The extension host owns it and adds it to the view sent to the panel. */
+/**
+ * The scene and client selected for the "Run scene" button. The extension host stores this selection and adds it to the
+ * view that it sends to the panel.
+ */
 export const chosen = v.object({
   scene: v.string(),
   client: v.string(),
@@ -50,12 +53,12 @@ const labState = v.object({
   services: v.array(labServerStatus),
   ...chosen.entries,
   phase,
-  /** Whether the current work is running in the background, as a search or parallel scenes do. */
+  /** Whether the current task is running in the background. Fault searches and parallel scenes are background tasks. */
   aside: v.optional(v.boolean()),
   /** Latest result of each scene with each client. */
   results: v.array(result),
 });
-/** The view without its run. */
+/** All fields of {@link View} except `run`. */
 export type LabState = v.InferOutput<typeof labState>;
 
 export const run = v.object({ header: runHeader, events: v.array(historyEvent) });

@@ -27,7 +27,7 @@ export const caseLabels = Object.fromEntries(
   faultCaseIds.map((id) => [publishedNames[id], faultCases[id].label]),
 ) as Readonly<Record<PublishedCaseName, Text>>;
 
-/** Only the names that differ from the internal ones. */
+/** Maps internal trigger names to published names. Triggers that are not listed keep their internal names. */
 const triggerNames: Readonly<Record<string, string>> = { 'crash-point': 'stands', 'other-succeeds': 'others' };
 const severedKinds: Partial<Record<FaultKind, string>> = { hold: 'lose', cut: 'drop' };
 
@@ -40,7 +40,7 @@ interface ScheduledFault {
 
 type PublishedFault = { kind: string; target: string; from: object; until?: object };
 
-/** Converts a fault of a schedule to an entry of a search result's `faults`. */
+/** Converts a scheduled fault to the format used in a search result's `faults` field. */
 export function toPublishedFault({ kind, target, from, until }: ScheduledFault): PublishedFault {
   const publish = (trigger: typeof from): object => ({ ...trigger, when: triggerNames[trigger.when] ?? trigger.when });
   if (!until) return { kind, target, from: publish(from) };

@@ -1,6 +1,6 @@
 import { type Text, text } from './text.ts';
 
-/** Packages that are not installed under the name of their module. */
+/** Maps module names to pip package names, where the two differ. */
 const packageNames: ReadonlyMap<string, string> = new Map([
   ['psycopg', '"psycopg[binary]"'],
   ['psycopg_pool', '"psycopg[binary,pool]"'],

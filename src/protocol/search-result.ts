@@ -23,10 +23,10 @@ export const searchSceneId = 'break';
 export const searchSeconds = { most: 3600, usual: 60 } as const;
 
 /**
- * Alternatives to searching until the time budget is used up.
- * - whole: exceeds the budget if necessary to test every injection point.
- * - complete: like whole, but also runs every interleaving.
- * - brief: stops at the first failure without shrinking it, and runs no random schedules.
+ * Search modes. By default, a search runs until its time budget is used up.
+ * - 'whole' tests every injection point, even if that exceeds the budget.
+ * - 'complete' is like 'whole', but also runs every interleaving.
+ * - 'brief' stops at the first failure, and skips shrinking and random schedules.
  */
 export const searchExtents = ['whole', 'complete', 'brief'] as const;
 export type SearchExtent = (typeof searchExtents)[number];
@@ -37,8 +37,9 @@ const common = {
    */
   places: v.optional(v.array(pointResult)),
   /**
-   * Counts of the interleavings of two concurrent clients' first `commands` commands. Absent if the lab defines no
-   * race. Interleavings that are neither `played` nor `untried` are equivalent to one that ran.
+   * Interleaving statistics for two concurrent clients. Absent if the lab does not define a race. `commands` is the
+   * number of initial commands that are interleaved. An interleaving that is counted in neither `played` nor `untried`
+   * was skipped because an equivalent interleaving ran.
    */
   orders: v.optional(v.object({ commands: count, all: count, played: count, untried: count })),
   /** The seed that reproduces the same schedules in the same order. */
@@ -67,7 +68,7 @@ export const searchResult = v.variant('found', [
     shrunk: v.array(bilingual),
     /** The shrunk schedule in machine-readable form. See `src/engine/search/fault-schedule.ts` for the fields. */
     faults: v.array(v.looseObject({ kind: v.string(), target: v.string() })),
-    /** The number of replays, and how many reproduced the failure. Replaying stops at the first failure. */
+    /** The total number of replays and the number that failed. Replays stop as soon as the failure is reproduced. */
     playbacks: v.object({ of: count, failed: count }),
     verdict,
     /** The absolute path of the history that the verdict refers to. */
@@ -76,7 +77,10 @@ export const searchResult = v.variant('found', [
 ]);
 export type SearchResult = v.InferOutput<typeof searchResult>;
 
-/** Returns whether the search found a failure, or tested every injection point, scripted scenario and interleaving. */
+/**
+ * Returns whether the search is complete. A complete search has either found a failure or tested every injection point,
+ * scripted scenario and interleaving.
+ */
 export function isComplete(result: SearchResult): boolean {
   if (result.found) return true;
   const { places, orders, untriedSituations } = result;
@@ -127,7 +131,7 @@ function randomSummary(tries: number, seconds: number): Text {
   );
 }
 
-/** Summarizes what was and was not tested, so that the reader knows how much a pass covers. */
+/** Summarizes the coverage of a search that found no failure, including anything that was left untested. */
 function coverageSummary(places: readonly PointResult[], { tries, orders }: SearchResult, seconds: number): Text {
   const { trials, unknown, untried, unreached } = countOutcomes(places);
   const count = places.length;

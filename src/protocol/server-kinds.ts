@@ -6,8 +6,8 @@ interface Facts {
   /** The default container image: the official image, or a JDK image for servers that run from JAR files. */
   readonly image: string;
   /**
-   * Set if several tracks use the server, which makes it a prerequisite. Other servers are located when their lab
-   * starts.
+   * Set if several course tracks use the server. Such servers are prerequisites for the course. Other servers are not
+   * looked up until a lab needs them.
    */
   readonly common?: true;
   /** Set for SQL databases. */
@@ -25,7 +25,7 @@ const servers = {
 } as const satisfies Readonly<Record<string, Facts>>;
 
 export type ServerKind = keyof typeof servers;
-/** The server kinds that several tracks use. Only these can be configured as external servers. */
+/** The server kinds that are used by several course tracks. Only these kinds can be configured as external servers. */
 export type CommonKind = {
   [Kind in ServerKind]: (typeof servers)[Kind] extends { common: true } ? Kind : never;
 }[ServerKind];

@@ -41,7 +41,10 @@ export function urlsWithPasswords(text: string): string[] {
   return [...text.matchAll(inUrl)].flatMap(([all, , found = '']) => (placeholder.test(found) ? [] : `url${all}@`));
 }
 
-/** Tolerates a missing scheme and unescaped characters, because error messages often quote invalid addresses. */
+/**
+ * Matches the credentials in an address. The pattern allows a missing scheme and unescaped characters, because error
+ * messages often quote invalid addresses.
+ */
 const address = /^(\s*(?:[\w+.:-]{1,40}:\/\/|(?![\w+.:-]{1,40}:\/\/|[a-z]:[\\/]))([^\s:/]*):)(.+)@(?!sha256:)/is;
 
 /** Extracts the credentials from a single address, without decoding them. */

@@ -42,7 +42,10 @@ export function spellingsOf(value: string): string[] {
   return [...new Set([value, encodeURIComponent(valid), encodeURI(valid), json, asciiJson])];
 }
 
-/** Replaces a prefix of `whole`, at least `minLength` characters long, wherever an ellipsis follows it. */
+/**
+ * Replaces truncated occurrences of `whole`. A truncated occurrence is a prefix of at least `minLength` characters
+ * followed by an ellipsis.
+ */
 export function replaceTruncated(text: string, whole: string, minLength: number, replacement: string): string {
   const start = whole.slice(0, minLength);
   if (!text.includes(start)) return text;

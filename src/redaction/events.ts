@@ -10,7 +10,7 @@ import { mapStrings, type Redactor } from './redactor.ts';
 /** The fields that can contain text from a program or a server. */
 const dataFields = ['key', 'value', 'token', 'queue', 'error', 'reason', 'sentence', 'cause'];
 const credentialCommands = /\.(?:auth|config|acl|migrate|hello)$/i;
-/** The lengths at which a stored history may have truncated these fields without an ellipsis. */
+/** In a stored history, `text` and `words` may have been truncated to these lengths without a trailing ellipsis. */
 const truncatedAt = { text: 2000, words: 200 };
 
 function maybeTruncated(text: string, limit: number, redact: (text: string) => string): string {
@@ -23,7 +23,7 @@ export function redactEvent<E extends HistoryEvent>(event: E, redactor: Redactor
   }
   if (event.type === 'fault' && event.at) {
     const words = maybeTruncated(event.at.words, truncatedAt.words, (text) => redactor.text(text));
-    // A mask can be longer than the text it replaces, and the format limits this field.
+    // Masking can make the text longer, so truncate it to the maximum length that the history format allows.
     return { ...event, at: { ...event.at, words: words.slice(0, 500) } };
   }
   const copy: Record<string, unknown> = { ...event };
@@ -33,7 +33,8 @@ export function redactEvent<E extends HistoryEvent>(event: E, redactor: Redactor
     if (hasCredentials) copy[field] = mapStrings(copy[field], (text) => (redactor.isPassword(text) ? mask : text));
     copy[field] = redactor.json(copy[field]);
   }
-  // Checkers interpret server errors, but only quote errors thrown by the client's code.
+  // Errors thrown by client code can be masked more aggressively, because checkers only quote them. In contrast,
+  // checkers depend on the wording of server errors.
   if (event.type === 'info' && event.service === undefined && event.error) copy.error = redactor.output(event.error);
   return copy as E;
 }

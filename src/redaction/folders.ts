@@ -7,7 +7,10 @@ export interface Folder {
   readonly label: string;
 }
 
-/** Backslashes are doubled in JSON. A single one before a quote escapes the quote. */
+/**
+ * Matches a path separator, including the doubled backslashes used in JSON. A single backslash before a quote is an
+ * escape character rather than a separator.
+ */
 const separator = String.raw`(?:\\?/|\\{4}|\\{2}|\\(?!")|%2f|%5c)`;
 const urlOrLongPathPrefix = String.raw`(?:file:(?:\\?/){0,3}|\\{2,4}\?\\{1,2})?`;
 
@@ -18,7 +21,8 @@ function patternOf(segments: readonly string[]): RegExp {
   );
   // Git Bash writes C: as /c, and WSL as /mnt/c.
   if (/^[a-z]:$/i.test(segments[0] ?? '')) names[0] = `(?:/?${names[0]}|(?:/mnt)?/${segments[0]?.[0]})`;
-  // A top-level folder such as /app must not match in /locks/app, nor /root in mysql://root@host.
+  // Match a top-level folder only at the start of a path. For example, /app must not match in /locks/app, and /root
+  // must not match in mysql://root@host.
   const boundary = segments.length === 2 ? String.raw`(?:(?<![\w~]|:/)|(?<=\\[nrt]|\[\d{1,2}m))` : '';
   return new RegExp(
     `${boundary}${urlOrLongPathPrefix}${names.join(separator)}(?:(${separator})|(?![\\w-]|\\.\\w))`,
@@ -31,7 +35,7 @@ function replacerOf({ path, label }: Folder): (text: string) => string {
   if (segments.length < 2) return (text) => text;
   const pattern = patternOf(segments);
   const spellings = [...new Set([path, segments.join('/')].flatMap(spellingsOf))];
-  // A truncated path is recognized once it reaches the folder's own name.
+  // A truncated path is recognized only if it includes at least the first character of the folder's name.
   const minLength = Math.max(5, segments.slice(0, -1).join('/').length + 2);
   return (text) => {
     const short = text.replace(pattern, (_, slash = '') => (label === '.' && slash ? '' : label + slash));

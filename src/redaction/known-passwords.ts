@@ -1,18 +1,27 @@
 /**
- * Masks known passwords. Replacing every `a` or `postgres` would damage the text and reveal the password, so the less a
- * password differs from ordinary text, the more context it needs to be masked.
+ * Masks known passwords. If a password is `a` or `postgres`, masking every occurrence would garble the text and make
+ * the password easy to guess. Passwords that resemble ordinary text are therefore masked only in certain contexts.
  */
 import { mask, maskByPosition, passwordName } from './credential-patterns.ts';
 import { encodedPattern, replaceTruncated, spellingsOf } from './encodings.ts';
 
-/** A shorter prefix of a truncated password is indistinguishable from other text. */
+/**
+ * The minimum length at which a truncated password is masked. Shorter prefixes are indistinguishable from ordinary
+ * text.
+ */
 const minPrefixLength = 3;
 const commonWords = /^(?:postgres(?:ql)?|redis|mysql|mariadb|zookeeper|password|default|admin|false)$/i;
 const assignment = String.raw`(?:${passwordName}(?:\\?["'] ?[:=,] ?\\?["']|(?: ?[:=(] ?)["']?| ["'])|(?:\bauth|requirepass|identified by)[ (]["']?)`;
-/** Escapes and color codes end in a letter or a digit, but are not part of the next word. */
+/**
+ * Matches the start of a word. A word can also start right after an escape sequence or color code, even though those
+ * end in a letter or digit.
+ */
 const wordStart = String.raw`(?:(?<![A-Za-z0-9])|(?<=\\[nrt]|(?:%|\\x|\\u00)[\da-fA-F]{2}|\[[\d;]{0,20}m))`;
 
-/** Returns false for a word, a number or a name such as `order-1`, which may also be a key or a value in a lab. */
+/**
+ * Returns whether a password is unlikely to appear in ordinary text. Words, numbers and names such as `order-1` are not
+ * distinctive, because a lab may use them as keys or values.
+ */
 function isDistinctive(password: string): boolean {
   if (password.length >= 20) return true;
   if (/^(?:[a-z]+|\d+)$/i.test(password)) return password.length >= 16;
@@ -31,9 +40,12 @@ function anyOf(passwords: readonly string[]): string {
   return passwords.length > 0 ? `(?:${longestFirst(passwords).map(encodedPattern).join('|')})` : '(?!)';
 }
 
-/** The pattern of a password with symbols is slow to compile, so it is built only for text that could match. */
+/**
+ * Returns a function that masks a password containing symbols. The regular expression is slow to compile, so it is not
+ * built until the function receives text that could match.
+ */
 function lazyMasker(password: string): (text: string) => string {
-  // Letters and digits are the same in every encoding.
+  // Encoding never changes letters or digits, so they can be used for a quick preliminary check.
   const literals = password.match(/[A-Za-z0-9]+/g) ?? [];
   let pattern: RegExp | undefined;
   return (text) => {
@@ -80,7 +92,10 @@ export class PasswordMask {
     return maskByPosition(rest);
   }
 
-  /** Masks the remaining passwords as whole words, except for very short ones and names such as `postgres`. */
+  /**
+   * Masks word-like passwords wherever they appear as whole words. Very short passwords and common names such as
+   * `postgres` are not masked.
+   */
   asWords(text: string): string {
     return text.replace(this.#asWord, mask);
   }

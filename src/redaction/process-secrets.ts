@@ -1,6 +1,6 @@
 /**
- * The secrets of this process. Code that reads or generates a password registers it here. Text is redacted where it
- * leaves the process: in histories, pages, logs, error messages and the terminal.
+ * Tracks the secrets known to this process. Any code that reads or generates a password registers the password with
+ * this module. Text is redacted before it is written to a history, page, log, error message or terminal.
  */
 import { realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -12,7 +12,10 @@ import { isPasswordField, Redactor } from './redactor.ts';
 const maxSettingDepth = 6;
 let shared: Redactor | undefined;
 
-/** Returns the folder with both its given path and its real path, because stack traces resolve symbolic links. */
+/**
+ * Returns entries for both the folder's given path and its real path. The real path is needed because paths in stack
+ * traces have their symbolic links resolved.
+ */
 export function withRealPath(folder: Folder): Folder[] {
   try {
     return [...new Set([folder.path, realpathSync.native(folder.path)])].map((path) => ({ ...folder, path }));

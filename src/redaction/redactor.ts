@@ -4,11 +4,13 @@ import { credentialsOf, mask, passwordName, passwordsByPosition } from './creden
 import { type Folder, folderShortener } from './folders.ts';
 import { PasswordMask } from './known-passwords.ts';
 
-/** High enough to cover the passwords of all concurrent runs. */
+/** This limit is high enough to retain the passwords for all concurrent runs. */
 const maxTemporaryPasswords = 128;
-/** Longer passwords are matched in pieces, because the size of a regular expression is limited. */
+/**
+ * Passwords that exceed this length are split into pieces for matching, because regular expressions have a size limit.
+ */
 const maxPieceLength = 128;
-/** Deeper values are omitted, so that they cannot overflow the stack. */
+/** Values nested beyond this depth are omitted to prevent a stack overflow. */
 const maxDepth = 500;
 const passwordField = new RegExp(`${passwordName}$`, 'i');
 
@@ -50,7 +52,7 @@ export class Redactor {
   addPassword(password: string | undefined): void {
     if (!password || this.#passwords.has(password)) return;
     const characters = [...password];
-    // The pieces have equal lengths, because a short remainder would pass for ordinary text.
+    // Split the password evenly, because a short final piece would be mistaken for ordinary text.
     for (let pieces = Math.ceil(characters.length / maxPieceLength); pieces > 0; pieces--) {
       this.#passwords.add(characters.splice(0, Math.ceil(characters.length / pieces)).join(''));
     }
@@ -63,7 +65,10 @@ export class Redactor {
     this.#compiled = undefined;
   }
 
-  /** Adds the passwords of a setting or argument that may be an address, or several separated by commas. */
+  /**
+   * Registers any passwords found in a setting or argument. The value may be a single address or a comma-separated list
+   * of addresses.
+   */
   addAddress(setting: string): void {
     for (const address of setting.split(/[,\s](?=[\w+]+:\/\/)/)) {
       const found = credentialsOf(address);
@@ -81,7 +86,7 @@ export class Redactor {
     return this.#passwords.has(text);
   }
 
-  /** Redacts a message, or data that checkers read. */
+  /** Redacts text conservatively. Use this method for messages and for data that checkers read. */
   text(text: string): string {
     return this.#shorten(this.#mask.inText(text));
   }

@@ -1,4 +1,7 @@
-/** Stored histories name source files relative to `~`. In memory the paths are absolute, so that they can be opened. */
+/**
+ * Converts source paths between their stored and in-memory forms. History files store paths relative to `~`. In memory,
+ * the paths are absolute so that the source files can be opened.
+ */
 import { realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { posix, sep } from 'node:path';
@@ -11,7 +14,10 @@ function withSlashes(path: string): string {
   return path.replaceAll(sep, '/');
 }
 
-/** Editors treat a symbolic link and its target as different files, so the target has a prefix of its own. */
+/**
+ * Returns separate prefixes for the home folder and its real path. The two must remain distinct, because editors treat
+ * a symbolic link and its target as different files.
+ */
 function homes(): Home[] {
   const found: Home[] = [];
   try {
@@ -46,7 +52,7 @@ export class SourcePaths {
     });
   }
 
-  /** Reverses {@link shorten}. The absolute paths that earlier versions stored are unchanged. */
+  /** Reverses {@link shorten}. Absolute paths, which appear in older histories, are left unchanged. */
   resolve(event: HistoryEvent): HistoryEvent {
     return mapFiles(event, (file) => {
       const home = this.#homes.findLast(([stored]) => file.startsWith(stored));

@@ -1,11 +1,17 @@
-/** Masks passwords that look like ordinary words in event data. A checker may depend on such a word. */
+/**
+ * Masks word-like passwords in event data. Masking can affect a verdict, because the same word may appear in data that
+ * a checker relies on.
+ */
 import type { HistoryEvent } from '../protocol/history.ts';
 import { PasswordMask } from './known-passwords.ts';
 import { mapStrings } from './redactor.ts';
 
 const dataFields = ['key', 'value', 'token', 'queue', 'error'];
 
-/** Copies an event, applying `change` to the text that came from a program or a server, and to a verdict's quotes of it. */
+/**
+ * Copies an event, applying `change` to any text that came from a program or a server. Verdict messages are included,
+ * because they may quote such text.
+ */
 export function mapData(event: HistoryEvent, change: (text: string) => string): HistoryEvent {
   if (event.type === 'fault')
     return event.at ? { ...event, at: { ...event.at, words: change(event.at.words) } } : event;

@@ -29,9 +29,10 @@ export interface RuntimeChoice {
 }
 
 /**
- * Chooses containers if an engine responds and either has the images or can pull them. Otherwise, chooses processes if
- * the servers are installed. If they are not installed, a responsive engine is chosen even when its registry is
- * unreachable.
+ * Chooses a runtime, in this order of preference:
+ * 1. Containers, if a container engine responds and the images are present or can be pulled.
+ * 2. Local processes, if the servers are installed.
+ * 3. Containers, if a container engine responds but its registry is unreachable.
  */
 export async function chooseAutomatically(
   settings: Settings,
@@ -46,7 +47,8 @@ export async function chooseAutomatically(
       kinds.map((kind) => settings.images[kind]),
       installed,
     );
-    // Without installed servers there is no fallback, so let the pull report its own, more specific error.
+    // If the servers are not installed, containers are the only option. Choose them even if images are missing, because
+    // a failed pull produces a more specific error.
     if (absent.length === 0 || !(await installed)) return { runtime: 'containers', because: undefined };
     because = cannotPull(absent);
   } catch (error) {

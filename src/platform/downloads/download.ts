@@ -35,8 +35,8 @@ export function configuredUrl(value: string, source: string, protocols: RegExp =
 }
 
 /**
- * Downloads a file, following redirects. Credentials in the URL are sent only to its own origin.
- * @param advice the next step after a failure that is not caused by a proxy or a certificate
+ * Downloads a file, following redirects. Credentials in the URL are not forwarded on a redirect to another origin.
+ * @param advice the next step to suggest if the download fails, unless a proxy or certificate caused the failure
  * @throws HumanError 'not-fetched'
  */
 export async function download(url: URL, signal: AbortSignal, advice: Text): Promise<Buffer> {
@@ -74,7 +74,7 @@ async function get(url: URL, proxy: URL | undefined, headers: object, signal: Ab
   const http = process.getBuiltinModule(url.protocol === 'https:' ? 'node:https' : 'node:http');
   signal.throwIfAborted();
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
-  // A request that is still waiting for its proxy does not report an abort.
+  // Listen to the signal directly, because a request emits no abort error while it is still waiting for the proxy.
   const abort = (): void => reject(signal.reason);
   signal.addEventListener('abort', abort);
   http
@@ -84,15 +84,16 @@ async function get(url: URL, proxy: URL | undefined, headers: object, signal: Ab
 }
 
 async function proxyAgent(url: URL, proxy: URL, signal: AbortSignal): Promise<Agent> {
-  // These are CommonJS packages, whose exports a bundle offers only under `default`.
+  // The proxy agents are CommonJS packages. In a bundle, their exports are available only under `default`.
   if (proxy.protocol.startsWith('socks')) return new (await import('socks-proxy-agent')).default.SocksProxyAgent(proxy);
   if (url.protocol === 'http:') return new (await import('http-proxy-agent')).default.HttpProxyAgent(proxy, { signal });
   return new (await import('https-proxy-agent')).default.HttpsProxyAgent(proxy, { signal });
 }
 
 /**
- * Node 26 drops a connected socket that has unread bytes when a request takes it over. In a new tunnel to a nearby server,
- * those are just the TLS handshake, so the request gets the decrypted stream instead of the socket.
+ * Makes the agent return a plain stream in place of a TLS socket. Node 26 drops a connected socket if the socket has
+ * unread bytes when it is assigned to a request. A new tunnel to a nearby server can trigger this check, even though
+ * the unread bytes are only the TLS handshake.
  */
 function withPlainStreams(agent: Agent): Agent {
   const createConnection = agent.createConnection.bind(agent);

@@ -9,7 +9,10 @@ export interface EditorProxy {
 
 const loopback = ['localhost', '127.0.0.1', '::1'];
 
-/** Kept out of `process.env`, because the URL may hold a password and learners' programs inherit the environment. */
+/**
+ * The editor's proxy settings. The proxy URL may contain a password, so it is not stored in `process.env`, which
+ * learners' programs inherit.
+ */
 let editor: EditorProxy | undefined;
 
 export function setEditorProxy(proxy: EditorProxy | undefined): void {
@@ -21,13 +24,13 @@ const bothCases = (name: string, value: string): NodeJS.ProcessEnv => ({ [name]:
 const bypassList = (env: NodeJS.ProcessEnv): string[] => read(env, 'no_proxy').match(/[^\s,]+/g) ?? [];
 
 /**
- * Returns NO_PROXY with the hosts added. Returns no variables if no proxy is set, because Python ignores the system
- * proxy once NO_PROXY exists.
+ * Returns the NO_PROXY variables with `hosts` added. If no proxy variable is set, the result is empty, because setting
+ * NO_PROXY would make Python ignore the system proxy.
  */
 function bypassing(env: NodeJS.ProcessEnv, hosts: readonly string[]): NodeJS.ProcessEnv {
   if (!['http_proxy', 'https_proxy', 'all_proxy'].some((name) => read(env, name))) return {};
   const all = new Set([...bypassList(env), ...hosts]);
-  // Most clients recognize the wildcard only when it stands alone.
+  // Most HTTP clients recognize '*' only if it is the sole entry in NO_PROXY.
   return bothCases('no_proxy', all.has('*') ? '*' : [...all].join(','));
 }
 
@@ -40,8 +43,8 @@ export function bypassProxyForLoopback(): void {
 }
 
 /**
- * Returns the environment for downloads, including those by pip, npm and Go. The editor's proxy overrides the
- * variables.
+ * Returns the environment variables to use for downloads, including pip, npm and Go downloads. The editor's proxy
+ * setting takes precedence over the proxy variables.
  */
 export function downloadEnvironment(): NodeJS.ProcessEnv {
   const url = editor?.url.trim();

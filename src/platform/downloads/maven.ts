@@ -11,7 +11,7 @@ export type Jars = Readonly<Record<string, string>>;
 
 /** The Maven Central repository. */
 const central = 'https://repo1.maven.org/maven2/';
-/** Download timeout per file in milliseconds. It allows for files of 20 MB. */
+/** Download timeout per file, in milliseconds. The timeout is long enough for a 20 MB file. */
 const timeout = 10 * 60_000;
 const concurrency = 6;
 const advice = text(

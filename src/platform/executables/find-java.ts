@@ -11,7 +11,7 @@ export const oldestJava = 17;
 export interface Jdk {
   /** The `java` executable. */
   readonly path: string;
-  /** The major version, or 0 for a Java without the compiler module. */
+  /** The major version, or 0 if the installation does not include the compiler module. */
   readonly version: number;
 }
 
@@ -41,7 +41,7 @@ export async function findJava(): Promise<string> {
 interface JdkSearch {
   /** The error code to use if no JDK is found. */
   readonly code?: string;
-  /** An older version to accept when no JDK reaches {@link oldestJava}. */
+  /** The minimum version to accept if all installed JDKs are older than {@link oldestJava}. */
   readonly fallback?: number;
   readonly locations?: readonly string[];
 }

@@ -28,7 +28,8 @@ export function exerciseFile(workspace: string, lab: string, extension?: string)
   const folder = exerciseFolder(workspace);
   const names = namesIn(folder).filter((name) => parse(name).name === lab);
   const wanted = extension === undefined ? [...languages, '.ts'] : [extension];
-  // Lower case wins if both spellings exist. On macOS and Windows, the standard name also finds `Redis-Lock.py`.
+  // If both `.py` and `.PY` exist, prefer the lowercase extension. Also try the standard file name, which matches
+  // variants such as `Redis-Lock.py` on macOS and Windows.
   const found = wanted
     .flatMap((each) => {
       const listed = names.filter((name) => extensionOf(name) === each);

@@ -10,7 +10,7 @@ export const mebibyte: number = 1024 * 1024;
 /** The largest input of each kind, in bytes. */
 export const maxBytes = {
   lab: mebibyte,
-  /** Settings, progress, guides and source files. */
+  /** The limit for settings files, progress files, guides and source files. */
   text: 4 * mebibyte,
   history: 1024 * mebibyte,
   historyLine: 256 * mebibyte,
@@ -18,21 +18,22 @@ export const maxBytes = {
   page: 500 * mebibyte,
 } as const;
 
-/** All events of a history are held in memory. */
+/** The maximum number of lines in a history. A limit is needed because the whole history is loaded into memory. */
 export const maxHistoryLines = 2_000_000;
 
-/** The deepest nesting of arrays and objects. Recursive code handles this depth on Node's default stack. */
+/** The maximum nesting depth for arrays and objects. Recursion to this depth fits within Node's default stack size. */
 export const maxNesting = 1000;
 
-/** Describes input that exceeds {@link maxNesting}, as a clause. */
+/** An error message fragment for input that exceeds {@link maxNesting}. */
 export const nestedTooDeeply: Text = text(
   `arrays and objects are nested more than ${maxNesting} levels deep`,
   `数组和对象的嵌套超过了 ${maxNesting} 层`,
 );
 
 /**
- * Streams a file. An oversized regular file is rejected before it is read, and a pipe as soon as it exceeds the limit.
- * @throws HumanError 'file-too-large', or an unchanged file system error.
+ * Streams a file of at most `limit` bytes. A regular file's size is checked before reading. Reading from a pipe fails
+ * as soon as the limit is exceeded.
+ * @throws HumanError 'file-too-large' if the limit is exceeded. File system errors are passed through unchanged.
  */
 export async function* streamUserFile(file: string, limit: number): AsyncGenerator<Buffer> {
   const handle = await open(file);

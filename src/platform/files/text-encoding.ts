@@ -27,20 +27,25 @@ export function decodeText(bytes: Uint8Array, file: string): string {
 }
 
 /**
- * Decodes source code without ever failing: UTF-8, UTF-16, GBK, or Windows-1252 as the last resort. The result has no
- * byte-order mark, and its lines end with '\n'. Use {@link decodeText} where a wrong guess would do harm, as in a path.
+ * Decodes source code as UTF-8, UTF-16 or GBK, falling back to Windows-1252 so that decoding never fails. Removes the
+ * byte-order mark and normalizes line endings to '\n'. Use {@link decodeText} instead if guessing the wrong encoding
+ * would be harmful, for example when the text contains a path.
  */
 export function decodeSource(bytes: Uint8Array): string {
   return new TextDecoder(guessEncoding(bytes)).decode(bytes).replace(/\r\n?/g, '\n');
 }
 
-/** Like {@link encodingOf}, but also recognizes what Chinese and Western editions of Windows call ANSI. */
+/**
+ * Like {@link encodingOf}, but also detects the legacy "ANSI" encodings used by Chinese and Western editions of
+ * Windows.
+ */
 export function guessEncoding(bytes: Uint8Array): ReturnType<typeof encodingOf> | 'gb18030' | 'windows-1252' {
   const unicode = encodingOf(bytes);
   if (unicode !== 'utf-8' || isUtf8(bytes)) return unicode;
   const count = (encoding: string, pattern: RegExp): number =>
     new TextDecoder(encoding).decode(bytes).match(pattern)?.length ?? 0;
-  // An accented Latin letter and the ASCII letter after it are valid GBK too, but common Chinese characters have two high bytes.
+  // Western text can also be valid GBK, because an accented letter followed by an ASCII letter forms a GBK character.
+  // To identify Chinese text, look for pairs of non-ASCII bytes, which encode the common Chinese characters.
   const hasPairs = count('windows-1252', /\P{ASCII}{2}/gu) * 4 > count('windows-1252', /\P{ASCII}/gu);
   if (hasPairs && count('gb18030', /\ufffd/g) === 0) return 'gb18030';
   const isMostlyUtf8 = count('utf-8', /\ufffd/g) * 2 < count('utf-8', /\P{ASCII}/gu);

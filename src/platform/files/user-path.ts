@@ -1,4 +1,4 @@
-/** Paths that users type in settings, options and environment variables, where no shell has expanded them. */
+/** Expands paths from settings, options and environment variables. These paths have not been expanded by a shell. */
 import { existsSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -12,14 +12,14 @@ export function expandHome(path: string): string {
   return /^~(?:$|[/\\])/.test(unquoted) ? join(homedir(), ...unquoted.slice(1).split(/[/\\]/)) : unquoted;
 }
 
-/** VS Code's variables anywhere in a path, and a shell's variable as its first segment. */
+/** Matches a VS Code variable anywhere in a path, or a shell variable (`$HOME`, `%TEMP%`) at the start of a path. */
 const variable = /\$\{(?:env:)?([^{}]+)\}|^\$(\w+)(?=$|[/\\])|^%(\w+)%(?=$|[/\\])/g;
 
 /**
  * Expands `~` and variables. A relative path stays relative.
- * @param name the setting or option, for error messages
- * @param workspace the value of the variable `workspaceFolder`
- * @throws HumanError 'bad-path' for a path that would silently name the wrong file
+ * @param name the name of the setting or option, for error messages
+ * @param workspace the value of the `workspaceFolder` variable
+ * @throws HumanError 'bad-path' if the path would resolve to an unintended location.
  */
 export function userPath(typed: string, name: string, workspace: string = process.cwd()): string {
   const invalid = (reason: Text, next: Text): HumanError => {
@@ -37,7 +37,8 @@ export function userPath(typed: string, name: string, workspace: string = proces
   const useFullPath = text('Use the full path on this machine.', '请填写本机上的完整路径。');
 
   if (/\p{Cc}/u.test(typed)) throw invalid(text('contains a control character', '含有控制字符'), useSlashes);
-  // An existing file may have any name. A folder named `$HOME` is an accident, and must not stay in use.
+  // Use the path literally if it refers to an existing file. Folders are not exempt from expansion, because a folder
+  // literally named `$HOME` was created by mistake and should not be reused.
   if (expandHome(typed) === typed && existsSync(typed) && statSync(typed).isFile()) return typed;
   const values = new Map(Object.entries({ workspaceFolder: workspace, userHome: homedir() }));
   const path = expandHome(typed.trim()).replace(variable, (written, braces, dollar, percent) => {

@@ -1,4 +1,7 @@
-/** Detects an unwritable cache, history or temporary folder, and names the variable or setting that moves it. */
+/**
+ * Checks that the cache, history and temporary folders are writable. Each error tells the user which variable or
+ * setting selects a different folder.
+ */
 import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, sep } from 'node:path';
@@ -40,27 +43,30 @@ const reasons: ReadonlyMap<unknown, Text> = new Map([
 const busySubfolders = ['run', 'history'];
 
 /**
- * Tries a write in each folder that a run needs, and removes what it wrote.
- * @param settings with an expanded history folder, and the runtime that 'auto' has chosen
+ * Checks each folder that a run needs by writing and then deleting a test file.
+ * @param settings the settings, with the history path already expanded and the 'auto' runtime already resolved
  * @returns one error for each unwritable folder: 'cache-unwritable', 'history-unwritable' or 'temporary-unwritable'
  */
 export async function unwritableFolders({ historyFolder, runtime }: Settings): Promise<HumanError[]> {
   const errors = await Promise.all([
     probeCache(),
     historyFolder ? probe('history', historyFolder) : undefined,
-    // Only local server processes keep their data there.
+    // Servers store data in the temporary folder only when they run as local processes.
     runtime === 'processes' ? probe('temporary', tmpdir()) : undefined,
   ]);
   return errors.filter((error) => error !== undefined);
 }
 
-/** @throws the first error of {@link unwritableFolders} */
+/** @throws the first error that {@link unwritableFolders} returns, if any. */
 export async function requireWritableFolders(settings: Settings): Promise<void> {
   const [error] = await unwritableFolders(settings);
   if (error) throw error;
 }
 
-/** Turns a failed write in the cache or the temporary folder into a HumanError. Returns any other error unchanged. */
+/**
+ * Converts an error to a HumanError if it came from writing to the cache folder or the temporary folder. Returns any
+ * other error unchanged.
+ */
 export function explainUnwritable(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
   const { code, path, syscall = '' } = error as NodeJS.ErrnoException;
@@ -68,7 +74,7 @@ export function explainUnwritable(error: unknown): unknown {
   // A missing file does not indicate a lack of write access.
   if (code === 'ENOENT' && !syscall.startsWith('mkd')) return error;
   const cache = cacheFolder();
-  // A recursive mkdir can report the first missing ancestor.
+  // When a recursive mkdir fails, the path in the error may be a missing ancestor of the cache folder.
   if (syscall === 'mkdir' && contains(path, cache)) return unwritableFolder('cache', cache, error);
   if (contains(cache, path)) return unwritableFolder('cache', dirname(path), error);
   if (path.startsWith(join(tmpdir(), 'distributed-lab-'))) return unwritableFolder('temporary', tmpdir(), error);
@@ -100,7 +106,10 @@ async function probeCache(): Promise<HumanError | undefined> {
   return errors.find((error) => error !== undefined);
 }
 
-/** Only a real write shows the effect of Windows ACLs, network file systems and full disks. */
+/**
+ * Tests a folder by writing to it. Checking permissions alone would miss failures caused by Windows ACLs, network file
+ * systems and full disks.
+ */
 async function probe(kind: FolderKind, folder: string): Promise<HumanError | undefined> {
   let created: string | undefined;
   try {

@@ -10,7 +10,8 @@ function addMissing<T extends object>(target: T, polyfills: Partial<T>): void {
 
 addMissing(Promise, { withResolvers });
 addMissing(Map, { groupBy });
-// This fallback counts the CPU time of all threads, so some lag may be mistaken for work and go unreported.
+// This fallback includes the CPU time of all threads. CPU time is subtracted from the measured event loop lag, so lag
+// may be underreported.
 addMissing(process, { threadCpuUsage: () => process.cpuUsage() });
 addMissing(process.getBuiltinModule('node:module'), {
   flushCompileCache: () => {},

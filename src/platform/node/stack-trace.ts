@@ -26,7 +26,7 @@ export function clientSourceLine(stack: string, labs: string): SourceLine | unde
 export function clientSourceFile(from: string, labs: string): string | undefined {
   const file = from.startsWith('file:') ? fileURLToPath(from) : from;
   const path = file.split(sep).join('/');
-  // Bundled internals are in this module's folder, even when the labs are loaded from source.
+  // Skip this module's folder too. It contains the bundled internal code, even when the labs are loaded from source.
   if (path.includes('/node_modules/') || dirname(file) === import.meta.dirname) return undefined;
   const below = relative(dirname(labs), file).split(sep).join('/');
   // The learner's files are identified by their absolute paths.

@@ -11,8 +11,9 @@ const pauseThreshold = 250;
 /** Memory limit for the whole process, in bytes. The JavaScript heap has its own, lower limit. */
 export const memoryLimit = 640 * 2 ** 20;
 /**
- * Stall duration (milliseconds) and process size (bytes) that together indicate garbage collection on a full heap. V8
- * eventually aborts, but on a busy machine that can take longer than the timeout for an infinite loop.
+ * Thresholds for detecting garbage collection thrashing on a full heap. Both the stall duration (milliseconds) and the
+ * process size (bytes) must reach their thresholds. V8 eventually aborts such a process, but on a busy machine the
+ * infinite loop timeout could expire first.
  */
 const thrashing = { time: 2500, memory: (clientHeap + 40) * 2 ** 20 };
 

@@ -7,7 +7,10 @@ import { redactedReport } from '../../redaction/error-reports.ts';
 import { processRedactor, registerPasswordsIn } from '../../redaction/process-secrets.ts';
 import { explainUnwritable } from '../files/writable-folders.ts';
 
-/** Containers take a few seconds to stop. The next start removes whatever remains after this limit. */
+/**
+ * Cleanup timeout, which gives containers a few seconds to stop. Any remaining resources are removed the next time
+ * Distributed Lab starts.
+ */
 const cleanupLimitMs = 12_000;
 
 interface AnyRequest {
@@ -25,7 +28,8 @@ export type Handlers<Request extends AnyRequest> = {
 export function sendToHost<Message extends object = Response>(message: NoInfer<Message>): void {
   const isDisplayed = 'type' in message && (message.type === 'log' || message.type === 'progress');
   const sent = isDisplayed ? processRedactor().json(message, ['type', 'level']) : message;
-  // The callback receives the error when the host is gone; the 'disconnect' event handles that case.
+  // The empty callback ignores the error that occurs if the host has exited. The 'disconnect' listener handles the
+  // host's exit.
   if (process.connected) process.send?.(sent, undefined, {}, () => {});
 }
 
@@ -57,7 +61,7 @@ export async function serveRequests<Request extends AnyRequest>(
     if (v.is(cancelRequest, raw)) return void respond(raw);
     const parsed = v.safeParse(schema, raw);
     if (parsed.success) return void respond(parsed.output);
-    // Only the field is named, because its value may contain a password.
+    // Log only the field's name, because its value may contain a password.
     const field = v.getDotPath(parsed.issues[0]) ?? 'message';
     sendToHost({
       type: 'log',

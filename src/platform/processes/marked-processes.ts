@@ -1,10 +1,13 @@
-/** Finds processes by a random marker in their environment. Orphans keep the marker, and a reused process ID lacks it. */
+/**
+ * Finds processes by a random marker in their environment. This method finds orphaned processes, and it never matches
+ * an unrelated process that reuses a process ID.
+ */
 
 import { descendants } from './process-tree.ts';
 import { listIds, readSystemFile } from './procfs.ts';
 import { runCommand } from './run-command.ts';
 
-/** A process may start others while it is being killed. */
+/** Several rounds may be needed, because a process can spawn children just before it is killed. */
 const maxRounds = 10;
 
 /**
@@ -16,7 +19,7 @@ export async function killMarked(entry: string): Promise<number> {
   for (let round = 0; round < maxRounds; round++) {
     const pids = await marked(entry);
     if (pids.length === 0) break;
-    // A child that was given its own environment is found through its parent or its process group.
+    // A child started with a custom environment may lack the marker, so also kill descendants and process groups.
     const children = await descendants(...pids);
     for (const target of [...pids.flatMap((pid) => [-pid, pid]), ...children]) {
       try {

@@ -123,7 +123,10 @@ export async function removeTree(path: string): Promise<void> {
   await rm(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 50 });
 }
 
-/** Forgets all resources. Unless all were released, the record file stays for the next start. */
+/**
+ * Stops tracking all resources. If some resources were not released, the record file is kept so that they can be
+ * cleaned up at the next startup.
+ */
 export async function closeRecord(allReleased: boolean): Promise<void> {
   for (const resources of [ownedResources.processes, ownedResources.folders, ownedResources.engines]) resources.clear();
   ownedResources.marker = undefined;

@@ -1,12 +1,15 @@
-/** What the user can change in a running inspection. */
+/** The faults and key patterns that the user can apply while the Inspector is running. */
 import * as v from 'valibot';
 
 export const maxDelayMs = 60_000;
 
-/** `client`, `lock` and `server` are record IDs. Every kind except 'expire' is the fault kind that the history records. */
+/**
+ * A fault to inject in the sandbox. `client`, `lock` and `server` are record IDs. Except for 'expire', each `kind`
+ * matches the fault kind recorded in the history.
+ */
 export const sandboxFault = v.variant('kind', [
   v.object({ kind: v.literal('cut'), client: v.string(), on: v.boolean() }),
-  /** 0 removes the delay. */
+  /** Setting `ms` to 0 removes the delay. */
   v.object({
     kind: v.literal('delay'),
     client: v.string(),

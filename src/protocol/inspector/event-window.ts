@@ -3,7 +3,7 @@ import type { HistoryEvent, ServerState } from '../history.ts';
 import type { Snapshot } from './records.ts';
 import { InspectionState } from './state.ts';
 
-/** Commands have their own limit, so that cache traffic cannot push lock history out of the window. */
+/** Commands have a separate limit, so that heavy cache traffic cannot evict lock events from the window. */
 export const windowLimits = { changes: 20_000, changeCharacters: 16e6, commandEvents: 10_000 } as const;
 
 const sizeOf = (event: HistoryEvent): number => (event.type === 'state' ? (event.value?.length ?? 0) : 0);
@@ -21,7 +21,7 @@ export class EventWindow {
     this.#from = from;
   }
 
-  /** The earliest time whose records can be reconstructed. */
+  /** The earliest time for which a snapshot can be reconstructed. */
   get from(): number {
     return this.#from;
   }
@@ -42,7 +42,7 @@ export class EventWindow {
     }
   }
 
-  /** Returns the records after all events. */
+  /** Returns a snapshot of the current records. */
   current(now: number): Snapshot {
     return this.#current.snapshot(now);
   }
@@ -53,7 +53,10 @@ export class EventWindow {
     return new InspectionState([...base, ...this.#changes.filter((event) => event.time <= time)]).snapshot(time);
   }
 
-  /** Returns all retained events in recording order. The oldest completions may have lost their `invoke`. */
+  /**
+   * Returns all retained events in the order they were recorded. For the oldest completions, the matching `invoke`
+   * event may have been discarded.
+   */
   events(): HistoryEvent[] {
     return [...this.#base.events(), ...this.#changes, ...this.#commands].sort((a, b) => a.index - b.index);
   }

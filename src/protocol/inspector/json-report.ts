@@ -23,7 +23,7 @@ export interface Release {
   readonly cause: ChangeCause;
 }
 
-/** The current records, and the releases since the previous report. */
+/** The current records, plus the locks released since the previous report. */
 export interface ReportInput extends Snapshot {
   readonly released: readonly Release[];
   readonly releasedOmitted: number;
@@ -110,11 +110,11 @@ export interface Report {
 
 export interface ReportLine extends Report {
   readonly type: 'start' | 'change' | 'heartbeat' | 'end';
-  /** Only in the first line of `dlab up`. It contains the sandbox's passwords. */
+  /** The sandbox's environment variables, including passwords. Present only in the first line of `dlab up` output. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** Only in the first line of `dlab up`. */
+  /** Present only in the first line of `dlab up` output. */
   readonly runtime?: string;
-  /** Only in the last line: the exit code of the command after `--`. */
+  /** The exit code of the command given after `--`. Present only in the last line of output. */
   readonly exitCode?: number;
 }
 

@@ -103,7 +103,7 @@ export function transactionText({ state, waitingFor }: TransactionRecord): Text 
   return text(`waits for a lock (${name})`, `等待锁（${name}）`);
 }
 
-/** Describes what a node of the wait-for tree is doing, without the subject: 'waits for Redis lock stock:7'. */
+/** Returns a verb phrase that describes a node in the wait-for tree, such as 'waits for Redis lock stock:7'. */
 export function partyText(party: Party): Text {
   if (party.role === 'transaction') return transactionText(party.actor);
   const { name } = party.lock;

@@ -9,9 +9,9 @@ import { eventList, inspection } from './state.ts';
 export const inspectorStatus = v.object({
   mode: v.picklist(['sandbox', 'attach']),
   phase: v.picklist(['stopped', 'starting', 'live', 'stopping', 'failed']),
-  /** The current step while starting. */
+  /** A description of the current startup step. */
   progress: v.optional(bilingual),
-  /** Why the session failed. */
+  /** The error that caused the session to fail. */
   error: v.optional(v.object({ code: v.string(), text: bilingual, next: v.optional(bilingual) })),
 });
 export type InspectorStatus = v.InferOutput<typeof inspectorStatus>;
@@ -25,7 +25,10 @@ export const toInspectorPanel = v.variant('type', [
   v.object({
     type: v.literal('events'),
     now: v.number(),
-    /** JSON text, because VS Code copies and traverses a structured message several times on its way to a webview. */
+    /**
+     * The events, serialized as a JSON string. VS Code would copy and traverse a structured message several times
+     * before delivering it to the webview.
+     */
     events: v.pipe(v.string(), v.parseJson(), eventList),
   }),
 ]);
@@ -47,10 +50,16 @@ export const inspectorActions = [
 export type InspectorAction = (typeof inspectorActions)[number];
 
 export const fromInspectorPanel = v.variant('type', [
-  /** The page has loaded and needs `hello`, `status` and, if there is one, the `inspection`. */
+  /**
+   * Sent when the page has loaded. The host responds with `hello` and `status`, and also sends `inspection` if an
+   * inspection exists.
+   */
   v.object({ type: v.literal('ready') }),
   v.object({ type: v.literal('action'), action: v.picklist(inspectorActions) }),
-  /** A paused panel sends the events that it shows, because the host may have discarded them. */
+  /**
+   * If the panel is paused, this message includes the displayed events, because the host may have already discarded
+   * them.
+   */
   v.object({ type: v.literal('share'), inspection: v.optional(inspection) }),
   v.object({ type: v.literal('fault'), fault: sandboxFault }),
   v.object({ type: v.literal('goto'), line: sourceLine }),

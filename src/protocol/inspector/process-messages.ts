@@ -7,7 +7,9 @@ import { eventList, inspectionHeader } from './state.ts';
 
 export const environment = v.record(v.string(), v.string());
 
-/** `settings` and `patterns` are passed as the user wrote them, so that the error can name an invalid setting. */
+/**
+ * `settings` and `patterns` are sent unvalidated, so that the inspector process can report which setting is invalid.
+ */
 export const inspectorRequest = v.variant('method', [
   /** Starts the sandbox. The result is {@link sandboxAccess}. */
   v.object({ id, method: v.literal('sandbox'), settings: v.unknown(), workspace: v.optional(v.string()) }),
@@ -18,13 +20,16 @@ export const inspectorRequest = v.variant('method', [
   v.object({ id, method: v.literal('events') }),
   v.object({ id, method: v.literal('patterns'), patterns: v.optional(v.unknown()) }),
   v.object({ id, method: v.literal('fault'), fault: sandboxFault }),
-  /** The result is the {@link environment} to add to `inherited`. */
+  /** Returns the {@link environment} variables that should be added to the `inherited` variables. */
   v.object({ id, method: v.literal('environment'), inherited: environment }),
 ]);
 export type InspectorRequest = v.InferOutput<typeof inspectorRequest>;
 
 export const eventBatch = v.object({
-  /** Present when the receiver must discard its events: in the first batch, and after it has fallen behind. */
+  /**
+   * If this field is present, the receiver must discard its earlier events. The field is set in the first batch and
+   * whenever the receiver has fallen behind.
+   */
   reset: v.optional(v.object({ header: inspectionHeader, from: v.number() })),
   now: v.number(),
   events: eventList,
@@ -35,7 +40,7 @@ export type EventBatch = v.InferOutput<typeof eventBatch>;
 export const sandboxAccess = v.object({
   connections: v.array(v.object({ server: v.string(), url: v.string(), jdbcUrl: v.optional(v.string()) })),
   variables: environment,
-  /** Why a port or password differs from the usual one. */
+  /** Messages that explain why the sandbox is not using its usual port or password. */
   notices: v.array(bilingual),
 });
 export type SandboxAccess = v.InferOutput<typeof sandboxAccess>;

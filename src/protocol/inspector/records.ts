@@ -11,26 +11,29 @@ export const inspectedKinds = ['redis', 'zookeeper', 'postgres', 'mariadb'] as c
 export type InspectedKind = (typeof inspectedKinds)[number];
 
 export const serverRecord = v.object({
-  /** 'redis'; 'redis-2' for a second server of the same kind. */
+  /** The server's ID, such as 'redis'. Additional servers of the same kind are numbered, as in 'redis-2'. */
   id: v.string(),
   kind: v.picklist(inspectedKinds),
   state: v.picklist(['connecting', 'connected', 'reconnecting']),
   version: v.string(),
   /** host:port, never with credentials. */
   address: v.string(),
-  /** Why the server is not connected. */
+  /** The connection error, if the server is not connected. */
   error: v.optional(v.object({ code: v.string(), text: bilingual, next: v.optional(bilingual) })),
   /** Current limits on what the Inspector can observe on this server. */
   limitations: v.array(v.object({ code: v.string(), text: bilingual })),
 });
 export type ServerRecord = v.InferOutput<typeof serverRecord>;
 
-/** A program: an operating-system process in the sandbox, a database session on an attached server. */
+/**
+ * A client program. In the sandbox, each operating system process is a client. On an attached server, each database
+ * session is a client.
+ */
 export const clientRecord = v.object({
-  /** Unique and readable: 'shop.mjs', 'psql', 'psql-2'. */
+  /** A unique, human-readable name, such as 'shop.mjs', 'psql' or 'psql-2'. */
   id: v.string(),
   pid: v.optional(v.number()),
-  /** Open connections; 0 means that the client has disconnected. */
+  /** The number of open connections, or 0 if the client has disconnected. */
   connections: v.number(),
   /** Active injected faults. */
   faults: v.object({ cut: v.boolean(), delayMs: v.number(), dropNextReply: v.boolean() }),
@@ -38,13 +41,19 @@ export const clientRecord = v.object({
 export type ClientRecord = v.InferOutput<typeof clientRecord>;
 
 const actor = {
-  /** Absent when the server does not reveal the client. */
+  /** The client's ID. Absent if the server does not identify the client. */
   client: v.optional(v.string()),
-  /** The thread or request inside the client, as 'thread:41' or 'request:7'. Tasks with different prefixes are not comparable. */
+  /**
+   * The thread or request within the client, such as 'thread:41' or 'request:7'. Two task IDs can be compared only if
+   * they have the same prefix.
+   */
   task: v.optional(v.string()),
-  /** The Postgres backend pid, MariaDB thread ID or ZooKeeper session ID. */
+  /** The Postgres backend PID, MariaDB thread ID or ZooKeeper session ID. */
   session: v.optional(v.string()),
-  /** The client port of a Redis or ZooKeeper connection. Only set for Node programs, whose drivers do not pool by default. */
+  /**
+   * The client-side port of a Redis or ZooKeeper connection. This field is set only for Node programs, because Node
+   * drivers do not use connection pools by default.
+   */
   connection: v.optional(v.number()),
   since: time,
   line: v.optional(sourceLine),
@@ -54,9 +63,9 @@ export const holder = v.object({
   ...actor,
   /** The value or node name that identifies this acquisition. It is application data. */
   token: v.optional(v.string()),
-  /** `since` is only the time of the first sample; the lock may have been acquired earlier. */
+  /** If true, `since` is the time at which the holder was first observed. The lock may have been acquired earlier. */
   sinceFirstSeen: v.optional(v.boolean()),
-  /** Reentrant acquisitions. */
+  /** The hold count of a reentrant lock. */
   count: v.optional(v.number()),
   shared: v.optional(v.boolean()),
 });
@@ -64,33 +73,38 @@ export type Holder = v.InferOutput<typeof holder>;
 
 export const waiter = v.object({
   ...actor,
-  /** Deduced from retries or a subscription, rather than reported by the server. */
+  /**
+   * Whether the wait was inferred from the client's retries or subscription instead of being reported by the server.
+   */
   inferred: v.boolean(),
 });
 export type Waiter = v.InferOutput<typeof waiter>;
 
 export const lockRecord = v.object({
-  /** Unique across servers; see {@link recordId}. */
+  /** An ID that is unique across all servers. See {@link recordId}. */
   id: v.string(),
   server: v.string(),
   /** The Redis key, ZooKeeper path or advisory lock key. */
   name: v.string(),
-  /** The Redis database number (unless 0) or the Postgres database. */
+  /** The Postgres database name or Redis database number. Omitted for Redis database 0. */
   database: v.optional(v.string()),
   kind: v.picklist(['string', 'redisson', 'hash', 'semaphore', 'znode', 'queue', 'advisory']),
-  /** Empty between a release and the next waiter's acquisition. */
+  /** The current holders. The list is empty if the lock has been released and no waiter has acquired it yet. */
   holders: v.array(holder),
   waiters: v.array(waiter),
-  /** What frees the lock if its holder never releases it. */
+  /** The mechanism that frees the lock if its holder never releases it. */
   expiry: v.picklist(['lease', 'session', 'transaction', 'never']),
-  /** The current lease: `from` is the acquisition or the last renewal. */
+  /** The current lease. `from` is the time at which the lock was acquired or last renewed. */
   lease: v.optional(v.object({ from: time, until: time })),
   renewals: v.number(),
 });
 export type LockRecord = v.InferOutput<typeof lockRecord>;
 
 export const transactionRecord = v.object({
-  /** Unique among open transactions across servers. The next transaction of the same session reuses it. */
+  /**
+   * An ID that is unique among the open transactions on all servers. Successive transactions in a session have the same
+   * ID.
+   */
   id: v.string(),
   server: v.string(),
   ...actor,
@@ -102,9 +116,15 @@ export const transactionRecord = v.object({
   statements: v.array(v.object({ sql: v.string(), time, line: v.optional(sourceLine) })),
   /** Tables on which the transaction holds write or row locks, where known. */
   tables: v.array(v.string()),
-  /** What a blocked transaction waits for. `name` is a table, an advisory lock key or the server's lock type. */
+  /**
+   * The lock that a blocked transaction is waiting for. `name` is a table name, an advisory lock key or a
+   * server-specific lock type.
+   */
   waitingFor: v.optional(v.object({ type: v.picklist(['row', 'table', 'advisory', 'other']), name: v.string() })),
-  /** The transactions that block this one. A wait for an advisory lock is listed in that lock's `waiters` instead. */
+  /**
+   * The transactions that are blocking this transaction. Advisory lock waits are recorded in the lock's `waiters` field
+   * instead.
+   */
   blockedBy: v.array(v.object({ transaction: v.string(), inferred: v.boolean() })),
 });
 export type TransactionRecord = v.InferOutput<typeof transactionRecord>;
@@ -124,7 +144,7 @@ export type WarningName = (typeof warningNames)[number];
 export const evidence = v.object({
   time,
   text: bilingual,
-  /** Application data. */
+  /** Details that may contain application data, such as a statement or token. */
   detail: v.optional(v.string()),
   line: v.optional(sourceLine),
 });
@@ -139,7 +159,7 @@ export const warningRecord = v.object({
   /** The most recent occurrence, which `message` and `evidence` describe. */
   time,
   count: v.number(),
-  /** Never contains application values. */
+  /** The warning text, which never contains application data. */
   message: bilingual,
   evidence: v.array(evidence),
   line: v.optional(sourceLine),

@@ -13,7 +13,7 @@ export interface Host {
 
 export interface ServerUrl {
   readonly kind: InspectedKind;
-  /** Only ZooKeeper can have more than one. */
+  /** Only ZooKeeper URLs can have more than one host. */
   readonly hosts: readonly Host[];
   /** The hosts and ports, for display. */
   readonly address: string;
@@ -39,7 +39,7 @@ const schemes = new Map<string, readonly [InspectedKind, TlsMode]>([
   ['zk', ['zookeeper', 'disable']],
 ]);
 
-/** Spellings used by libpq, JDBC drivers and other clients, after {@link normalized}. */
+/** The names that libpq, JDBC drivers and other clients use for each TLS mode, in {@link normalized} form. */
 const modeSpellings: Record<TlsMode, readonly string[]> = {
   disable: ['disable', 'disabled', 'false', '0'],
   prefer: ['prefer', 'preferred', 'allow'],
@@ -122,17 +122,20 @@ function partsOf(url: string): Parts {
   const [, scheme = '', authority = '', path = '', query = ''] = match;
   const parameters = query.split('&').filter(Boolean);
   const unknown = parameters.filter((parameter) => !knownParameters.includes(nameOf(parameter)));
-  // A stray @ means that a / or ? in the password ended the authority early.
+  // An unexpected @ indicates that the password contains an unescaped / or ?, which split the URL in the wrong place.
   if ([path, ...unknown].some((part) => part.includes('@')) || /[;&]\s*password=/i.test(path)) throw badEncoding();
   const at = authority.lastIndexOf('@');
   const userInfo = authority.slice(0, Math.max(at, 0));
-  // As in redis-cli, a single word before the @ is the password.
+  // Like redis-cli, treat the text before the @ as the password if it contains no colon.
   const passwordOnly = /^redis/i.test(scheme) && !userInfo.includes(':') && userInfo !== 'default';
   const [user, password] = passwordOnly ? ['', userInfo] : splitAt(userInfo, ':');
   return { scheme, user, password, hosts: authority.slice(at + 1), path, parameters };
 }
 
-/** Other drivers' parameters are ignored, except those for TLS: a misspelling must not turn verification off. */
+/**
+ * Parses the query parameters. Unknown parameters are ignored, because they may be meant for other drivers. However,
+ * unknown TLS parameters are rejected, so that a typo cannot disable certificate verification.
+ */
 function optionsOf(parameters: readonly string[]): Options {
   const values = new Map(parameters.map((parameter) => [nameOf(parameter), splitAt(parameter, '=')[1]]));
   if ([...values.keys()].some((name) => /^(ssl|tls)/.test(name) && !knownParameters.includes(name))) {

@@ -10,9 +10,9 @@ export const inspectionHeader = v.object({
   type: v.literal('inspection'),
   format: v.literal(1),
   mode: v.picklist(['sandbox', 'attach']),
-  /** Where the sandbox servers run; 'external' in attach mode. */
+  /** The runtime used for the sandbox servers, or 'external' in attach mode. */
   runtime: v.string(),
-  /** Wall-clock time of time 0, ISO 8601. */
+  /** The wall-clock time at which the inspection began, in ISO 8601 format. */
   startedAt: v.string(),
 });
 export type InspectionHeader = v.InferOutput<typeof inspectionHeader>;
@@ -23,12 +23,18 @@ const frequentEvents = new Map<unknown, v.GenericSchema<HistoryEvent>>([
   ['state', serverState],
 ]);
 
-/** Accepts the same events as `historyEvent`, but looks up the frequent types instead of trying each in turn. */
+/**
+ * A list of history events. For common event types, the schema is looked up directly, whereas `historyEvent` tries each
+ * variant in sequence. Both approaches accept the same events.
+ */
 export const eventList = v.array(
   v.lazy((event) => frequentEvents.get((event as Partial<HistoryEvent> | undefined)?.type) ?? historyEvent),
 );
 
-/** The retained part of an inspection. Events before `from` only restore the records that existed then. */
+/**
+ * The retained portion of an inspection. Events older than `from` are included only to reconstruct the records as of
+ * that time.
+ */
 export const inspection = v.object({
   header: inspectionHeader,
   from: v.number(),
@@ -37,7 +43,9 @@ export const inspection = v.object({
 });
 export type Inspection = v.InferOutput<typeof inspection>;
 
-/** The `cause` of a state event. 'seen' covers all other changes, and those whose reason a sample does not reveal. */
+/**
+ * The `cause` of a state event. 'seen' is used when no other value applies or when sampling cannot determine the cause.
+ */
 export type ChangeCause =
   | 'acquired'
   | 'renewed'
@@ -75,7 +83,7 @@ function decode({ key, value }: ServerState): RecordChange | undefined {
   }
 }
 
-/** Folds events into the current records. Records are decoded only when a snapshot needs them. */
+/** Maintains the current records by applying events. Records are not decoded until a snapshot is taken. */
 export class InspectionState {
   readonly #latest = new Map<string, ServerState>();
 

@@ -1,7 +1,7 @@
 /** Joins lock waiters and blocked transactions from all servers into one wait-for graph. */
 import type { Holder, LockRecord, Snapshot, TransactionRecord, Waiter } from './records.ts';
 
-/** A transaction, or a client in its role as the holder or a waiter of one lock. */
+/** A node in the wait-for graph. Each node is a transaction, a lock holder or a lock waiter. */
 export type Party = { readonly id: string } & (
   | { readonly role: 'transaction'; readonly actor: TransactionRecord }
   | { readonly role: 'holder'; readonly actor: Holder; readonly lock: LockRecord }
@@ -12,7 +12,8 @@ export interface WaitEdge {
   readonly from: Party;
   readonly to: Party;
   /**
-   * The held lock or transaction that `from` is waiting for. If its owner is also waiting, `to` is that wait instead.
+   * The lock holder or transaction that is blocking `from`. Normally, `to` is the same node. If the blocking client is
+   * itself waiting, `to` is the node that represents that client's wait.
    */
   readonly resource: Party;
   readonly inferred: boolean;
@@ -20,7 +21,7 @@ export interface WaitEdge {
 
 export interface WaitNode {
   readonly party: Party;
-  /** The edge to the parent. A root has one only when it closes a cycle. */
+  /** The edge to the parent node. A root node has an edge only if it is part of a cycle. */
   readonly edge: WaitEdge | undefined;
   readonly inCycle: boolean;
   readonly children: readonly WaitNode[];
@@ -29,7 +30,10 @@ export interface WaitNode {
 type Records = Pick<Snapshot, 'locks' | 'transactions'>;
 type Task = { readonly task?: string | undefined };
 
-/** Returns whether two actions of one client ran in the same thread or request, or undefined if that is unknown. */
+/**
+ * Returns whether a client performed two actions in the same thread or request. Returns undefined if this cannot be
+ * determined.
+ */
 export function isSameTask({ task: a }: Task, { task: b }: Task): boolean | undefined {
   if (a === undefined || b === undefined || a.split(':')[0] !== b.split(':')[0]) return undefined;
   return a === b;
@@ -83,12 +87,18 @@ function waitsOf({ locks, transactions }: Records): Wait[] {
 
 const electionName = /(?<![a-z])(leader(?!.?board)|election|latch)|Leader(?!.?board)|Election/;
 
-/** A candidate in a leader election waits in the background, so its process keeps working. */
+/**
+ * Returns whether the party is a candidate in a leader election. Candidates wait in the background, without blocking
+ * their process.
+ */
 const isStandby = (party: Party): boolean =>
   party.role === 'waiter' &&
   (electionName.test(party.lock.name) || /latch-\d{10}$/.test(party.lock.holders[0]?.token ?? ''));
 
-/** Returns the waits that probably keep a client from releasing `resource`. No server can confirm this dependency. */
+/**
+ * Returns the waits that are probably preventing a client from releasing `resource`. The dependency has to be inferred,
+ * because it is not visible to any server.
+ */
 function inferredWaits(resource: Party, clientWaits: readonly Wait[]): Wait[] {
   if (resource.role === 'transaction' && resource.actor.state !== 'idle-in-transaction') return [];
   const { client, connection } = resource.actor;
@@ -97,13 +107,14 @@ function inferredWaits(resource: Party, clientWaits: readonly Wait[]): Wait[] {
       actor.client === client ? { waiter: party.actor, owner: actor } : [],
     ),
   );
-  // A process that waits for itself runs several tasks. Only separate connections can tell those apart.
+  // If a process is waiting for a lock that it also holds, it must be running several tasks. The tasks can be
+  // distinguished only if they use separate connections.
   const hasOwnConnection =
     connection !== undefined && internalWaits.every(({ waiter, owner }) => waiter.connection !== owner.connection);
   return clientWaits.filter(({ party, blockers }) => {
     if (stateSince(party) < resource.actor.since || blockers.some((one) => one.resource === resource)) return false;
     if (isStandby(party)) return false;
-    // Two sessions of one pool usually serve independent work, even within one request.
+    // Two sessions from the same connection pool are usually independent, even if they belong to the same request.
     if (isSameDatabase(resource, party)) return false;
     const bothLocks = !isDatabaseSession(resource) && !isDatabaseSession(party);
     const mayBeSameTask = internalWaits.length === 0 || (hasOwnConnection && party.actor.connection === connection);
@@ -150,7 +161,7 @@ export function waitCycles(edges: readonly WaitEdge[]): WaitEdge[][] {
   return [...outgoing.keys()].map((party) => search(party, [])).filter((cycle) => cycle !== undefined);
 }
 
-/** Returns the wait-for trees, one per root blocker. A party with several root blockers appears under each. */
+/** Returns one wait-for tree per root blocker. A party with several root blockers appears in each of their trees. */
 export function waitTrees(records: Records): WaitNode[] {
   const edges = waitEdges(records);
   const incoming = Map.groupBy(edges, ({ to }) => to);

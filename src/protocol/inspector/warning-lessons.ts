@@ -3,7 +3,10 @@ import type { WarningName } from './records.ts';
 export interface Lesson {
   readonly lab: string;
   readonly scene: string;
-  /** The heading in both guides that explains the warning, if the scene shows only a related failure. */
+  /**
+   * The heading of the section that explains the warning in the English and Chinese guides. Set when the scene shows a
+   * related failure rather than the exact problem.
+   */
   readonly heading?: string;
 }
 
@@ -11,7 +14,10 @@ const inDoubt = { lab: 'two-phase-commit', scene: 'in-doubt' };
 const blocking = { ...inDoubt, heading: 'idle-blocker, deadlock' };
 const frozenWriter = { lab: 'lease-pause', scene: 'frozen-writer' };
 
-/** Where each warning is explained. Only user interfaces use this table; the analysis knows nothing about labs. */
+/**
+ * The lab and scene that explain each warning. Only user interfaces use this table, so the analysis code does not
+ * depend on labs.
+ */
 export const lessons: Readonly<Record<WarningName, Lesson>> = {
   'lock-without-expiry': { lab: 'redis-lock', scene: 'crash' },
   'expired-while-held': frozenWriter,

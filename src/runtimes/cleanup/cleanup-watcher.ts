@@ -4,7 +4,10 @@ import { join } from 'node:path';
 import { self } from '../../platform/processes/process-identity.ts';
 
 const entry = join(import.meta.dirname, import.meta.filename.endsWith('.ts') ? 'cleanup-main.ts' : 'cleanup.mjs');
-/** A shell waits for its input to close, so Node starts only if there is something to remove. */
+/**
+ * A shell script that waits for stdin to close and then runs the cleanup command. Waiting in a shell avoids starting
+ * Node unless cleanup is needed.
+ */
 const waitThenRun = 'read -r line; exec "$@"';
 
 /**
@@ -20,7 +23,8 @@ export function startCleanupWatcher(record: string): () => Promise<void> {
     cwd: '/',
     // Signals from the terminal or to the process group must not reach the watcher.
     detached: true,
-    // Where sh is Bash, TMOUT would end the wait early, and SHELLOPTS could make the shell exit after it.
+    // If sh is Bash, TMOUT would make `read` time out, and SHELLOPTS could make the shell exit before running the
+    // cleanup.
     env: { ...process.env, TMOUT: undefined, SHELLOPTS: undefined, NODE_OPTIONS: undefined, ELECTRON_RUN_AS_NODE: '1' },
     stdio: ['pipe', 'ignore', 'ignore'],
   });

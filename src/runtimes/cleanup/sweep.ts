@@ -1,4 +1,7 @@
-/** Removes recorded processes, containers and folders: those of this process, and those that dead processes left behind. */
+/**
+ * Cleans up recorded child processes, containers and folders. These resources may belong to the current process or to a
+ * process that has exited.
+ */
 import { rm } from 'node:fs/promises';
 import {
   closeRecord,
@@ -68,8 +71,8 @@ export async function sweep(log: (line: string) => void = () => {}, records?: re
 }
 
 /**
- * Sweeps an engine if it is running. A stopped engine needs no retry, because it is swept the next time containers
- * start on it.
+ * Removes leftover containers if the container engine is running. If the engine is stopped, there is no need to retry.
+ * Its leftovers are removed the next time Distributed Lab starts containers on it.
  */
 async function sweepIfRunning(engine: EngineAddress): Promise<number> {
   try {

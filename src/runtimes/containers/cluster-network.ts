@@ -39,8 +39,8 @@ export class ContainerNetwork {
       return v.parse(created, await engine.requestOk('/networks/create', { method: 'POST', body })).Id;
     };
     for (let left = tries; ; left -= 1) {
-      // The engine allows static addresses only in an explicitly requested subnet, so create a temporary network to
-      // find a free subnet.
+      // The engine allows static IP addresses only if the network was created with an explicit subnet. To find a free
+      // subnet, create a temporary network and see which subnet the engine assigns.
       const draft = await create({});
       const { IPAM } = v.parse(inspected, await engine.requestOk(`/networks/${draft}`));
       await removeNetwork(engine, draft);

@@ -102,8 +102,8 @@ export class ContainerInstance implements ServerInstance {
   }
 
   /**
-   * Disconnects the container from its cluster network, or reconnects it. The state also applies to a recreated
-   * container.
+   * Disconnects the container from its cluster network, or reconnects it. A disconnected container stays disconnected
+   * if it is recreated.
    */
   #setIsolated(isolated: boolean): Promise<void> {
     return this.#changeNetwork(async ({ id, network }) => {
@@ -138,7 +138,7 @@ export class ContainerInstance implements ServerInstance {
     const started = builder.start();
     this.#creating = started;
     try {
-      // If the container exits immediately, Testcontainers would wait 10 s for its ports.
+      // Stop waiting if the container exits. Testcontainers would otherwise wait 10 s for the ports to be published.
       await Promise.race([started, created.promise.then(() => this.#ended)]);
     } catch (error) {
       throw notStarted(this.#spec.image, errorMessage(error));

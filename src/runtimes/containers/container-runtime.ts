@@ -90,7 +90,8 @@ export class ContainerRuntime implements Runtime {
       if (swept > 0)
         log(`Removed ${swept} ${swept === 1 ? 'container' : 'containers'} left over from earlier sessions.`);
     } catch (error) {
-      // Another window may be sweeping at the same time, and old containers do not prevent new ones from starting.
+      // The error is not fatal, because leftover containers do not prevent new containers from starting. Another editor
+      // window may be removing the same containers.
       log(`Could not remove leftovers from earlier sessions: ${errorMessage(error)}`);
     }
     return { engine, at };

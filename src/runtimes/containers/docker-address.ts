@@ -40,7 +40,7 @@ export async function engineAddresses(): Promise<readonly EngineAddress[]> {
   const context = await contextAddress();
   if (process.platform === 'win32') return unique([context, 'npipe:////./pipe/docker_engine']);
   const home = homedir();
-  // Without a login session, such as after `su`, the variable is unset even though the folder exists.
+  // Outside a login session (for example, after `su`), XDG_RUNTIME_DIR is unset even though the folder exists.
   const run = process.env.XDG_RUNTIME_DIR || `/run/user/${process.getuid?.()}`;
   return unique([
     context,

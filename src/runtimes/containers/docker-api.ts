@@ -1,7 +1,7 @@
 /**
- * A client for the container engine's HTTP API, with request timeouts. Testcontainers only creates and starts
- * containers, because its requests can hang indefinitely. Everything else (ping, pull, kill, pause and cleanup) uses
- * this client.
+ * A client for the container engine's HTTP API, with request timeouts. Requests made by Testcontainers can hang
+ * indefinitely, so Testcontainers is used only to create and start containers. All other operations (ping, pull, kill,
+ * pause and cleanup) use this client.
  * Source: https://docs.docker.com/reference/api/engine/
  */
 import type { IncomingMessage, RequestOptions } from 'node:http';
@@ -83,7 +83,10 @@ export class DockerApi {
     }
   }
 
-  /** Resolves when the response headers arrive. Only the signal limits the wait. */
+  /**
+   * Sends a request and resolves when the response headers arrive. The request has no timeout, but `signal` can abort
+   * it.
+   */
   async stream(path: string, method: string, signal: AbortSignal, body?: object): Promise<IncomingMessage> {
     const { secure, ...transport } = parseEngineAddress(this.address);
     const headers = { Host: 'docker', ...(body && { 'Content-Type': 'application/json' }) };
@@ -142,7 +145,7 @@ export async function findContainerEngine(limit = 2000): Promise<DockerApi> {
       return engine;
     } catch (error) {
       if (!(error instanceof HumanError)) throw error;
-      // An unresponsive or inaccessible engine is more useful to report than a missing one.
+      // Prefer a timeout or permission error, which is more informative than a 'no-engine' error.
       if (!failure || (failure.code === 'no-engine' && error.code !== 'no-engine')) failure = error;
     }
   }

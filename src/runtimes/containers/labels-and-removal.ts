@@ -24,8 +24,8 @@ export function windowLabels(owner: Owner): Record<string, string> {
 }
 
 /**
- * Returns a container's labels: the window's labels plus a unique name, which locates the container if its startup is
- * canceled.
+ * Returns a container's labels, which consist of the editor window's labels and a unique name. The name is used to find
+ * the container if startup is canceled.
  */
 export function labelsFor(owner: Owner, node: string): Record<string, string> {
   return { ...windowLabels(owner), [`${prefix}.node`]: node };
@@ -106,7 +106,7 @@ async function isOrphan(address: EngineAddress, labels: Record<string, string>):
   const owner = { pid: Number(labels[`${prefix}.pid`]), start: labels[`${prefix}.start`] ?? '' };
   if (!Number.isInteger(owner.pid) || owner.pid < 2 || owner.start === '') return false;
   if (labels[`${prefix}.boot`] === boot) return isDead(owner);
-  // On a local engine, a different boot ID means an earlier boot. On a shared engine, it could belong to a clone of
-  // this machine.
+  // On a local engine, a different boot ID means that the resource was created before the last reboot. On a shared
+  // engine, the resource could instead belong to a clone of this machine.
   return parseEngineAddress(address).socketPath !== undefined;
 }

@@ -17,10 +17,13 @@ const info = v.object({ Name: v.optional(v.string(), ''), OperatingSystem: v.opt
 const bridge = v.object({ IPAM: v.object({ Config: v.array(v.object({ Gateway: v.optional(v.string()) })) }) });
 
 /**
- * Chooses where to publish ports. A local engine uses the loopback interface. A dev container that uses its host's
- * engine socket has a separate loopback interface, so ports are published on the bridge gateway, which is reachable
- * from the host and its containers but not from the network. Docker Desktop cannot publish there because its engine
- * runs in a virtual machine, but its containers can reach the host's loopback interface as `host.docker.internal`.
+ * Chooses the address on which to publish ports. With a local engine, ports are normally published on the loopback
+ * interface.
+ * A dev container may use its host's engine socket, but it does not share the host's loopback interface. In that case,
+ * ports are published on the bridge gateway. The gateway is reachable from the host and its containers, but not from
+ * other machines.
+ * Docker Desktop cannot publish ports on the gateway, because its engine runs in a virtual machine. Instead, its
+ * containers reach the host's loopback interface through `host.docker.internal`.
  * Sources: https://github.com/docker/for-mac/issues/4209 and
  * https://docs.docker.com/desktop/features/networking/networking-how-tos/
  */

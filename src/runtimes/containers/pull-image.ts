@@ -1,6 +1,6 @@
 /**
- * Checks for images and pulls them with progress reporting and a timeout. The pull in Testcontainers hangs if the
- * engine or registry stops responding, and swallows errors reported in the response stream.
+ * Checks for images and pulls them, with progress reporting and a timeout. Testcontainers is not used for pulling,
+ * because it hangs if the engine or registry stops responding. It also ignores errors in the response stream.
  */
 import { createInterface } from 'node:readline';
 import { errorMessage, HumanError } from '../../protocol/errors.ts';
@@ -33,7 +33,8 @@ export async function canPull(engine: DockerApi, image: string, limit: number, s
   try {
     const { status } = await engine.request(`/distribution/${encodeURI(image)}/json`, { limit, signal });
     if (status !== 404) return status === 200;
-    // Podman lacks that endpoint, but its own API can inspect a remote manifest. Docker returns 404 for this path.
+    // Podman has no /distribution endpoint, so inspect the remote manifest through its libpod API. Docker responds to
+    // libpod requests with a 404.
     const path = `/v4.0.0/libpod/manifests/${encodeURI(withRegistry(image))}/json`;
     const manifest = await engine.request(path, { limit, signal });
     // This error means that Podman downloaded the manifest of an image built for one platform.
@@ -81,7 +82,7 @@ export async function pullImage(engine: DockerApi, image: string, options: PullO
     const response = await engine.stream(path, 'POST', signal);
     const layers = new Layers(image, options.progress);
     let last = '';
-    // Readline does not pass on its input's errors.
+    // The readline module does not propagate errors from its input stream.
     const broken = new Promise<never>((_, reject) => {
       response.once('error', reject);
       response.once('aborted', () => reject(new Error('aborted')));

@@ -26,10 +26,10 @@ let loading: Promise<typeof import('testcontainers')> | undefined;
 const engineVariables = ['DOCKER_HOST', 'DOCKER_TLS_VERIFY', 'DOCKER_CERT_PATH'];
 
 /**
- * Loads Testcontainers and pins it to the chosen engine by redirecting its underlying client, docker-modem. This
- * overrides its own settings, DOCKER_HOST and any Docker Desktop installation. Its reaper (Ryuk) is disabled, because
- * it exposes a port to the network and cannot recover from its own crash. Cleanup relies on ownership records and
- * labels instead.
+ * Loads Testcontainers and forces it to use the chosen engine by patching its HTTP client, docker-modem. The chosen
+ * engine takes precedence over Testcontainers settings, DOCKER_HOST and any Docker Desktop installation.
+ * Ryuk, the Testcontainers resource reaper, is disabled because it exposes a port to the network and cannot recover if
+ * it crashes. Cleanup relies on ownership records and labels instead.
  */
 async function load(engine: DockerApi, host: string): Promise<typeof import('testcontainers')> {
   const [{ default: module }, { default: Modem }] = await Promise.all([
@@ -62,7 +62,10 @@ async function load(engine: DockerApi, host: string): Promise<typeof import('tes
   }
 }
 
-/** Podman lists ports that an image only exposes as null bindings, and Testcontainers would wait for them to be published. */
+/**
+ * Removes null port bindings. Podman reports a null binding for each port that is exposed but not published.
+ * Testcontainers would otherwise wait for those ports to be published.
+ */
 export function withoutUnpublishedPorts<T extends { HostConfig: { PortBindings?: object | null } }>(details: T): T {
   const published = Object.entries(details.HostConfig.PortBindings ?? {}).filter(([, bindings]) => bindings !== null);
   return { ...details, HostConfig: { ...details.HostConfig, PortBindings: Object.fromEntries(published) } };

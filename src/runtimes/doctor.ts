@@ -29,7 +29,7 @@ const checkTimeout = 20_000;
  */
 export async function diagnose(settings: Settings, labs: readonly LabInfo[] = []): Promise<DoctorFinding[]> {
   const checks: [id: string, check: () => Promise<DoctorFinding[]>][] = [
-    // Report first whether labs can start. The other findings add detail.
+    // The first finding shows whether labs can start. The other findings add detail.
     ['chosen', () => readiness(settings)],
     ['node', () => Promise.resolve([node()])],
     ['engine', () => engineAndImages(settings)],
@@ -189,7 +189,7 @@ const reasons: Record<'containers' | 'processes' | 'none', Text> = {
   ),
 };
 
-/** Reports whether labs can start, followed by each unwritable folder that prevents it. */
+/** Reports whether labs can start. Adds a finding for each required folder that is not writable. */
 async function readiness(settings: Settings): Promise<DoctorFinding[]> {
   const { runtime, ...finding } = await chosen(settings);
   const errors = await unwritableFolders(runtime === 'none' ? settings : { ...settings, runtime });

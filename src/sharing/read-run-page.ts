@@ -1,4 +1,4 @@
-/** Reads the data that a shared page holds besides its history. */
+/** Reads the lab description and source files embedded in a shared page. */
 import * as v from 'valibot';
 import { streamHistoryOrPage } from '../history/detect-format.ts';
 import { dataElement } from '../history/html-embedding.ts';
@@ -6,8 +6,8 @@ import { checkNesting } from '../platform/files/size-limits.ts';
 import { type SharedRun, sharedIds, sharedRun } from '../protocol/shared-run.ts';
 
 /**
- * Returns the lab and the code that came with a run, or undefined if the file is not a page or that part is damaged.
- * Never rejects: `readHistory` explains why a file cannot be read.
+ * Returns the lab description and source files for a shared run. Returns undefined if the file is not a shared page or
+ * the embedded data is corrupt. This function never rejects, because `readHistory` already reports unreadable files.
  */
 export async function readShared(path: string): Promise<SharedRun | undefined> {
   try {

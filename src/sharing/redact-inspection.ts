@@ -5,7 +5,7 @@ import { redactEvent } from '../redaction/events.ts';
 import { withRealPath } from '../redaction/process-secrets.ts';
 import { mapStrings, type Redactor } from '../redaction/redactor.ts';
 
-/** Fields with application data. In other fields, a word that equals a password may be a name or a state. */
+/** Fields that contain application data. In other fields, a name or a state could match a password by coincidence. */
 const dataFields = ['token', 'error', 'sql', 'detail'];
 
 /**

@@ -17,10 +17,13 @@ export interface WholeRun {
 /** Returns the subset of `words` that can be masked without changing the run's verdict. */
 export type MaskableWords = (words: string[]) => Promise<readonly string[]>;
 
-/** These bound the work that a crafted history can cause. URLs beyond the limit are still masked in place. */
+/**
+ * Limits on the work that a malicious history file can cause. Passwords in any further URLs are still masked within
+ * those URLs.
+ */
 const limits = { urls: 200, urlBytes: 16_384, paths: 100, pathBytes: 1024 };
 
-/** The folders of file URLs, and of paths in Node and Python stack frames. */
+/** Matches the directory portion of a file URL, or of a path in a Node or Python stack trace. */
 const frameFolder =
   /file:\/\/[^\s"'`\\]{0,1024}\/|(?<=\bat |\(|File ")(?:[A-Z]:)?[\\/][^\n:"]{0,1024}[\\/](?=[^\\/\n:"]{1,255}(?::\d+:\d+|", line \d))/g;
 const anyHome = /(?<![\w~.])(?:\/home\/|(?:[A-Za-z]:)?[\\/]{1,2}Users[\\/]{1,2})[^\\/\n"'`:]{1,128}(?=[\\/])/g;
@@ -37,11 +40,12 @@ async function learnPasswords(parts: readonly unknown[], redactor: Redactor): Pr
 
 function withoutFolders(text: string, field: string): string {
   if (['file', 'client'].includes(field) && win32.isAbsolute(text)) return win32.basename(text);
-  // In keys and values, similar text may be a ZooKeeper path that the verdict depends on.
+  // Remove folders only from message fields. In a key or value, text that looks like a file path may be a ZooKeeper
+  // path that the verdict depends on.
   return ['text', 'error', 'en', 'zh-cn'].includes(field) ? text.replace(frameFolder, '').replace(anyHome, '~') : text;
 }
 
-/** Masks passwords that look like ordinary words, which the recorder leaves in keys and values. */
+/** Masks passwords that look like ordinary words. The recorder does not mask such passwords in keys and values. */
 async function withoutWords(
   events: HistoryEvent[],
   redactor: Redactor,
@@ -52,18 +56,19 @@ async function withoutWords(
     for (const word of redactor.wordsIn(text)) found.add(word);
     return text;
   };
-  // A word that occurs only in the verdict is part of its wording, where a mask would reveal the password.
+  // Do not search the verdict. A word that appears only there is part of an ordinary sentence. If the word were masked,
+  // readers could guess the password from the rest of the sentence.
   await yieldingMap(
     events.filter(({ type }) => type !== 'verdict'),
     (event) => mapData(event, collect),
   );
   if (found.size === 0) return events;
-  // If the checker is unavailable, privacy comes first. The page still shows the recorded verdict.
+  // If the checker is unavailable, mask all of the passwords to be safe. The page still shows the recorded verdict.
   const mask = wordMasker(await maskable([...found]).catch(() => [...found]));
   return yieldingMap(events, (event) => mapData(event, mask));
 }
 
-/** @param paths the files and folders of the run; absolute ones are reduced to their names */
+/** @param paths The run's files and folders. Each absolute path is replaced with its base name. */
 export async function redactRun(
   { history, shared }: WholeRun,
   paths: readonly string[],

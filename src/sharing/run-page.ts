@@ -21,7 +21,7 @@ export interface ShareOptions extends SourceLocations {
   readonly assets: string;
   /** Language of the page title. */
   readonly language: Language;
-  /** By default, every password is masked. */
+  /** Selects which passwords to mask when they look like ordinary words. By default, every password is masked. */
   readonly maskable?: MaskableWords;
 }
 
@@ -39,7 +39,7 @@ async function withFiles(history: History, sharing: ShareOptions): Promise<Whole
   const { scene, client } = history.header;
   const { folder, card, exercise, ...lab } = sharing.lab;
   const main = client === mine ? sharing.mine : codeChoices(lab).find(({ id }) => id === client)?.file;
-  // The code that was run comes first.
+  // List the client's main source file first.
   const named = [...new Set([...(main === undefined ? [] : [main]), ...filesNamed(history)])];
   const files = await readFiles(named, history.header.startedAt, sharing);
   const scenes = lab.scenes.filter(({ id }) => id === scene);

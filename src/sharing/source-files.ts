@@ -52,7 +52,8 @@ async function readShared(
         readDocument(locations.package, documentPath(file), language);
       return { file, code: text(await read('en'), await read('zh-cn')), isNewer: false };
     }
-    // A crafted history could name a file that contains passwords.
+    // Read only files that belong to the run, because a malicious history could refer to a file that contains
+    // passwords.
     if (!isReadable(file) || !locations.isOwn(file)) return undefined;
     const [code, { mtimeMs }] = await Promise.all([readUserFile(file).then(decodeSource), stat(file)]);
     return { file, code: text(code, code), isNewer: mtimeMs > startedAt };

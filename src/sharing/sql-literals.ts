@@ -82,7 +82,10 @@ function nestedCommentEnd(sql: string, opening: number): number | undefined {
   return undefined;
 }
 
-/** MariaDB parses executable comments as SQL, so a string or comment inside one may contain the closing delimiter. */
+/**
+ * Finds the end of a MariaDB block comment. MariaDB parses executable comments as SQL, so an apparent closing delimiter
+ * could be inside a string or a nested comment. Returns undefined if the end is ambiguous.
+ */
 function flatCommentEnd(sql: string, opening: number): number | undefined {
   const end = endOf(sql, '*/', opening + 2);
   return /^M?!.*(['"`#]|--|\/\*)/s.test(sql.slice(opening + 2, end)) ? undefined : end;

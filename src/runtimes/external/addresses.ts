@@ -29,7 +29,8 @@ export function parseAddresses(kind: CommonKind, setting: string): readonly Endp
   try {
     return parts.filter((part) => part !== '').map((part) => parseAddress(kind, part));
   } catch {
-    // A comma in a password splits it, so only the whole setting can be redacted.
+    // Pass the whole setting. A password that contains a comma is split across parts, and could not be redacted from a
+    // single part.
     throw badAddress(kind, setting);
   }
 }
@@ -38,7 +39,8 @@ export function parseAddresses(kind: CommonKind, setting: string): readonly Endp
 function parseAddress(kind: CommonKind, address: string): Endpoint {
   const url = new URL(address.includes('://') ? address : `${schemes[kind][0]}//${address}`);
   const path = decodeURIComponent(url.pathname.slice(1));
-  // Labs use Redis database 0 and the ZooKeeper root. Their links support neither TLS nor other Redis databases.
+  // Labs always use Redis database 0 and the ZooKeeper root path. The lab proxies do not support TLS or other Redis
+  // databases.
   const wrongPath = kind === 'postgres' ? path === '' : path !== '' && !(kind === 'redis' && path === '0');
   if (!schemes[kind].includes(url.protocol) || url.hostname === '' || wrongPath || url.search !== '') {
     throw new Error('Unsupported address');

@@ -65,7 +65,10 @@ export class ExternalNode implements ServerNode {
     });
   }
 
-  /** Deletes the lab's data and releases the server. The next claim deals with anything that could not be deleted. */
+  /**
+   * Deletes the lab's data and releases the server. Any data that cannot be deleted is handled the next time the server
+   * is claimed.
+   */
   stop(): Promise<void> {
     this.#stopped ??= this.#serially(() => this.#claim.release())
       .finally(this.#onStop)
@@ -188,8 +191,8 @@ function noAddress(id: string, kind: ServerKind, given: number): HumanError {
 }
 
 /**
- * Returns the error for a cluster member. External servers have their own peers, and a lab must not partition their
- * network.
+ * Returns the error for an attempt to use an external server as a member of a lab's cluster. External servers have
+ * their own peers, and a lab must not partition the user's network.
  */
 function noGroup(id: string): HumanError {
   return new HumanError(
@@ -218,8 +221,8 @@ function noLogins(id: string): HumanError {
 }
 
 /**
- * Returns the error for a reachable but unusable server, such as a read-only replica, a cluster or one where the user
- * lacks privileges.
+ * Returns the error for a server that is reachable but unusable. For example, the server may be a read-only replica or
+ * part of a cluster, or the account may lack privileges.
  */
 function refused(kind: ServerKind, endpoint: Endpoint, cause: unknown): HumanError {
   const at = hostAndPort(endpoint);

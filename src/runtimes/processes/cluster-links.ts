@@ -124,8 +124,8 @@ export class ClusterLinks {
   }
 
   /**
-   * Finds a member's link by port. The member uses either the link's port from its configuration or the real port
-   * advertised by a peer.
+   * Finds the link for a connection that the member `from` opens to `port`. The port is either the link's own port,
+   * taken from the member's configuration, or the real port that a peer advertised.
    */
   #route(from: string, port: number): Link | undefined {
     const peerLinks = this.#open.filter((peerLink) => peerLink.from === from);

@@ -31,7 +31,8 @@ export async function connect(link: ClientLink, tracer: Tracer, service: string)
         service,
         args: body === undefined ? [path] : [path, body],
         told: (reply) => reply.body,
-        // After any other error, a write may already be committed or may still commit.
+        // Only these status codes prove that a write failed. After any other error, the write may have committed or may
+        // still commit.
         refused: (error) => method === 'GET' || [400, 403, 404].includes((error as ConsulError).status ?? 0),
       },
       () => send<Body>(link, service, method, path, body),

@@ -47,7 +47,7 @@ export function consulConfiguration({ id, addresses, secret, gossip = 8301 }: Co
     performance: { raft_multiplier: 2, rpc_hold_timeout: '3s' },
     gossip_lan: { suspicion_mult: 100 },
     autopilot: { cleanup_dead_servers: false },
-    // Network coordinates would be written to the Raft log every few seconds.
+    // By default, Consul writes network coordinates to the Raft log every few seconds.
     disable_coordinates: true,
     leave_on_terminate: false,
     disable_update_check: true,
@@ -93,7 +93,8 @@ export const consulExecutable: ServerExecutable = {
       {
         bind_addr: gateways.own,
         data_dir: join(folder, 'data'),
-        // The other client listeners are unused, but must not collide with those of the other servers.
+        // Labs use only the HTTP listener. Bind the other client listeners to this server's own address to avoid port
+        // conflicts between servers.
         client_addr: gateways.own,
         addresses: { http: '127.0.0.1' },
         ports: { ...gateways.ports, http: port, dns: -1, serf_wan: -1 },

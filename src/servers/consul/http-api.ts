@@ -52,9 +52,9 @@ export async function requestConsul<Body>(
 }
 
 /**
- * Retries an idempotent operation that needs the leader. During an election, requests return 500 or time out. They also
- * do so briefly after an election or a network partition, because a server identifies the leader before it connects to
- * it.
+ * Retries an idempotent operation that needs the leader. During an election, requests fail with status 500 or time out.
+ * The failures continue briefly after an election or a network partition, because each server still has to connect to
+ * the leader after identifying it.
  * @throws the last error if the operation is still failing after 20 seconds.
  */
 export async function retryDuringElection<T>(attempt: () => Promise<T>): Promise<T> {

@@ -109,10 +109,11 @@ function formatAddresses(registered: readonly Registered[]): string {
 }
 
 /**
- * Observes services by name prefix. Each value is the service's 'host:port', and `cause` is 'register', 'deregister'
- * or, for a call to `look`, 'seen'.
- * Reports this server's local state, even while it has no leader. If several changes occur within one round trip, only
- * the last is reported. If the prefixes include 'standing', the server's cluster role is reported too.
+ * Observes services by name prefix. Each value is the service's 'host:port'. `cause` is 'register' or 'deregister' for
+ * a change, and 'seen' for a call to `look`.
+ * The observer reports this server's local state, even while the server has no leader. If several changes occur within
+ * one round trip, only the last change is reported. If the prefixes include 'standing', the server's cluster role is
+ * reported too.
  */
 export const observeConsul: Observe = withClusterRole(
   (endpoint, prefixes, saw, onConnection) => new CatalogObserver(endpoint, prefixes, saw).start(onConnection),

@@ -1,4 +1,4 @@
-/** Operations on a server that do not depend on its runtime: checking readiness, resetting, reading and observing. */
+/** Server operations that are the same in every runtime: checking readiness, resetting, reading and observing. */
 import type { Address } from '../../network/link.ts';
 import type { ServerState, Unrecorded } from '../../protocol/history.ts';
 import type { ServerKind } from '../../protocol/server-kinds.ts';
@@ -16,8 +16,8 @@ export interface Endpoint extends Address {
 /** A state report from an observer. The engine adds the timestamp and works out which process owns the value. */
 export interface ObservedState extends Omit<Unrecorded<ServerState>, 'type' | 'time' | 'service' | 'owner' | 'since'> {
   /**
-   * Name of the owning connection, or null if there is none. If absent, the owner is inferred from the session or
-   * value.
+   * Name of the connection that owns the value, or null if the value has no owner. If this field is omitted, the owner
+   * is inferred from the session or the value.
    */
   readonly whose?: string | null;
   /** Age of this state in nanoseconds, measured by the server's clock. */
@@ -52,7 +52,10 @@ export interface ClaimedRun {
   end(): Promise<void>;
 }
 
-/** An external server, reserved for one window. It deletes only data that the lab is known to have created. */
+/**
+ * A reservation of an external server for one editor window. The methods delete data only if the lab is known to have
+ * created it.
+ */
 export interface Claim {
   /** Location of the lab's data. For Postgres, this is usually a scratch database. */
   readonly endpoint: Endpoint;
@@ -119,8 +122,8 @@ export interface ServerAdmin {
    */
   standing?(endpoint: Endpoint, limit?: number): Promise<ClusterRole>;
   /**
-   * Promotes a follower to leader, regardless of the old leader's state. For server types with this method, the first
-   * server of a cluster is the leader until a follower is promoted, and clients are routed only to the current leader.
+   * Promotes a follower to leader, regardless of the old leader's state. If a server type implements this method, the
+   * first server in the cluster is the initial leader. Clients are then always routed to the current leader.
    */
   promote?(endpoint: Endpoint): Promise<void>;
 }

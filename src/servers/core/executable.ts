@@ -32,7 +32,7 @@ export interface Launch {
   readonly endpoint: Endpoint;
 }
 
-/** A server's cluster, and the connections between that server and the other members. */
+/** Describes the cluster that a server belongs to, and connects the server to the other members. */
 export interface Peers {
   /** This server's ID. */
   readonly id: string;
@@ -41,8 +41,8 @@ export interface Peers {
   /** Random secret that the members use to authenticate to each other, if the program supports it. */
   readonly secret: string;
   /**
-   * Registers an address on which this server will accept peer connections. `port` is a name, since a server may have
-   * several.
+   * Registers an address on which this server will accept peer connections.
+   * @param port A name for the port, since a server may have several peer ports.
    */
   listens(port: string, at: Address): void;
   /**
@@ -50,8 +50,9 @@ export interface Peers {
    */
   reach(member: string, port: string): Promise<Address>;
   /**
-   * Allocates addresses for a program whose members all use the same ports and advertise their addresses to each other.
-   * Returns this server's bind address, each member's gateway address, and the port number for each name.
+   * Allocates gateway addresses. Use this method when all cluster members listen on the same ports and advertise their
+   * addresses to each other. Returns this server's bind address, each member's gateway address, and a port number for
+   * each entry in `names`.
    * @throws HumanError 'one-address' if the machine has only one loopback address.
    */
   gateways<Name extends string>(

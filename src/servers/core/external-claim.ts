@@ -7,7 +7,10 @@ import type { Endpoint } from './admin.ts';
 /** Prefix of the keys, znodes and connection names that Distributed Lab uses for itself. */
 export const claimMark = 'distributed-lab';
 
-/** Creates the error for a server with data that the lab is not known to have created. Lists the first few names. */
+/**
+ * Creates the error for a server that contains data of unknown origin. The message lists the first few items in
+ * `found`.
+ */
 export function notEmpty(name: string, endpoint: Endpoint, found: readonly string[]): HumanError {
   const at = hostAndPort(endpoint) + (endpoint.database ? `/${endpoint.database}` : '');
   const shown = found.slice(0, 3).map((item) => `"${item.slice(0, 80).replace(/[\p{C}[\]<>`]/gu, '?')}"`);

@@ -27,7 +27,7 @@ class ReconnectingObservation implements Observation {
   readonly #begin: OpenObservation;
   readonly #saw: (seen: ObservedState) => void;
   readonly #options: ReconnectOptions;
-  /** The last report of each key that exists. */
+  /** The last reported state of each existing key. */
   readonly #known = new Map<string, ObservedState>();
   #current: Promise<Connection>;
   #closed = false;
@@ -61,7 +61,8 @@ class ReconnectingObservation implements Observation {
   async close(): Promise<void> {
     this.#closed = true;
     const closing = this.#current.then(({ observation }) => observation.close());
-    // A frozen server can hold up a connection attempt. That connection is closed once it is established.
+    // Limit the wait, because an attempt to connect to a frozen server can hang. If the attempt succeeds later, the
+    // connection is closed then.
     await within(reconnectTimeoutMs, closing).catch(() => {});
   }
 

@@ -36,7 +36,10 @@ export interface SampledZnode {
 export interface ZooKeeperSample {
   readonly kind: 'zookeeper';
   readonly nodes: readonly SampledZnode[];
-  /** False when a limit or an ACL hid part of the tree. Tracked paths and their children are always read. */
+  /**
+   * False if part of the tree was skipped because of a limit or an ACL. Tracked paths and their children are always
+   * read.
+   */
   readonly complete: boolean;
 }
 

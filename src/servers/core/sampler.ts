@@ -13,7 +13,7 @@ export interface Limitation {
 
 export interface SamplerOptions {
   readonly mode: 'sandbox' | 'attach';
-  /** The usual time between samples, from which a sampler derives how much work one sample may do. */
+  /** The usual interval between samples. The sampler uses this interval to limit the work that it does per sample. */
   readonly intervalMs: number;
   readonly scope: SampleScope;
 }

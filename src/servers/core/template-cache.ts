@@ -68,7 +68,8 @@ async function publish(work: string, path: string, load: (folder: string) => Pro
   try {
     await mkdir(staging, { recursive: true, mode: 0o700 });
     for (const name of await readdir(work)) await copyTree(join(work, name), join(staging, name));
-    // An existing folder is either partly deleted, or an equivalent template that another process has just built.
+    // The destination may already exist. Keep it if it loads, because another process has just built the same template.
+    // Otherwise, it is a partly deleted template and must be removed.
     if (!(await load(path).catch(() => undefined))) await rm(path, { recursive: true, force: true });
     await rename(staging, path);
   } catch (error) {

@@ -4,7 +4,7 @@ import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import type { Endpoint } from './admin.ts';
 
 export interface TlsSettings {
-  /** PEM text, as are `cert` and `key`. */
+  /** `ca`, `cert` and `key` contain PEM-encoded text. */
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
@@ -12,7 +12,7 @@ export interface TlsSettings {
 }
 
 export interface SecureEndpoint extends Endpoint {
-  /** False also overrides the driver's environment variables, such as PGSSLMODE. */
+  /** Set to false to disable TLS even if an environment variable such as PGSSLMODE enables it. */
   readonly tls?: TlsSettings | false;
 }
 

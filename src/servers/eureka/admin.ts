@@ -28,7 +28,8 @@ async function isOverdue(server: EurekaTarget, { app, instanceId }: Instance): P
 }
 
 /**
- * Returns each application's hosts under its name ('payments'), and those with expired leases under 'overdue/payments'.
+ * Returns a map from each application name, such as 'payments', to the application's hosts. Hosts with expired leases
+ * are also listed under a second key, such as 'overdue/payments'.
  */
 async function contentOf(server: EurekaTarget): Promise<Map<string, string>> {
   const content = new Map<string, string>();
@@ -46,8 +47,8 @@ export const eurekaAdmin: ServerAdmin = {
   kind: 'eureka',
 
   async ready(endpoint, signal) {
-    // The server starts empty, so a reset is a harmless probe. It also warms up requests that would otherwise be too
-    // slow for the first real reset.
+    // Use a reset as the readiness probe, which is harmless because the server starts empty. The probe also warms up
+    // the server, which would otherwise respond too slowly to the first real reset.
     await retryUntilReady(signal, 100, () => cancelAll(at(endpoint)));
     return { version };
   },

@@ -11,7 +11,8 @@ const limit = 5000;
 function sslOptions(host: string, port: number, { verify, ...certificates }: TlsSettings): ConnectionOptions {
   return {
     ssl: { ...certificates, rejectUnauthorized: verify !== 'nothing', verifyIdentity: verify === 'issuer-and-host' },
-    // mysql2 does not pass an IP address on to TLS. Node then checks the certificate against `_host`, or else 'localhost'.
+    // If the host is an IP address, mysql2 does not pass it to the TLS layer. Node then checks the certificate against
+    // the socket's `_host`, or against 'localhost' if `_host` is not set.
     stream: () => Object.assign(connect({ host, port, noDelay: true }), { _host: host }),
   };
 }
@@ -71,7 +72,7 @@ export function withMariaDb<T>(endpoint: Endpoint, use: (client: Connection) => 
 /** Closes the connection gracefully, but does not wait for a frozen server. */
 export async function disconnect(client: Connection): Promise<void> {
   await within(500, client.end()).catch(() => client.destroy());
-  // mysql2 only half-closes the socket, which stays open for as long as a frozen server does not close its side.
+  // mysql2 only half-closes the socket. A frozen server cannot close the other half, so the socket would stay open.
   socketOf(client).destroySoon();
 }
 

@@ -11,8 +11,8 @@ import { cachedTemplate, copyTree, templateError } from '../core/template-cache.
 import { installArguments, platformArguments, usualPaths } from './installation.ts';
 
 /**
- * Overrides of MariaDB's defaults, for both local processes and containers. They reduce memory use, since labs store
- * only a few rows, but do not change the disk cost of a commit.
+ * Arguments that override MariaDB's defaults in both local processes and containers. Labs store only a few rows, so
+ * these arguments reduce memory use. The disk I/O needed for a commit is unchanged.
  */
 export const mariaDbArguments: readonly string[] = [
   '--skip-name-resolve',
@@ -81,7 +81,7 @@ async function preparedData(server: string, install: string, account: Account | 
  * line.
  */
 function users(password: string, purpose: Purpose): string {
-  // In a sandbox, accounts that were created later survive a restart.
+  // In a sandbox, delete only the initial accounts, so that the user's accounts are preserved across restarts.
   const unwanted = purpose === 'sandbox' ? `User IN ('', 'root', 'lab')` : `User <> 'mariadb.sys'`;
   return [
     `DELETE FROM mysql.global_priv WHERE ${unwanted}`,

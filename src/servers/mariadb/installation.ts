@@ -1,11 +1,11 @@
-/** Where each platform installs MariaDB, and the options that differ between platforms. */
+/** Platform-specific installation paths and options for MariaDB. */
 import { realpath } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { inHomebrew, inProgramFiles } from '../../platform/executables/find-executable.ts';
 
 /**
  * Returns the paths to try if a program is not on the PATH. The MSI installer and versioned Homebrew formulas do not
- * add it.
+ * add MariaDB to the PATH.
  */
 export function usualPaths(program: string, platform: NodeJS.Platform = process.platform): string[] {
   if (platform === 'win32') return [inProgramFiles(`MariaDB*/bin/${program}.exe`)];
@@ -31,7 +31,7 @@ export async function installArguments(
     '--skip-test-db',
     '--innodb-log-file-size=16M',
     `--datadir=${data}`,
-    // Homebrew's bin folder has only a link to the script.
+    // Resolve the real path, because Homebrew's bin folder contains only a symlink to the script.
     `--basedir=${dirname(dirname(await realpath(installer)))}`,
   ];
 }

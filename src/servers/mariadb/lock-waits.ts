@@ -63,8 +63,10 @@ export class LockWaits {
 
   /**
    * Returns the sessions that are waiting for a row lock, keyed by 'waiting/<client>'. The server does not report which
-   * branch holds a lock, so the blocking branch is named only if exactly one branch is prepared.
-   * @param now Whether to wait for InnoDB's cache to refresh, so that the result includes waits that have just begun.
+   * XA branch holds a lock. The result therefore identifies the blocking branch only when there is exactly one prepared
+   * branch.
+   * @param now Whether to wait for InnoDB's cache to refresh, so that the result includes lock waits that have just
+   * begun.
    */
   async read(branches: readonly Branch[], now: boolean): Promise<ObservedState[]> {
     const running = await rowsOf<Running>(this.#client, runningQuery);

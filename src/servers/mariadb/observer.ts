@@ -65,8 +65,8 @@ class MariaDbObserver implements Observation {
   }
 
   /**
-   * Polls the server. Reads transactions first but reports them last, so a branch's changes are reported before its
-   * end.
+   * Polls the server. Transactions are read before the journal but reported after it. This order ensures that an XA
+   * branch's row changes are reported before its outcome.
    */
   async #poll(all: boolean): Promise<void> {
     const branches = await preparedBranches(this.#client);
@@ -77,8 +77,8 @@ class MariaDbObserver implements Observation {
     const waits = await this.#waits.read(branches, all);
     const now = new Map([...prepared, ...waits].map((seen) => [seen.key, seen]));
     const changes = (await this.#journal?.read()) ?? { seen: [], held: false };
-    // The server does not report a branch's outcome. If earlier changes have only just become visible, the branch
-    // committed.
+    // The server does not report whether a branch committed or rolled back. Infer a commit if changes made before the
+    // previous poll have only just become visible.
     const gone = without(now, this.#transactions, changes.held ? 'committed' : 'aborted');
     const present = [...now.values()].filter(({ key, value }) => all || this.#transactions.get(key)?.value !== value);
     this.#transactions = now;

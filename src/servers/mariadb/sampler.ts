@@ -53,7 +53,10 @@ class MariaDbSampler implements Sampler {
   readonly #matcher = new BranchMatcher();
   #account = '';
   #privileged = true;
-  /** Initially the connection time, since a previous sampler may have just read InnoDB's cache. */
+  /**
+   * The time when InnoDB's cache was last read. The initial value is the current time, because a previous sampler may
+   * have just read the cache.
+   */
   #innoDbReadAt = performance.now();
 
   constructor(client: Connection) {
@@ -62,7 +65,7 @@ class MariaDbSampler implements Sampler {
 
   async prepare(): Promise<void> {
     if (!this.version) await this.#identify();
-    // Reading sooner would keep InnoDB from ever refreshing its cache.
+    // InnoDB refreshes its cache only after a period with no reads, so wait for that period to pass.
     const left = this.#innoDbReadAt + innoDbCacheMs - performance.now();
     if (left > 0) await delay(left);
   }
@@ -86,7 +89,7 @@ class MariaDbSampler implements Sampler {
     const sessions = threads.flatMap((thread): SampledSession[] => {
       const transaction = byThread.get(thread.pid);
       const running = isRunning(thread);
-      // A session whose transaction is prepared is reported as that branch instead.
+      // If a session's transaction is prepared, report the prepared branch instead of the session.
       if (transaction ? this.#matcher.candidates(transaction.id).length > 0 : !running) return [];
       const wait = running && this.#waitOf(thread, waits, branches.length > 1);
       const session: SampledSession = {
@@ -104,7 +107,8 @@ class MariaDbSampler implements Sampler {
       const transaction = transactions.find(({ id }) => this.#matcher.branchOf(id) === gid);
       const thread = threads.find(({ pid }) => pid === transaction?.pid);
       const tables = contendedTables(waits, transaction);
-      // The server does not record when a branch was prepared; its session's idle time is the closest measure.
+      // The server does not record when a branch was prepared, so use the session's idle time as an estimate of the
+      // branch's age.
       return thread
         ? { gid, tables, age: thread.age, session: String(thread.pid) }
         : { gid, tables, age: transaction?.age };
@@ -152,7 +156,7 @@ class MariaDbSampler implements Sampler {
   }
 
   async #transactions(): Promise<Transaction[]> {
-    // A new global privilege applies only to later connections, so retrying on this one is pointless.
+    // Do not retry after access is denied. A newly granted global privilege takes effect only on new connections.
     if (!this.#privileged) return [];
     try {
       return await rowsOf<Transaction>(this.#client, transactionsQuery);

@@ -15,11 +15,11 @@ interface Entry {
 
 /**
  * Reads the entries committed to `distributed_lab.journal` since the previous read.
- * An entry is numbered when the change is made but becomes visible only on commit, which is much later for a prepared
- * transaction. Sequence numbers therefore cannot identify new entries. Instead, an entry is new if it was invisible to
- * the previous snapshot.
- * Changes are grouped by transaction. Changes to the same row stay in order, because row locks are held until commit,
- * so a transaction never sorts before another that it waited for.
+ * An entry gets its sequence number when the change is made, but becomes visible only on commit. A prepared transaction
+ * can commit much later, so sequence numbers cannot identify new entries. Instead, an entry is new if it was not
+ * visible in the previous snapshot.
+ * Changes are grouped by transaction. Row locks are held until commit, so a transaction that waited for a row always
+ * sorts after the transaction that blocked it. Changes to the same row therefore stay in order.
  * Source: https://www.postgresql.org/docs/current/functions-info.html#FUNCTIONS-PG-SNAPSHOT
  */
 export class Journal {

@@ -37,8 +37,9 @@ export function withPostgres<T>(endpoint: Endpoint, use: (client: Client) => Pro
 }
 
 /**
- * One connection pool per endpoint. A new backend has to load the system catalogs, which accounts for half the cost of
- * resetting and refilling a database, or of observing a short run.
+ * Keeps one connection pool per endpoint, because each new Postgres backend has to load the system catalogs. Without
+ * pooling, loading the catalogs accounts for half the cost of resetting and refilling a database, and half the cost of
+ * observing a short run.
  */
 export class ConnectionPools {
   readonly #pools = new WeakMap<Endpoint, Pool>();

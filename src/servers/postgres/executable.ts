@@ -31,10 +31,10 @@ export const postgresSettings: Readonly<Record<string, string>> = {
 export const settingsByPurpose: Readonly<Record<Purpose, Readonly<Record<string, string>>>> = {
   lab: {},
   sandbox: {
-    // Room for several connection pools, within a container's default limit of 256 processes.
+    // This limit allows for several connection pools but stays below a container's default limit of 256 processes.
     max_connections: '200',
     max_prepared_transactions: '200',
-    // The usual default. initdb lowers it to 64 MB because of the 1 MB WAL segments.
+    // Restore the Postgres default. initdb lowers this setting to 64 MB because the template uses 1 MB WAL segments.
     max_wal_size: '1GB',
     'distributed_lab.own': 'off',
   },

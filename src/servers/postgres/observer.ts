@@ -95,8 +95,8 @@ class PostgresObserver implements Observation {
   }
 
   /**
-   * Polls the server. Reads transactions first but reports them last, so a transaction's changes are reported before
-   * its commit.
+   * Polls the server. Transactions are read before the journal but reported after it. This order ensures that a
+   * transaction's row changes are reported before its commit.
    */
   async #poll(): Promise<void> {
     const transactions = await this.#transactions?.read(false);

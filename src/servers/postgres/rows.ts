@@ -14,7 +14,10 @@ interface Table {
   readonly id: string;
 }
 
-/** Conditions on `c` (pg_class), keyed by prepared statement name so that each query is planned only once. */
+/**
+ * SQL conditions on pg_class, which has the alias `c`. The keys are used as prepared statement names, so that each
+ * query is planned only once.
+ */
 const conditions = {
   'tables by prefix': 'EXISTS (SELECT FROM unnest($1::text[]) prefix WHERE starts_with(c.relname, prefix))',
   'table by number': 'c.oid = $1::oid',
@@ -42,9 +45,9 @@ export function tablesOf(client: Client, prefixes: readonly string[]): Promise<T
 }
 
 /**
- * Reads the rows of the given tables, keyed as in the history ('accounts/alice').
- * @param ownerless Whether to report rows without an owner even if they mention a client. Used when a journal records
- * the writer.
+ * Reads the rows in the given tables. Each row has the same key as in the history, such as 'accounts/alice'.
+ * @param ownerless If true, no owner is reported for a row, even if the row contains a client's name. Set this flag
+ * when a journal already records which client wrote each row.
  */
 export async function readRows(client: Client, tables: readonly Table[], ownerless: boolean): Promise<ObservedState[]> {
   const seen: ObservedState[] = [];

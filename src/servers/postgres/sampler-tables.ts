@@ -10,10 +10,16 @@ export const samplerName = `${claimMark} inspector`;
 const keepNameMs = 60_000;
 /** A table is missing from the catalog until its creation commits. */
 const keepMissingMs = 2000;
-/** A lookup that takes longer continues in the background, and its names appear in a later sample. */
+/**
+ * Maximum time to wait for a table name lookup. A slower lookup continues in the background, and the names appear in a
+ * later sample.
+ */
 const waitMs = 2000;
 
-/** Reads only the catalog, so it takes no lock on the tables. Indexes, sequences and system tables get a null name. */
+/**
+ * This query reads only the catalog, so it does not lock the user's tables. It returns a null name for indexes,
+ * sequences and system tables.
+ */
 const query = `
 SELECT c.oid, CASE WHEN c.relkind IN ('r', 'p', 'm', 'f', 'v') AND n.nspname <> 'pg_catalog'
   THEN concat(nullif(n.nspname, 'public') || '.', c.relname) END AS name

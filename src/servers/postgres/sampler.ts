@@ -47,7 +47,8 @@ const asJson = (select: string): string => `(SELECT coalesce(json_agg(r), '[]') 
 const ageOf = (column: string): string => `1e9 * extract(epoch FROM clock_timestamp() - ${column})`;
 
 /**
- * Every transaction holds a lock on its own virtual ID, which reveals it even to an account that cannot see its state.
+ * Every transaction holds a lock on its own virtual ID. That lock lets the sampler detect a transaction even without
+ * permission to read the session's state.
  */
 const views = `${lockViews('all')},
 held AS (
@@ -187,7 +188,8 @@ class PostgresSampler implements Sampler {
   }
 
   async #query(name: keyof typeof queries): Promise<Result> {
-    // A named statement is planned only once, but would not survive a connection pooler in front of the user's server.
+    // A named statement is planned only once. Use named statements only in the sandbox, because the user's server may
+    // be behind a connection pooler that does not support them.
     const { rows } = await this.#client.query<Result>({
       text: queries[name],
       ...(this.#mode === 'sandbox' ? { name } : {}),

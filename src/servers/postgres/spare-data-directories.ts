@@ -12,9 +12,12 @@ import { serialQueue } from '../../platform/serial-queue.ts';
 import { copyTree } from '../core/template-cache.ts';
 import type { PreparedData } from './initdb.ts';
 
-/** The most Postgres servers that any lab uses. Each spare takes 28 MB. */
+/** This limit is the largest number of Postgres servers in any lab. Each spare directory takes up 28 MB. */
 const maxSpares = 3;
-/** Directories are returned one at a time; otherwise parallel runs would all find room and exceed the limit. */
+/**
+ * Recycles directories one at a time. Otherwise, parallel runs could all pass the `maxSpares` check at once and exceed
+ * the limit.
+ */
 const serially = serialQueue();
 
 function spares({ folder }: PreparedData): string {
@@ -40,8 +43,9 @@ export async function takeDataDirectory(prepared: PreparedData, to: string, sign
 }
 
 /**
- * Restores the data directory of a server that was killed while healthy, and keeps it as a spare. If the server failed
- * or the directory cannot be restored, leaves it for the caller to delete.
+ * Resets a server's data directory to match the template, and keeps the directory as a spare. The server must have been
+ * healthy when it was killed. If the server had failed or the reset fails, the directory is left for the caller to
+ * delete.
  */
 export function recycleDataDirectory(prepared: PreparedData, data: string): Promise<void> {
   return serially(() => keep(prepared, data));

@@ -9,7 +9,10 @@ import { withPostgres } from './connection.ts';
 export const ownSchemas = `nspname <> 'information_schema' AND nspname NOT LIKE 'pg\\_%'`;
 /** Name prefix of the database that labs create on an external server. */
 export const scratchPrefix = 'distributed_lab_scratch_';
-/** Without a scratch database, this empty schema's comment records the lab's objects. */
+/**
+ * Name of an empty schema that is created when there is no scratch database. The comment on this schema lists the lab's
+ * objects.
+ */
 export const ledgerSchema = 'distributed_lab_claim';
 /** Selects all roles except system roles and the current user. */
 const otherRoles = `SELECT rolname AS name FROM pg_roles WHERE rolname NOT LIKE 'pg\\_%' AND rolname <> current_user ORDER BY 1`;
@@ -80,7 +83,7 @@ async function emptyDatabase(client: Client): Promise<void> {
 }
 
 export interface ListedObject {
-  /** Changes when an object is dropped and created again under the same name. */
+  /** The object's ID. An object that is dropped and recreated under the same name gets a new ID. */
   readonly id: string;
   /** 'table', 'function', 'prepared transaction', and so on. */
   readonly kind: string;
@@ -106,7 +109,10 @@ export async function listObjects(client: Client): Promise<ListedObject[]> {
   return rows;
 }
 
-/** Relations with their columns, functions with a digest, schemas, and prepared transactions. */
+/**
+ * A query that lists relations, functions, schemas and prepared transactions. It includes each relation's columns and a
+ * digest of each function's source.
+ */
 const objects = `
   SELECT n.nspname AS schema, c.relname AS name, c.relkind::text AS kind,
     (SELECT string_agg(a.attname || ' ' || format_type(a.atttypid, a.atttypmod) || ' ' || a.attnotnull, ',' ORDER BY a.attnum)

@@ -32,10 +32,11 @@ export interface Waiter {
 
 /**
  * The common table expression `waiters`, built on `locks`, `sessions` and `gids` from {@link lockViews}.
- * A prepared transaction has no process, so `pg_blocking_pids` reports it as 0. The query identifies it by its locks,
- * which all have the same virtual transaction ID as the lock on its own transaction ID.
- * A session that is waiting for a row actually waits for the transaction that modified the row. Meanwhile, it holds a
- * tuple lock so that other sessions queue behind it.
+ * A prepared transaction has no process, so `pg_blocking_pids` reports its pid as 0. To identify the blocker, the query
+ * first finds the lock that each prepared transaction holds on its own transaction ID. All of the transaction's other
+ * locks have the same virtual transaction ID as that lock.
+ * A session that is waiting for a row actually waits for the transaction that modified the row. Meanwhile, the session
+ * holds a tuple lock so that other sessions queue behind it.
  * Sources: https://www.postgresql.org/docs/current/view-pg-locks.html, src/backend/access/heap/README.tuplock
  */
 export const waitersView = `
@@ -107,8 +108,9 @@ export class Transactions {
   }
 
   /**
-   * Returns the changes since the previous read. With `all`, also returns unchanged entries, with the cause 'seen'.
-   * Prepared transactions are keyed by 'prepared/<gid>', and waiting sessions by 'waiting/<connection name>'.
+   * Returns the changes since the previous read. Prepared transactions are keyed by 'prepared/<gid>', and waiting
+   * sessions by 'waiting/<connection name>'.
+   * @param all Whether to include unchanged entries, which have `cause` set to 'seen'.
    */
   async read(all: boolean): Promise<ObservedState[]> {
     const known = [...this.#reported.values()].flatMap(({ transaction }) => transaction ?? []);

@@ -8,7 +8,10 @@ import { observeRedis } from './observer.ts';
 import { promoteRedis, replicationOf, waitForEmptyReplica } from './replication.ts';
 import { serverVersion } from './version.ts';
 
-/** 'ERR AUTH' comes from a server that has no password, which cannot be one that we started. */
+/**
+ * Matches authentication errors. 'ERR AUTH' means that the server has no password. Servers started by Distributed Lab
+ * always have a password, so that error must come from a different server.
+ */
 const refusedLogin = /^(WRONGPASS|NOAUTH|NOPERM|ERR (AUTH|invalid password|Client sent AUTH))/;
 
 function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {

@@ -33,7 +33,7 @@ export async function connectRedis(endpoint: SecureEndpoint, noTimeout = false):
     enableReadyCheck: false,
     maxRetriesPerRequest: 0,
     disableClientInfo: true,
-    // The default keeps the process alive for two seconds after a failed connection.
+    // The default timeout would keep the process alive for two seconds after a failed connection attempt.
     disconnectTimeout: 200,
   });
   let failed: Error | undefined;

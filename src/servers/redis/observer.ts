@@ -178,8 +178,8 @@ class RedisObserver implements Observation {
   #report(key: string, truth: KeyState, cause: string): void {
     const name = this.#nameOf(key);
     const before = this.#known.get(name);
-    // Other keys, such as a counter, can also end with the lock's name. Ignore them if they have no TTL or the lock key
-    // is already known.
+    // A key that ends with the lock's name is not necessarily the lock. For example, it could be a counter. Ignore such
+    // a key if it has no TTL or if a different key is already known to be the lock.
     const isOther = key !== name && (before ? before.key !== key : truth.left === null);
     if (this.#closed || isOther) return;
     clearTimeout(before?.leaseEnd);

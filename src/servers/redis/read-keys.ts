@@ -52,15 +52,17 @@ export interface LastRead {
 }
 
 /**
- * Subtracts the time since the request was sent from the TTL. This gives a lower bound, since the server may have read
- * the TTL right away.
+ * Reduces the TTL by the time that has elapsed since the request was sent. The result is a lower bound, because it
+ * assumes that the server read the TTL immediately.
  */
 export function sinceRead(truth: KeyState, began: number): KeyState {
   if (truth.left === null) return truth;
   return { ...truth, left: Math.max(0, Math.round(truth.left - (performance.now() - began) * 1e6)) };
 }
 
-/** Returns whether a key was created, deleted or modified, or its TTL changed other than by counting down. */
+/**
+ * Returns whether a key was created, deleted, modified or given a new TTL. The normal TTL countdown is not a change.
+ */
 export function isChange(known: LastRead | undefined, truth: KeyState): boolean {
   if (known === undefined || truth.value === null) return known !== undefined || truth.value !== null;
   const before = known.truth;

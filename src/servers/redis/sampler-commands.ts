@@ -1,7 +1,7 @@
-/** The only commands that the Redis sampler sends, and a record of those that the server refuses. */
+/** Restricts the Redis sampler to a fixed set of commands, and tracks which commands the server rejects. */
 import type { Redis } from 'ioredis';
 
-/** Named as in ACL rules. */
+/** The allowed commands, written in Redis ACL syntax. */
 const readCommands = [
   'select',
   'info',
@@ -30,9 +30,9 @@ export function aclCommand(user = 'default', rules: readonly string[] = samplerA
   return `ACL SETUSER ${user} ${rules.join(' ')}`;
 }
 
-/** A refused command is not sent again for this long, so that it does not flood the server's ACL log. */
+/** Time to wait before retrying a rejected command. The delay avoids flooding the server's ACL log. */
 const retryRefusedMs = 5000;
-/** Refusals older than this are no longer reported. */
+/** Time after which the sampler stops reporting that a command was rejected. */
 const forgetRefusedMs = 300_000;
 
 export class ReadCommands {
@@ -66,8 +66,8 @@ export class ReadCommands {
   }
 
   /**
-   * Calls `send`, but returns undefined if the command is refused, or the key has changed type or moved to another
-   * node.
+   * Calls `send`, but returns undefined if the server denies the command. Also returns undefined if the key has changed
+   * type or moved to another cluster node.
    */
   async attempt<Reply>(command: Command, ...args: Argument[]): Promise<Reply | undefined> {
     const rule = `+${command}`;

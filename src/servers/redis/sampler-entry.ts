@@ -4,10 +4,13 @@ import type { ReadCommands } from './sampler-commands.ts';
 
 const maxValueBytes = 256;
 const maxFields = 256;
-/** Size limits for reading the fields of a probable lock, and of any other hash. */
+/**
+ * A key's fields are read only if they fit within a size limit. The limit is higher for keys that are likely to be
+ * locks.
+ */
 const maxLockBytes = 32_768;
 const maxOtherBytes = 2048;
-/** A string whose name does not suggest a lock is read only if it expires this soon. */
+/** If a string key is not named like a lock, its value is read only if its TTL is within this limit. */
 const maxLeaseMs = 60_000;
 
 type Content = Omit<RedisEntry, 'database' | 'key'>;
@@ -45,8 +48,9 @@ async function readFields(commands: ReadCommands, key: Buffer, type: string): Pr
 }
 
 /**
- * @param probable Whether the key is tracked or named like a lock. Other keys are reported as absent unless they could
- * be locks.
+ * Reads a key's type, content and TTL.
+ * @param probable Whether the key is tracked or named like a lock. If false, the key is reported as absent unless it is
+ * a hash or a string with a short TTL.
  */
 export async function readEntry(commands: ReadCommands, key: Buffer, probable: boolean): Promise<Content> {
   const type = String((await commands.attempt<Buffer>('type', key)) ?? 'none');
@@ -58,7 +62,7 @@ export async function readEntry(commands: ReadCommands, key: Buffer, probable: b
   const size = type === 'hash' || type === 'zset' ? await sizeOf(commands, key, type) : undefined;
   if (type === 'none' || size === 0) return absent;
   const small = size !== undefined && size <= (probable ? maxLockBytes : maxOtherBytes);
-  // Sent together, so that the expiry belongs to the same holder as the content.
+  // Send these commands in one batch, so that the TTL and the content describe the same lock holder.
   const [value, fields, ttl, channel] = await Promise.all([
     type === 'string' ? commands.attempt<Buffer>('getrange', key, 0, maxValueBytes - 1) : undefined,
     small ? readFields(commands, key, type) : undefined,

@@ -1,11 +1,14 @@
-/** Measures how much CPU time Redis uses between two samples, when only other clients send commands. */
+/**
+ * Measures Redis's CPU usage between samples. The sampler is idle during that time, so the load comes from other
+ * clients.
+ */
 import type { ReadCommands } from './sampler-commands.ts';
 
 /** The fraction of a core at which Redis counts as busy. It is low because a container may get less than one core. */
 const busyLoad = 0.3;
 
 export class ServerLoad {
-  /** From 1 for an idle server to 0 for one that is busy or does not report its CPU time. */
+  /** A value from 0 (busy) to 1 (idle). A server that does not report its CPU time is treated as busy. */
   idleness = 0;
   #pause: { readonly started: number; readonly cpuMs: number } | undefined;
 

@@ -5,16 +5,25 @@ import type { ReadCommands } from './sampler-commands.ts';
 const keysPerSecond = 5000;
 /** One SCAN of this size occupies the server for well under a millisecond. */
 const pageSize = 250;
-/** Each match costs several more commands, so a step ends early once it has this many. */
+/**
+ * A scan step ends early when it reaches this many matches, because reading each matching key takes several more
+ * commands.
+ */
 const maxMatches = 200;
 /**
- * Latency above the fastest observed reply indicates a busy server. A step ends when the total excess reaches this
- * share of the interval.
+ * Maximum total queueing delay per scan step, as a fraction of the sampling interval. Queueing delay indicates a busy
+ * server. It is estimated as a reply's latency minus the lowest latency observed so far.
  */
 const maxQueuedShare = 0.01;
-/** The start of a pass ignores slow replies, so that a small database is still covered in each sample. */
+/**
+ * Number of keys scanned at the start of each pass even if replies are slow. This minimum ensures that every sample
+ * covers a small database completely.
+ */
 export const unthrottledKeys = 1000;
-/** On an idle server, a step begins with a burst that lasts for a share of the interval. The first pass also uses larger pages. */
+/**
+ * On an idle server, each scan step begins with a burst of SCAN commands that lasts for a fraction of the sampling
+ * interval. During the first pass, the bursts are longer and use larger pages.
+ */
 const burst = { firstPassShare: 0.5, laterShare: 0.04, pageSize: 1000, matchesPerMs: 5 } as const;
 
 export class KeyScan {

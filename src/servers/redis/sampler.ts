@@ -17,9 +17,12 @@ import { ServerLoad } from './sampler-load.ts';
 import { KeyScan, unthrottledKeys } from './sampler-scan.ts';
 import { serverVersion } from './version.ts';
 
-/** In an attached database up to this size, the second scan also examines strings. */
+/** In attach mode, the scan for hashes also examines strings if the database has at most this many keys. */
 const smallDatabaseKeys = 500;
-/** The sandbox samples often, so its scans pause after finding many candidates. */
+/**
+ * The sandbox is sampled frequently. To limit the load, scanning pauses for one sample for every batch of this many
+ * candidate keys.
+ */
 const sandboxCandidatesPerSample = 50;
 /** The pause between steps of a one-time scan. It is needed even on an idle server, to measure the load. */
 const scanPauseMs = { idle: 50, busy: 170 } as const;
@@ -110,11 +113,11 @@ class RedisSampler implements Sampler {
         `Redis 拒绝了部分读取，锁或其详情可能不完整。请让管理员执行：${grant}`,
       );
     }
-    // In the sandbox, the proxy reports new locks without waiting for a scan.
+    // Slow scans do not matter in the sandbox, because the proxy reports new locks immediately.
     if (this.#options.mode === 'sandbox') return limitations;
     for (const [index, { byName, byType }] of this.#databases) {
       const size = this.#sizes.get(index) ?? 0;
-      // One significant digit keeps the text from changing with every sample.
+      // Round to one significant digit so that the message does not change with every sample.
       const [names = 0, hashes = 0] = [byName, byType].map((scan) =>
         Math.max(1, Math.ceil(Number((scan.passMs(size) / 1000).toPrecision(1)))),
       );
@@ -182,7 +185,8 @@ class RedisSampler implements Sampler {
     const { found = [], binaryNames = new Map<string, Buffer>() } = this.#databases.get(database) ?? {};
     for (const name of binaryNames.keys()) if (!tracked.has(name)) binaryNames.delete(name);
     for (const bytes of found) if (!isUtf8(bytes)) binaryNames.set(String(bytes), Buffer.from(bytes));
-    // A binary name cannot be read until the scan has supplied its bytes. Reading its text would report it as absent.
+    // Skip a key with a binary name until the scan has returned the name's raw bytes. A lookup by the decoded name
+    // would wrongly report the key as absent.
     const readable = [...tracked].filter((key) => !key.includes('\ufffd') || binaryNames.has(key));
     const keys = [...new Set([...readable, ...found.map(String)])];
     if (keys.length > 0) await this.#commands.select(database);

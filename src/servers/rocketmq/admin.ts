@@ -22,8 +22,8 @@ async function withBroker<T>(endpoint: Endpoint, use: (broker: Remoting) => Prom
 }
 
 /**
- * Sends a test message end to end. The broker responds to requests before it can accept messages, and the first message
- * is slow.
+ * Sends a test message and reads it back. This check is needed because the broker starts responding to requests before
+ * it can accept messages. The test message also warms up the broker, which is slow to handle its first message.
  */
 async function warmUp(broker: Remoting): Promise<{ readonly version: string }> {
   await endTransaction(broker, await prepare(broker, groups.reset, 'ready', '{}'), 'commit');
@@ -47,8 +47,8 @@ interface Entry extends Pick<ObservedState, 'key' | 'cause'> {
 }
 
 /**
- * Returns the broker's state as described in `docs/history.md`. Delivered messages come first, so that each is reported
- * before the end of its half message.
+ * Returns the broker's state as described in `docs/history.md`. Delivered messages come first, so that a delivery is
+ * reported before the removal of the corresponding half message.
  */
 async function contentOf(broker: Remoting, read: Reader = reader()): Promise<Entry[]> {
   const { halves, messages, acknowledged } = await read(broker);

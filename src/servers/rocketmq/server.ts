@@ -13,8 +13,8 @@ const errorsOnly = [
 ].join('');
 
 /**
- * Follows RocketMQ's `BrokerStartup`, with changes that cannot be made through settings. Targets the official image's
- * Java 8.
+ * The broker's main class. It is based on RocketMQ's `BrokerStartup`, with changes that cannot be made through
+ * settings. The code must compile on Java 8, which the official image uses.
  */
 const main = `
 import java.lang.reflect.Method;

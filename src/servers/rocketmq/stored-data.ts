@@ -4,16 +4,16 @@ import { dispatched, groups, offsetOf, producersOf, pull, type StoredMessage, to
 
 export interface HalfMessage extends StoredMessage {
   /**
-   * 'checked' while the broker is still checking the transaction's status, and 'ended' once it has recorded a commit or
-   * rollback for the latest copy.
+   * The state is 'checked' while the broker is still checking the transaction's status. It becomes 'ended' when the
+   * broker records a commit or rollback for the latest copy of the message.
    */
   readonly state: 'checked' | 'ended' | 'given up';
 }
 
 export interface Content {
   /**
-   * The latest copy of each half message. The broker writes a new copy before each status check, and another when it
-   * gives up.
+   * The latest copy of each half message. The broker writes a new copy before each transaction status check, and a
+   * final copy if it gives up on the transaction.
    */
   readonly halves: readonly HalfMessage[];
   readonly messages: readonly StoredMessage[];
@@ -28,8 +28,8 @@ export function reader(): Reader {
   const [copies, givenUp, messages] = [new Topic(topics.half), new Topic(topics.givenUp), new Topic(topics.delivered)];
   let readUpTo: number | undefined;
   return async (broker) => {
-    // Read the offsets first. Once the status check offset has passed a half message, any next copy or delivered
-    // message has already been written.
+    // Read the offsets before the messages. The broker advances the status check offset past a half message only after
+    // writing any resulting copy or delivered message.
     const [passed, acknowledged] = await Promise.all([
       offsetOf(broker, groups.checks, topics.half),
       offsetOf(broker, groups.consumers, topics.delivered),

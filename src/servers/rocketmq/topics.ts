@@ -1,6 +1,6 @@
 /**
- * The topics on a lab's broker, each with one queue, and their messages. Messages are never deleted. Instead, a reset
- * stores each topic's end offset, and later producers use a new producer group.
+ * Topics and messages on a lab's broker. Each topic has one queue. Messages are never deleted. Instead, a reset records
+ * each topic's end offset, and producers use a new producer group after the reset.
  * Source: MessageDecoder.java and TransactionalMessageBridge.java in github.com/apache/rocketmq, 5.3.3
  */
 import { randomUUID } from 'node:crypto';
@@ -13,8 +13,8 @@ export const topics = {
   givenUp: 'TRANS_CHECK_MAX_TIME_TOPIC',
 } as const;
 /**
- * Consumer groups that store offsets for the last reset, the lab's consumers, and the broker's transaction status
- * checks.
+ * Consumer group names. `reset` stores the offsets at the last reset, `consumers` tracks the lab's consumers, and
+ * `checks` tracks the broker's transaction status checks.
  */
 export const groups = { reset: 'distributed-lab', consumers: 'consumers', checks: 'CID_RMQ_SYS_TRANS' } as const;
 

@@ -106,7 +106,7 @@ export class ZooKeeperSession {
 
   /**
    * Lists a node's children.
-   * @throws an error named 'NO_NODE' if the node does not exist, as `data` also does.
+   * @throws an error named 'NO_NODE' if the node does not exist. The `data` method throws the same error.
    */
   children(path: string, watcher?: RawWatch): Promise<string[]> {
     return this.#request((done: Done<[string[]]>) => this.#client.getChildren(path, watcher, done));

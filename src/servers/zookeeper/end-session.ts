@@ -35,7 +35,8 @@ async function joinAndClose({ host, port }: Endpoint, request: Buffer): Promise<
   const socket = createConnection({ host, port });
   socket.setTimeout(timeoutMs, () => socket.destroy(new NoResponseError()));
   socket.write(request);
-  // Length, protocol version and the negotiated timeout, which is 0 for an expired session.
+  // The response header contains the length, the protocol version and the negotiated timeout. A timeout of 0 means that
+  // the session has expired.
   const headerLength = 12;
   let response = Buffer.alloc(0);
   for await (const chunk of socket) {

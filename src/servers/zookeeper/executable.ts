@@ -138,8 +138,9 @@ export function propertiesOf(settings: Readonly<Record<string, string>>): string
 }
 
 /**
- * Relative to the server's working directory, because Java on Windows replaces argument characters outside the system
- * code page with '?'. Source: JDK-8368853, as described in https://github.com/fortify/fcli/pull/1067
+ * Path of the configuration file, relative to the server's working directory. An absolute path could contain characters
+ * outside the system code page. Java on Windows replaces such characters in arguments with '?'.
+ * Source: JDK-8368853, as described in https://github.com/fortify/fcli/pull/1067
  */
 const configuration = './zoo.cfg';
 

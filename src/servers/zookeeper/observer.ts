@@ -16,7 +16,7 @@ import { ignoring } from './stored-data.ts';
 /** A healthy server responds to `srvr` within this many milliseconds. */
 const serveLimit = 3000;
 
-/** A watched node. Its callbacks are reused, so that no watch is registered twice. */
+/** A watched node. Every read of the node passes the same callbacks, which prevents duplicate watches. */
 interface Watched extends Znode {
   children: Set<string>;
   readonly onData: RawWatch;
@@ -152,7 +152,7 @@ class ZooKeeperObserver implements Observation {
     node.made = read.stat.czxid.readBigUInt64BE();
   }
 
-  /** @param gone Children that were deleted, even if they have since been recreated. */
+  /** @param gone Paths of children to report as deleted, even if they have since been recreated. */
   async #readChildren(path: string, cause: string, node: Watched, gone: readonly string[] = []): Promise<void> {
     if (this.#watched.get(path) !== node) return;
     const names = (await this.#session.children(path || '/', node.onChildren).catch(ignoreNoNode)) ?? [];
@@ -190,8 +190,8 @@ class ZooKeeperObserver implements Observation {
   }
 
   /**
-   * Returns whether a node was deleted explicitly or removed with its session. ZooKeeper also uses 'closeSession' for
-   * expiration.
+   * Returns 'delete' if the node was deleted explicitly, or 'closeSession' if it was removed because its session ended.
+   * As in ZooKeeper itself, 'closeSession' also covers session expiration.
    */
   async #removalCause({ session }: Watched): Promise<string> {
     if (session === undefined) return 'delete';
@@ -215,8 +215,8 @@ class ZooKeeperObserver implements Observation {
   }
 
   /**
-   * Reports a persistent node's data, or its head if it is a queue. Skips unchanged values unless the cause is 'seen'
-   * or 'setData'.
+   * Reports a persistent node's data. If the node is a queue, reports the first node in the queue instead. An unchanged
+   * value is reported only if `cause` is 'seen' or 'setData'.
    */
   #reportNode(path: string, node: Watched, cause: string): void {
     const first = node.isQueue ? firstInLine(this.#watched.values(), path) : undefined;
@@ -228,7 +228,7 @@ class ZooKeeperObserver implements Observation {
     this.#saw({ key: path, ...node.reported, left: null, cause });
   }
 
-  /** Returns the ancestors of a path that match the prefixes, from the root down. */
+  /** Returns a path's ancestors from the root down. Includes only ancestors that match the prefixes. */
   #above(path: string): Watched[] {
     const found: Watched[] = [];
     for (let at = path.indexOf('/', 1); at !== -1; at = path.indexOf('/', at + 1)) {

@@ -15,7 +15,8 @@ import { sessionOf } from './session-status.ts';
 const nodesPerSecond = 1000;
 const parentsAtOnce = 16;
 /**
- * ZooKeeper cannot return part of a child list or of a node's data, so the sampler skips any that exceed these limits.
+ * The sampler skips child lists and node data that exceed these limits, because ZooKeeper does not support partial
+ * reads.
  */
 const maxChildren = 5000;
 const maxDataBytes = 1024;
@@ -25,7 +26,7 @@ interface Node {
   readonly stat: RawStat;
 }
 
-/** The first path that a pass had to skip, for each reason. */
+/** Maps each reason for skipping a node to the first path skipped for that reason during a pass. */
 interface Skipped {
   denied?: string;
   tooWide?: string;
@@ -146,7 +147,8 @@ class ZooKeeperSampler implements Sampler {
       this.#skipped.tooWide ??= path;
       return [];
     }
-    // The root is listed even when empty, because that is what reveals a wrong password.
+    // Always list the root's children, even if there are none. The sampler relies on this request to detect a wrong
+    // password.
     if (stat.numChildren === 0 && path !== '/') return [];
     const names = (await this.#ifReadable(path, this.#session.children(path))) ?? [];
     const paths = names

@@ -21,10 +21,10 @@ export type IsConnected = (session: string) => Promise<boolean>;
 
 /**
  * Returns a function that looks for a session in the server's connection list. Call that function only after receiving
- * a response on your own session. ZooKeeper processes requests in order, so by then it has closed the connection of any
- * session that ended earlier.
- * The function returns true if the status is unknown, either because the server disallows `cons` or because the session
- * may be connected to another ensemble member.
+ * a response on your own session. ZooKeeper processes requests in order, so the response guarantees that sessions that
+ * ended earlier have been disconnected.
+ * The function also returns true if the session's status is unknown. The status is unknown if the server disallows
+ * `cons`, or if the session could be connected to another ensemble member.
  */
 export async function connectionsOf(endpoint: Endpoint): Promise<IsConnected> {
   const send = (word: string): Promise<string> => fourLetterWord(endpoint, word, timeout).catch(() => '');

@@ -54,7 +54,7 @@ export class LockLoop {
     }
   }
 
-  /** Runs one round with the last task. */
+  /** Acquires the lock, runs the last task in the list and releases the lock. */
   async runOnce(): Promise<void> {
     const last = this.#options.tasks.at(-1);
     if (last) await this.#do(last);

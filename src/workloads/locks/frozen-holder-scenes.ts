@@ -14,21 +14,21 @@ export function clientPair(stage: Stage): readonly [a: ClientHandle, b: ClientHa
   return [stage.client('A'), stage.client('B')];
 }
 
-/** Makes B acquire the lock, write, and continue working without releasing the lock. */
+/** Makes client B acquire the lock, write to the store and continue working without releasing the lock. */
 export async function acquireAndWrite(b: ClientHandle, { key, lease, task }: LockRequest): Promise<void> {
   await b.invoke('acquire', key, lease).ok();
   await b.invoke('write', key, 'shipped by B').ok();
   await b.invoke('work', key, task).ok();
 }
 
-/** Freezes A during its work, so that A writes after B has written. */
+/** Freezes client A while it is working, so that its write comes after client B's write. */
 export async function freezeDuringWork(stage: Stage, request: LockRequest): Promise<void> {
   const { key, lease, task } = request;
   const [a, b] = clientPair(stage);
   await a.invoke('acquire', key, lease).ok();
   const work = a.invoke('work', key, task);
   await stage.fault('freeze', 'A');
-  // A follows its normal sequence of working, writing and releasing. The freeze only delays those steps.
+  // Client A works, writes and releases the lock as usual. The freeze only delays those steps.
   const ending = (async () => {
     await work.ok();
     await a.invoke('write', key, 'packed by A').ok();
@@ -42,7 +42,7 @@ export async function freezeDuringWork(stage: Stage, request: LockRequest): Prom
   await b.invoke('release', key).ok();
 }
 
-/** Freezes A while its write is in flight, and delivers that write after B has written. */
+/** Freezes client A while its write is in flight, and delivers that write after client B's write. */
 export async function freezeDuringWrite(stage: Stage, request: LockRequest): Promise<void> {
   const { key, lease, task } = request;
   const [a, b] = clientPair(stage);
@@ -50,7 +50,7 @@ export async function freezeDuringWrite(stage: Stage, request: LockRequest): Pro
   await a.invoke('work', key, task).ok();
   await stage.fault('cut', 'A>postgres');
   const late = a.invoke('write', key, 'packed by A');
-  // Once the write has been sent, A is past any check that it makes before writing.
+  // Wait until the write is sent, so that client A has already completed any checks that it makes before writing.
   await late.sent('postgres');
   await stage.fault('freeze', 'A');
   const ending = (async () => {

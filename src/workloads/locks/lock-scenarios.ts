@@ -13,13 +13,16 @@ import { runUntilStalled, type StallOptions } from './stall-detection.ts';
 
 /** The number of commands that a client may need to acquire a lock. */
 const acquireCommands = 3;
-/** A resumed client may have to reconnect before it can write. Not every client reports when it has. */
+/**
+ * Retry settings for a resumed client's writes. The client may have to reconnect first, and not every client reports
+ * when it has reconnected.
+ */
 const staleWrites = { intervalMs: 300, maxAttempts: 8 };
 
-/** A response that takes this long can exceed a client's per-server timeout. */
+/** Threshold for a slow response. A slower response may exceed a client's per-server timeout. */
 const slowResponseNs = 100e6;
 
-/** How much of a long lease remains after the work is done. */
+/** Extra lease time that lets the holder release the lock after a long task. */
 const releaseMarginMs = 1500;
 
 /** How long a holder works, in ms. */
@@ -45,8 +48,8 @@ export function takeTurn(
 }
 
 /**
- * Builds a two-client scenario in which A freezes at a crash point until B has finished its turn. A also resumes if B
- * stays blocked, for example on a row that A has locked.
+ * Builds a scenario in which client A freezes at a crash point until client B has acquired and released the lock.
+ * Client A also resumes if B remains blocked, for example on a row that A has locked.
  */
 function overtaken(id: string, description: Text, lock: LockSetup, where: CrashPointFilter): Scenario {
   return {
@@ -75,8 +78,8 @@ export function lateWrite(lock: LockSetup, service: string): Scenario {
 }
 
 /**
- * Builds scenarios that freeze A partway through acquiring the lock. C stays out, because its turn would hide the
- * effect.
+ * Builds scenarios that freeze client A partway through acquiring the lock. Client C does not acquire the lock, because
+ * another acquisition would hide the effect of the freeze.
  */
 export function delayedLockCommands(lock: LockSetup): Scenario[] {
   return Array.from({ length: acquireCommands }, (_, i) => {
@@ -89,8 +92,8 @@ export function delayedLockCommands(lock: LockSetup): Scenario[] {
 }
 
 /**
- * Makes A write while B holds the lock, so any fencing token that A looks up belongs to B. A writes at least twice, and
- * retries while its writes throw.
+ * Builds a scenario in which client A writes while client B holds the lock. If client A looks up the current fencing
+ * token, it gets B's token. Client A writes at least twice, and retries if a write throws an error.
  */
 export function staleHolderWrites(lock: LockSetup): Scenario {
   const { key, quiet, lease } = lock;
@@ -120,7 +123,10 @@ export function staleHolderWrites(lock: LockSetup): Scenario {
   };
 }
 
-/** Tests that waiting clients do not give up. The lease, if there is one, outlasts the work. */
+/**
+ * Builds a scenario that tests whether clients keep waiting when the lock is held for a long time. If the lock uses a
+ * lease, the lease is long enough for the holder to finish its work.
+ */
 export function longWait(lock: LockSetup): Scenario {
   const { key, lease } = lock;
   return {
@@ -138,8 +144,8 @@ export function longWait(lock: LockSetup): Scenario {
 }
 
 /**
- * Returns whether an acquire failed after a slow response, which parallel runs can cause. In that case, the scenario
- * did not test the client's full wait.
+ * Returns whether an acquire call failed after a slow response. Load from parallel runs can cause such a failure, which
+ * means that the scenario did not test how long the client waits.
  */
 function refusedAfterSlowResponse(events: readonly HistoryEvent[]): boolean {
   const operations = operationsOf(events);
@@ -150,7 +156,7 @@ function refusedAfterSlowResponse(events: readonly HistoryEvent[]): boolean {
   });
 }
 
-/** Hands the lock over until sequence numbers and fencing tokens reach two digits. */
+/** Builds a scenario in which the lock changes hands until sequence numbers and fencing tokens reach two digits. */
 export function manyTurns(lock: LockSetup): Scenario {
   const { key, lease, writes } = lock;
   const tasks = Array.from({ length: 5 }, () => ({ ms: workMs.least, lease }));
@@ -166,7 +172,10 @@ export function manyTurns(lock: LockSetup): Scenario {
   };
 }
 
-/** Crashes a holder with a fast clock. A lease that is minutes too long matters only if the lock is never released. */
+/**
+ * Builds a scenario in which a lock holder with a fast clock crashes. The clock skew can make the lease several minutes
+ * too long. The crash exposes that bug by preventing the holder from releasing the lock.
+ */
 export function crashWithClockAhead(lock: LockSetup): Scenario {
   return {
     id: 'crash-with-clock-ahead',
@@ -207,7 +216,10 @@ export function releaseLost(lock: LockSetup, services: readonly string[]): Scena
   };
 }
 
-/** Leaves the lock idle, to detect expiring state that should persist between holders, such as a token counter. */
+/**
+ * Builds a scenario that leaves the lock idle. The scenario detects state that wrongly expires while the lock is free,
+ * such as a fencing token counter.
+ */
 export function idleLock(lock: LockSetup): Scenario {
   return {
     id: 'idle-lock',
@@ -224,8 +236,9 @@ export function idleLock(lock: LockSetup): Scenario {
 }
 
 /**
- * Builds scenarios in which A writes, works for longer than its lease while B waits, and writes again. The variants run
- * with no fault, with one failed renewal, and after A has already lost the lock once.
+ * Builds scenarios in which client A writes, works for longer than its lease and writes again, while client B waits.
+ * The first scenario has no faults. In the second, one lease renewal fails. In the third, client A has already lost the
+ * lock once.
  */
 export function slowWork(lock: LockSetup, options: WritesOptions): Scenario[] {
   const { key, service, lease } = lock;
@@ -242,7 +255,8 @@ export function slowWork(lock: LockSetup, options: WritesOptions): Scenario[] {
         await stage.fault('sever', link);
         await stage.heal('hold', link);
       }
-      // A client that cannot renew its lease may give up the lock, provided that it aborts the work.
+      // A client that cannot renew its lease is allowed to give up the lock, but it must abort its work. Skip the
+      // second write in that case.
       if ((await working).value !== false || !fails) await a.invoke('write', key, 'A’s 2').done;
       await Promise.all([a.invoke('release', key).done, other]);
     });
@@ -283,7 +297,10 @@ export function slowWork(lock: LockSetup, options: WritesOptions): Scenario[] {
   ];
 }
 
-/** Delays the response that grants A the lock for 40% of the lease, then delivers it or drops the connection. */
+/**
+ * Builds scenarios in which the response that grants the lock to client A is delayed by 40% of the lease duration. One
+ * scenario then delivers the response, and the other drops the connection.
+ */
 export function lateGrants(lock: LockSetup): Scenario[] {
   const { key, service, lease } = lock;
   const link = `A>${service}`;

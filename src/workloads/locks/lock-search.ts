@@ -40,7 +40,7 @@ export interface LockSearch {
   readonly key: string;
   /** The servers that store the lock. If there are several, a majority must grant it. */
   readonly services: readonly string[];
-  /** Whether the lock must survive a server crash and restart that preserves all acknowledged writes. */
+  /** Whether the lock must remain correct when a server crashes and restarts without losing any acknowledged writes. */
   readonly survivesRestart: boolean;
   /** Session timeout in milliseconds, for a lock that is tied to a session instead of a lease. */
   readonly sessionTimeout?: number;
@@ -51,8 +51,8 @@ export interface LockSearch {
   /** The store that the lock protects. If set, each holder writes to it after finishing its work. */
   readonly protects?: ProtectedStore;
   /**
-   * A replica of the lock server that can be partitioned from it and promoted. No client code can guarantee mutual
-   * exclusion in this setup, so only the writes to the protected store are checked.
+   * The ID of the lock server's replica. Faults can partition the replica from the primary and promote it. No client
+   * code can guarantee mutual exclusion in this setup, so only the writes to the protected store are checked.
    */
   readonly follower?: string;
 }
@@ -74,7 +74,10 @@ const lease = 600;
 const slack = 2500;
 /** The time allowed for a waiting client to discover that it holds the lock, in milliseconds. */
 const toFindItself = 450;
-/** The time allowed for a woken client to acquire the lock. It is shorter than the lease used for interleavings. */
+/**
+ * The time allowed for a waiting client to acquire the lock after being woken. This timeout is shorter than the lease
+ * that clients request when the search explores interleavings.
+ */
 const wakeTimeoutMs = 800;
 
 /** Builds the fault search for a lock. */
@@ -117,7 +120,8 @@ export function lockSearch(search: LockSearch): LabSearch {
       const faultless = faults.length === 0;
       const tasksFor = (name: string): Task[] => {
         const tasks = tasksOf(random).map((ms) => ({ ms, lease: requestedLease }));
-        // Work long enough for a watchdog to renew the lease, and for B to join a lock queue on a busy machine.
+        // A long first task gives a watchdog time to renew the lease. It also gives client B time to join the lock
+        // queue on a busy machine.
         const renews = faults.some(({ from }) => from.process === name && from.at?.background);
         const isLong = renews || ((faultless || writes || requestedLease === 0) && name === 'A');
         return isLong ? tasks.with(0, { ms: 0.7 * lease, lease: requestedLease }) : tasks;
@@ -144,7 +148,7 @@ export function lockSearch(search: LockSearch): LabSearch {
   };
 }
 
-/** Builds a race in which A and B try to acquire the lock at the same time. */
+/** Builds a race in which clients A and B try to acquire the lock at the same time. */
 function raceFor(lock: LockSetup): Race {
   return {
     contenders: [{ process: 'A' }, { process: 'B' }],
@@ -153,7 +157,7 @@ function raceFor(lock: LockSetup): Race {
     symmetric: true,
     run: (stage) =>
       runUntilStalled(stage, lock, async () => {
-        // Let C go first, so that one-time setup such as script loading happens before the race.
+        // Client C uses the lock first, so that one-time setup such as script loading happens before the race.
         await takeTurn(stage, lock, 'C');
         await Promise.all(['A', 'B'].map((name) => takeTurn(stage, lock, name)));
       }),
@@ -167,7 +171,8 @@ function raceFor(lock: LockSetup): Race {
 function check(events: readonly HistoryEvent[], search: LockSearch, quiet: number): CheckResult {
   const { key, services, protects, follower } = search;
   if (follower && protects) return checkWrites(byLeader(events, [...services, follower]), key, protects);
-  // In a quorum lock, no single server shows who holds the lock, so the `toFindItself` limit does not apply.
+  // With a quorum lock, the holder cannot be determined from a single server. The check therefore does not limit how
+  // long a client takes to discover that it holds the lock.
   const held =
     services.length === 1
       ? checkLockUnderFaults(events, key, { toFindItself, quiet })
@@ -187,8 +192,9 @@ type Step = (event: Unrecorded) => boolean;
 const isResponse: Step = (event) => event.type === 'ok' && event.service !== undefined;
 
 /**
- * Matches the event after which other clients cannot get ahead of `process`: it owns a znode, it checks another
- * client's znode, or the lock is released.
+ * Returns a predicate for events that show that `process` has secured its place in the lock queue. The predicate
+ * matches when the process owns a znode, when the process checks another client's znode, or when any client releases
+ * the lock.
  */
 function isInLine(process: string | undefined): Step {
   return (event) => {
@@ -224,8 +230,8 @@ const anywhere = [acquires, holds, releases, sends];
 
 /**
  * Returns the faults that random schedules can include.
- * @param expiryMs How long an unreachable holder keeps the lock. Faults last at most twice as long, which is enough for
- * the lock to expire and for another client to acquire it.
+ * @param expiryMs The time until an unreachable holder's lock expires. Faults last up to twice this time, so that the
+ * lock can expire and another client can acquire it.
  */
 function faultsOn(services: readonly string[], survivesRestart: boolean, expiryMs: number): FaultRange[] {
   const links = linkTargets(processes, services);
@@ -259,18 +265,19 @@ const waits = ({ process }: InjectionPoint): boolean => process === 'B';
 const changes = ({ operation }: InjectionPoint): boolean => !/^zookeeper\.(children|exists|get|sync)$/.test(operation);
 
 /**
- * Returns the fault cases for A, which finds the lock free, and for B, which has to wait for it.
- * @param expiryMs How long an unreachable holder keeps the lock.
+ * Returns the fault cases for two clients. Client A acquires the lock immediately, and client B has to wait.
+ * @param expiryMs The time until an unreachable holder's lock expires.
  */
 function faultCasesOn(services: readonly string[], expiryMs: number, hasSession: boolean): FaultCasePlan {
   const links = linkTargets(processes, services).map(({ target }) => target);
-  // All servers receive the same commands, so inject faults only at the first and last server.
+  // All servers receive the same commands, so it is enough to inject faults on the first and last servers.
   const ends = services.length > 1 ? { services: services.filter((_, i) => i % (services.length - 1) === 0) } : {};
   const ifSessionBased = (faultCase: FaultCase): FaultCase[] => (hasSession ? [faultCase] : []);
   const responseLost: FaultCase = { id: 'hold:discard-once', targets: links, until: { replies: 1, most: expiryMs } };
   const singleLeaseCases: FaultCase[] = [
     { ...responseLost, appliesAt: outsideRelease },
-    // The release fails only after another client has acquired the lock, so a retry acts on that client's lock.
+    // Delay the failure of the release call until another client has acquired the lock. A retried release then targets
+    // the new holder's lock.
     { ...responseLost, until: { moment: otherAcquired, most: expiryMs }, appliesAt: duringRelease },
     {
       id: 'hold:discard-repeatedly',
@@ -286,7 +293,8 @@ function faultCasesOn(services: readonly string[], expiryMs: number, hasSession:
     ],
     each: [
       ...(hasSession || services.length > 1 ? [responseLost] : singleLeaseCases),
-      // A lost write can leave state that no lease cleans up. Skip reads, where a lost response has the same effect.
+      // Dropping a write request can leave state behind, and there is no lease to expire that state. Skip reads,
+      // because dropping a read request has the same effect as dropping its response.
       ...ifSessionBased({ id: 'cut:discard', targets: links, until: { most: expiryMs / 10 }, appliesAt: changes }),
       { id: 'clock-ahead' },
       { id: 'clock-behind' },
@@ -294,7 +302,7 @@ function faultCasesOn(services: readonly string[], expiryMs: number, hasSession:
       // The holder releases the lock while the waiting client is inspecting it.
       ...ifSessionBased({ id: 'freeze:short', until: { moment: otherReleased, most: expiryMs / 2 }, appliesAt: waits }),
       { id: 'kill' },
-      // When the link heals, the server still has the session that the client has abandoned.
+      // Restore the link after the client has abandoned its session but before the server expires the session.
       ...ifSessionBased({ id: 'cut:until-expiry', targets: links, until: { most: 1.05 * expiryMs }, appliesAt: waits }),
       { id: 'cut:short', targets: links, until: { most: expiryMs / 2 } },
       { id: 'cut:long', targets: links, until: { most: 2 * expiryMs } },

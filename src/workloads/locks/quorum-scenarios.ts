@@ -33,7 +33,8 @@ export function quorumScenarios(key: string, servers: readonly string[], lease: 
         await client.invoke('release', key).done;
       }
     }),
-    // A connection error arrives sooner than a timeout, and must not count as a vote either.
+    // A server that is down causes a connection error, which arrives sooner than a timeout. The client must not count
+    // either kind of failure toward the quorum.
     serversDown('majority-down', servers.slice(minority), (stage) =>
       Promise.race([take(stage, 'A'), delay(2 * lease)]),
     ),

@@ -8,14 +8,18 @@ import { runUntilStalled } from './stall-detection.ts';
 
 const sleep = ({ signal }: Stage, ms: number): Promise<void> => delay(ms, undefined, { signal });
 
-/** Resolves when the client is in the lock's queue, or after `ms`, because not every lock has a queue. */
+/**
+ * Waits up to `ms` milliseconds for the client to join the lock queue. The timeout is needed because not every lock has
+ * a queue.
+ */
 function queued(stage: Stage, key: string, name: string, ms: number): Promise<unknown> {
   return Promise.race([stage.queued(key, name).catch(() => {}), sleep(stage, ms)]);
 }
 
 /**
- * Builds a scenario in which A considers its session expired before the server does, because responses are blocked
- * earlier than requests. By then, A's old znode is first in the queue and C is waiting behind it.
+ * Builds a scenario in which client A considers its session expired while the session is still alive on the server. To
+ * create this mismatch, the scenario blocks responses first and requests later. When client A abandons the session, its
+ * old znode is first in the queue and client C is next.
  */
 export function sessionInDoubt(lock: LockSetup, timeout: number): Scenario {
   const { key, service } = lock;
@@ -35,8 +39,8 @@ export function sessionInDoubt(lock: LockSetup, timeout: number): Scenario {
         await queued(stage, key, 'C', 0.2 * timeout);
         await stage.fault('hold', link);
         const released = stage.client('B').invoke('release', key).done;
-        // A reconnects after two thirds of the timeout. Let that request through, but block the one that closes the
-        // session.
+        // Client A reconnects after two-thirds of the session timeout. Let the reconnect request through, but block the
+        // later request to close the session.
         await sleep(stage, 0.75 * timeout);
         await stage.fault('cut', link);
         await sleep(stage, 0.3 * timeout);
@@ -47,7 +51,10 @@ export function sessionInDoubt(lock: LockSetup, timeout: number): Scenario {
   };
 }
 
-/** Disconnects both clients while A is releasing the lock and B is waiting. Neither session expires. */
+/**
+ * Builds a scenario that disconnects both clients while client A is releasing the lock and client B is waiting. Neither
+ * session expires.
+ */
 export function briefDisconnect(lock: LockSetup, timeout: number): Scenario {
   const { key, service } = lock;
   const links = ['A', 'B'].map((name) => `${name}>${service}`);
@@ -67,7 +74,8 @@ export function briefDisconnect(lock: LockSetup, timeout: number): Scenario {
         const releasing = a.invoke('release', key).done;
         await sleep(stage, 0.2 * timeout);
         for (const link of links) {
-          // Otherwise, a request made before the client detected the disconnect would arrive on its next connection.
+          // Drop the connection again before restoring the link. Otherwise, a request made before the client detected
+          // the disconnect would reach the server over the client's next connection.
           await stage.fault('sever', link);
           await stage.heal('cut', link);
         }

@@ -19,7 +19,8 @@ export async function runUntilStalled(
   run: (reached: Promise<void>) => Promise<unknown>,
 ): Promise<void> {
   const { promise: reached, resolve } = Promise.withResolvers<void>();
-  // Record the lock's state. If all clients are sleeping while the lock is free, no other event shows for how long.
+  // Record the lock's state when the workload stalls. If all clients are sleeping, no other event shows how long the
+  // lock has been free.
   const timer = setTimeout(() => stage.refreshKey(service, key).then(resolve, () => resolve()), quiet);
   const unlisten = stage.listen((event) => {
     const isProgress = event.type === 'fault' || event.type === 'life' || ('op' in event && event.parent === undefined);

@@ -4,13 +4,13 @@ import type { Stage } from '../../engine/stage/stage.ts';
 /** Minimum work durations in milliseconds. */
 export interface MinimumWork {
   /**
-   * The minimum for a client that acquired the lock while another client was frozen or waiting for a held response. It
-   * gives the stalled client time to resume and send its next command.
+   * Minimum work duration if the lock was acquired while another client was frozen or waiting for a delayed response.
+   * This duration gives the stalled client time to resume and send its next command.
    */
   readonly duringStall: number;
   /**
-   * The minimum for a client that acquired the lock in a new session. Anything that the client reused from its old
-   * session expires before the work ends.
+   * Minimum work duration if the client acquired the lock in a new session. This duration ensures that any state reused
+   * from the old session expires before the work ends.
    */
   readonly afterNewSession: number;
 }
@@ -23,7 +23,7 @@ export function trackMinimumWork(
   stage: Pick<Stage, 'listen'>,
   { duringStall, afterNewSession }: MinimumWork,
 ): (process: string) => number {
-  /** Frozen processes and links with held responses. */
+  /** Names of the processes that are frozen and the links on which responses are being held back. */
   const stalled = new Set<string>();
   const sessions = new Map<string, string>();
   const due = new Map<string, number>();

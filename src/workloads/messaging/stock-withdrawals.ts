@@ -1,4 +1,4 @@
-/** The data of the messaging labs: an order in one database causes a stock withdrawal in another. */
+/** The data model for the messaging labs. An order in one database causes a stock withdrawal in another database. */
 
 import { committed, type Effect } from '../../checkers/messaging/message-effects.ts';
 import type { ServerState } from '../../protocol/history.ts';

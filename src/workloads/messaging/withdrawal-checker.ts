@@ -8,7 +8,11 @@ import type { HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { committedOrders, withdrawalIn } from './stock-withdrawals.ts';
 
-/** Returns the result, and the first miscount so that the lab can explain it. `wanted` lists the orders that must take effect. */
+/**
+ * Checks that each order caused exactly one stock withdrawal. Also returns the first discrepancy, so that the lab can
+ * explain it.
+ * @param wanted Lists the orders that must take effect.
+ */
 export function checkWithdrawals(
   events: readonly HistoryEvent[],
   wanted: ExpectationReader = committedOrders,

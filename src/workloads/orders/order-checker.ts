@@ -71,7 +71,7 @@ export function requireCompleted(
 export interface OrderChecker {
   /** Checks that orders are atomic, that no prepared transaction remains, and that money is conserved. */
   atomic(events: readonly HistoryEvent[]): CheckResult;
-  /** Runs `atomic`, and also checks that no client is still blocked by a prepared transaction. */
+  /** Runs the same checks as `atomic`, and also checks that no client is still blocked by a prepared transaction. */
   atomicAndUnblocked(events: readonly HistoryEvent[]): CheckResult;
   /** Runs `atomic`, and also checks that order `id` committed. Code that commits nothing is trivially atomic. */
   completed(events: readonly HistoryEvent[], id: string): CheckResult;

@@ -14,7 +14,7 @@ import { dropNext, dropRequestAt, longDelay, noFaultScenario } from '../services
 import { faultCasesFor, openKeys, ProcessTracker, succeeds } from '../services/service-search.ts';
 import type { OrderChecker } from './order-checker.ts';
 
-/** Number of command boundaries in one order when the databases are called in sequence. */
+/** Number of crash points per order when the coordinator calls the databases sequentially. */
 const boundaries = 36;
 /** Maximum fault duration in milliseconds. */
 const most = 400;
@@ -47,7 +47,10 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
   const lastDatabase = databases.at(-1) ?? '';
   const lastCommit: CrashPointFilter = { side: 'before', words: 'COMMIT', service: lastDatabase };
   const standbyLinks = databases.map((database) => `standby>${database}`);
-  /** Pauses the first order at `where`, runs `next`, and then recovers whatever is left. */
+  /**
+   * Pauses the first order at the crash point `where` and calls `next`. Then runs recovery to resolve any remaining
+   * prepared transactions.
+   */
   const pauseOrder = async (stage: Stage, where: CrashPointFilter, next: PausedOrder): Promise<void> => {
     const standby = new Standby(stage);
     const point = await stage.crashPoint('coordinator', where);
@@ -55,8 +58,9 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
     await standby.settle();
   };
   /**
-   * Builds a scenario in which recovery fails repeatedly after the coordinator has been killed. A fault case can miss
-   * such bugs, because a live coordinator may resolve whatever the failed recovery leaves behind.
+   * Builds a scenario in which recovery fails repeatedly after the coordinator has been killed. Injecting a single
+   * fault can miss recovery bugs, because the coordinator stays alive and may resolve the transactions that recovery
+   * leaves behind.
    */
   const recoveriesFail = (
     id: string,
@@ -72,7 +76,10 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
         await standby.failAtEachCommand(injectorsFor(stage));
       }),
   });
-  /** No fault delays a PREPARE, because one that arrived after the last recovery would never be resolved. */
+  /**
+   * These faults never delay a PREPARE. If a PREPARE arrived after the last recovery attempt, its transaction would
+   * never be resolved.
+   */
   const faults: readonly FaultRange[] = [
     { kind: 'kill', targets: coordinator, from, until, weight: 4 },
     { kind: 'freeze', targets: coordinator, from, until, weight: 2 },
@@ -191,7 +198,7 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
     async run(stage, random) {
       const tracker = new ProcessTracker(stage);
       const standby = new Standby(stage);
-      // The standby treats a frozen coordinator as crashed and starts recovery.
+      // When the coordinator freezes, the standby assumes that the coordinator has crashed and starts recovery.
       stage.listen((event) => {
         if (
           event.type === 'fault' &&
@@ -203,7 +210,8 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
       });
       for (const id of ['order-1', 'order-2']) {
         await tracker.allUp();
-        // For half of the orders, a recovery starts when the order reaches a random database.
+        // With 50% probability, start recovery as soon as the coordinator sends a command for this order to a randomly
+        // chosen database.
         const recoverAt = databases[Math.floor(random() * 2 * databases.length)];
         const ordering = order(stage, id);
         if (recoverAt !== undefined) {
@@ -246,7 +254,10 @@ class Standby {
     await succeeds(this.#stage.client('standby').ask('recover', {}));
   }
 
-  /** Injects each fault at recovery's first command, then its second, and so on, until nothing is left prepared. */
+  /**
+   * Runs recovery repeatedly, with one fault per attempt. Each fault is injected at the first command, then at the
+   * second command, and so on. Stops when no prepared transactions remain.
+   */
   async failAtEachCommand(injectors: readonly RecoveryFault[]): Promise<void> {
     for (let nth = 1; nth <= maxRecoveryCommands; nth++) {
       for (const inject of injectors) {
@@ -272,8 +283,8 @@ class Standby {
 }
 
 /**
- * Filters out prepare events from after the last recovery started, since that recovery could not have seen them. Events
- * that resolve a prepared transaction are always kept.
+ * Removes the events for transactions that were prepared after the last recovery attempt started, because that attempt
+ * could not have found them. Commit and rollback events are always kept.
  */
 function withoutLatePrepares(events: readonly HistoryEvent[]): HistoryEvent[] {
   const last = events.findLast(

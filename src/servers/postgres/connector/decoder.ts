@@ -19,8 +19,8 @@ const startupCodes = { cancel: 80877102, ssl: 80877103, gss: 80877104 } as const
 const statuses: Readonly<Record<string, DecodedReply['transaction']>> = { I: 'idle', T: 'open', E: 'failed' };
 const skipped: ServerError = { code: 'skipped', message: 'An earlier statement in the pipeline failed.' };
 /**
- * DEALLOCATE and the end of a transaction free statements and portals without a Close message, so the decoder evicts
- * the oldest.
+ * The decoder evicts its oldest statements and portals when it exceeds these limits. Eviction is needed because the
+ * server can free both without a Close message, on DEALLOCATE or at the end of a transaction.
  */
 const [maxStatements, maxPortals] = [5000, 100];
 
@@ -212,14 +212,15 @@ export class PostgresDecoder implements Decoder {
   }
 
   /**
-   * Reports a result, or defers it if a Sync is next. Without BEGIN, the commit happens at the Sync and can fail there.
+   * Reports a result. If the next message is a Sync, the report is deferred until the Sync completes. Outside an
+   * explicit transaction, the Sync triggers the commit, which can still fail.
    */
   #finish(result: Result | undefined): void {
     if (this.#current?.type === 'sync') this.#current.result = result;
     else result?.report();
   }
 
-  /** The server ignores Sync until the client has ended the copy. */
+  /** Enters copy-in mode, in which the server ignores Sync messages until the client ends the COPY. */
   #beginCopyIn(): void {
     while (this.#later.first?.type === 'sync') this.#later.shift();
     if (this.#later.first?.type === 'copy-end') this.#later.shift();
@@ -236,7 +237,10 @@ export class PostgresDecoder implements Decoder {
     while (this.#current) this.#advance();
   }
 
-  /** Assigns the error to the first execution, and marks the others up to the next Sync as skipped. */
+  /**
+   * Assigns the error to the first pending Execute message. Marks the remaining Execute messages before the next Sync
+   * as skipped.
+   */
   #failPipeline(failed: Step, error: ServerError): void {
     let last: Result | undefined;
     let hasExecution = false;
@@ -249,7 +253,8 @@ export class PostgresDecoder implements Decoder {
       }
       hasExecution ||= step.type === 'execute';
     }
-    // Some drivers prepare in a separate round trip, so no command has been reported yet.
+    // Some drivers prepare a statement in a separate round trip. If that step fails, no command has been reported yet,
+    // so report the command here with its error.
     if (!hasExecution && !last && failed.portal) {
       last = this.#reportCommand(failed.portal);
       if (last) last.error = error;

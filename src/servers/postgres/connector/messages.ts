@@ -5,7 +5,7 @@ import type { Framing } from '../../../instrumentation/wire/message-splitter.ts'
 
 /** The type byte and the length. */
 export const headerLength = 5;
-/** The server's own limit, in bytes. */
+/** The maximum message length that Postgres allows, in bytes. */
 const maxLength = 2 ** 30;
 
 export const framing: Framing = {
@@ -13,7 +13,8 @@ export const framing: Framing = {
   lengthAt(bytes, start) {
     if (bytes[start] === tlsHandshake) throw new RangeError('The connection uses TLS.');
     if (start + headerLength > bytes.length) return undefined;
-    // Startup messages have no type byte. They are short, so their length starts with a zero.
+    // A startup message has no type byte and begins with its length. The message is short, so its first byte is always
+    // zero.
     const typeLength = bytes[start] === 0 ? 0 : 1;
     const length = bytes.readInt32BE(start + typeLength);
     if (length < 4 || length > maxLength) throw new RangeError(`Invalid message length ${length}.`);

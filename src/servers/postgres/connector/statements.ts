@@ -22,7 +22,10 @@ export class Statement {
     this.isPlainRead = /^\s*select\b/i.test(sql) && !/advisory|\bfor\s|;\s*\S/i.test(sql);
   }
 
-  /** The SQL, truncated at the password of a role, user mapping or subscription. */
+  /**
+   * The SQL text. If it sets a password for a role, user mapping or subscription, the password and everything after it
+   * are redacted.
+   */
   get redactedSql(): string {
     const start = this.sql.search(/\b(create|alter)\s+(role|user|group|subscription)\b/i);
     if (start < 0) return this.sql;

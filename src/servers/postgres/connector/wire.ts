@@ -1,11 +1,11 @@
-/** How the lab relay handles Postgres connections. */
+/** Postgres protocol support for the lab relay. */
 import type { WireProtocol } from '../../../instrumentation/wire/wire-protocol.ts';
 import { PostgresDecoder } from './decoder.ts';
 import { framing } from './messages.ts';
 
 /** The longest message that the relay buffers, in bytes. */
 const maxBuffered = 64 * 2 ** 20;
-/** Parse, Bind, Describe and Close are sent together with the message that follows them. */
+/** Type bytes for Parse, Bind, Describe and Close. The relay forwards these messages together with the next message. */
 const preparing = 'PBDC';
 const flush = Buffer.from('H\0\0\0\x04');
 
@@ -33,7 +33,8 @@ export const frameRequest: WireProtocol['frameRequest'] = (bytes) => {
     const end = start + length;
     if (end > bytes.length) return undefined;
     const type = bytes.toString('latin1', start, start + 1);
-    // Without BEGIN, the commit happens at the Sync and can fail there.
+    // Keep an Execute together with its Sync. Outside an explicit transaction, the Sync triggers the commit, which can
+    // still fail.
     if (hasExecute) return type === 'S' ? { end } : { end: start, prompt: flush };
     if (type === 'c') return { end, prompt: flush };
     hasExecute = type === 'E';

@@ -20,8 +20,8 @@ async function holderOf(client: Client): Promise<string> {
 }
 
 /**
- * Removes the comment that earlier releases put on the public schema. Those releases would wipe a database that still
- * has it.
+ * Removes the comment that earlier versions of Distributed Lab put on the public schema. Those versions would wipe any
+ * database that still has the comment.
  */
 async function removeLegacyMark(client: Client): Promise<void> {
   const { rowCount } = await client.query(

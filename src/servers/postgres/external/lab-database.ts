@@ -29,7 +29,10 @@ function isLockTimeout(error: unknown): boolean {
   return (error as { code?: unknown }).code === '55P03';
 }
 
-/** The IDs of the lab's objects. A table's ID maps to a digest of its rows after the last run, if known. */
+/**
+ * The lab's database objects, keyed by ID. For a table, the value is a digest of its rows at the end of the last run.
+ * The value is undefined if no digest was recorded.
+ */
 type Owned = ReadonlyMap<string, string | undefined>;
 
 function parseEntries(entries: readonly string[]): Owned {
@@ -66,8 +69,8 @@ export class LabDatabase {
   }
 
   /**
-   * Creates the database, or takes over the one that an earlier window left behind.
-   * @param admin The connection to the configured database that holds the claim.
+   * Creates the lab database, or reuses a lab database left behind by another editor window.
+   * @param admin The connection that holds the claim. It is connected to the configured database.
    */
   static async open(admin: Client, server: Endpoint): Promise<LabDatabase> {
     const { rows } = await admin.query<{ name: string; onScratch: string | null; onSchema: string | null }>(
@@ -137,8 +140,8 @@ export class LabDatabase {
   }
 
   /**
-   * Updates the ledger. Rows are recorded only after a run, because otherwise a crash would make the lab's own writes
-   * look foreign.
+   * Updates the ledger. Row digests are recorded only after a run. A digest taken before the run would be stale after a
+   * crash, and the lab's writes would be mistaken for another client's.
    */
   #record(traffic: RunTraffic, detail: 'objects' | 'rows'): Promise<void> {
     return withPostgres(this.endpoint, async (client) => {

@@ -2,7 +2,10 @@
 import type { Tap } from '../../core/ownership-relay.ts';
 import { headerLength } from '../connector/messages.ts';
 
-/** Bytes carried over between chunks. Enough for the start of a statement, including the object's name. */
+/**
+ * Number of bytes carried over from one chunk to the next. The overlap is long enough to contain the start of a
+ * statement, including the object name.
+ */
 const overlapBytes = 400;
 const creation =
   /(?:create\s+(?:\w+\s+){0,3}?(?:table|view|sequence|schema|function|procedure|type|domain|extension)(?:\s+if\s+not\s+exists)?|rename\s+to)\s+(?:[\w"]+\.)?(?:"([^"]+)"|([\p{L}\p{N}_$]+)(?=[\s(;\0]))/giu;

@@ -3,11 +3,13 @@
 export interface CommandTraits {
   /** Sent by client libraries to set up or check a connection. */
   readonly isHousekeeping: boolean;
-  /** Changes how later commands or replies must be read. */
+  /** Whether the command changes how later commands or replies must be decoded. */
   readonly changesState: boolean;
   /**
-   * The condition under which the command may affect a lock. The key conditions require a lock key as an argument, and
-   * 'key-or-nx' also accepts the NX option.
+   * The condition under which the command may affect a lock:
+   * - 'first-key': the first argument is a lock key.
+   * - 'any-key': any argument is a lock key.
+   * - 'key-or-nx': the first argument is a lock key, or the command has the NX option.
    */
   readonly affectsLock: 'always' | 'first-key' | 'any-key' | 'key-or-nx' | 'never';
 }

@@ -13,10 +13,13 @@ import { RequestReader } from './requests.ts';
 import { Refusal } from './resp.ts';
 
 interface Transaction {
-  /** The results of EXEC are matched by position, so nothing is reported after a skipped command. */
+  /**
+   * EXEC results are matched to commands by position. Once the decoder skips a command, it cannot report the rest of
+   * the transaction.
+   */
   isReported: boolean;
   length: number;
-  /** The positions of commands that carry credentials. */
+  /** Indexes of the queued commands that contain credentials. */
   readonly secrets: number[];
   /** The argument of a queued SELECT. */
   database?: string | undefined;
@@ -32,12 +35,15 @@ export class RedisDecoder implements Decoder {
   readonly #listener: DecoderListener;
   readonly #request = new RequestReader(() => this.#onRequest());
   readonly #replies = new ReplyReader();
-  /** Keys that in-flight commands may turn into locks, with the number of such commands. */
+  /** For each key, the number of in-flight commands that may create a lock on that key. */
   readonly #pendingLockKeys = new Map<string, number>();
   #transaction: Transaction | undefined;
   /** Set by CLIENT REPLY. */
   #replyMode: 'on' | 'off' | 'skip' = 'on';
-  /** The selected database for requests and for replies. They differ while a SELECT is in flight. */
+  /**
+   * The selected database is tracked separately for requests and replies. The two values differ while a SELECT is in
+   * flight.
+   */
   #requestDatabase = '0';
   #replyDatabase = '0';
 

@@ -9,7 +9,7 @@ interface Expected {
   readonly onReply: (value: unknown) => void;
 }
 
-/** A run of consecutive replies to skip. */
+/** A group of consecutive replies to skip. */
 interface Ignored {
   count: number;
 }
@@ -22,7 +22,7 @@ export function isPublication(value: unknown): boolean {
 export class ReplyReader {
   readonly #parser = new RespParser();
   readonly #pending = new PendingQueue<Expected | Ignored>();
-  /** The request that was oldest when the current message began. */
+  /** The request that was at the head of the pending queue when the current message began to arrive. */
   #oldest: Expected | Ignored | undefined;
   readonly #subscriptions = { channels: 0, patterns: 0, shards: 0 };
   #missingConfirmations = 0;
@@ -86,8 +86,10 @@ export class ReplyReader {
   }
 
   /**
-   * Records a subscription confirmation, and returns whether it was the request's last. Redis confirms each channel
-   * separately. `total` counts either channels and patterns together, or shard channels alone.
+   * Records a subscription confirmation, and returns whether the request is now fully confirmed. Redis confirms each
+   * channel separately.
+   * @param total The subscription count in the reply. For sharded Pub/Sub commands, it is the number of shard channels.
+   * Otherwise, it is the number of channels plus the number of patterns.
    */
   #confirm({ name, argCount }: Expected, total: number, isPush: boolean): boolean {
     const counts = this.#subscriptions;

@@ -35,7 +35,7 @@ export class RequestReader {
   #chunk: Buffer = Buffer.alloc(0);
   /** The start and end of each word in the chunk. */
   readonly #offsets = new Int32Array(2 * maxOffsetWords);
-  /** Set instead of the offsets when the fast path does not apply. */
+  /** The decoded words. This field replaces `#offsets` for a request that cannot be parsed on the fast path. */
   #words: string[] | undefined;
   #inline = '';
 
@@ -85,8 +85,8 @@ export class RequestReader {
   }
 
   /**
-   * Parses a request on the fast path, without allocating. Returns -1 unless a short, well-formed request ends in this
-   * chunk.
+   * Parses a request on the fast path, without allocating memory. Returns -1 if the request is too long, is malformed
+   * or continues in the next chunk.
    */
   #readOffsets(bytes: Buffer, start: number): number {
     const size = bytes.length;

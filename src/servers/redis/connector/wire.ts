@@ -1,4 +1,4 @@
-/** How the lab relay handles Redis connections. */
+/** Redis protocol support for the lab relay. */
 import type { WireProtocol } from '../../../instrumentation/wire/wire-protocol.ts';
 import { RedisDecoder } from './decoder.ts';
 import { isPublication } from './replies.ts';

@@ -13,7 +13,10 @@ import { WriteLog } from './write-log.ts';
 /** The key that identifies the window using the server. It expires if that window crashes. */
 export const claimKey = `${claimMark}:claim`;
 export const claimLeaseMs = 15_000;
-/** A hash from each of the lab's keys to a digest of its value. It is stored on the server to survive a crash. */
+/**
+ * The Redis hash that maps each lab key to a digest of the key's value. The hash is stored on the server so that it is
+ * not lost if Distributed Lab crashes.
+ */
 export const ledgerKey = `${claimMark}:keys`;
 
 const digestFunction = `local function digest(key) return redis.sha1hex(redis.call('DUMP', key) or '') end`;
@@ -27,8 +30,8 @@ if redis.call('HGET', KEYS[1], KEYS[2]) == digest(KEYS[2]) then redis.call('DEL'
 redis.call('HDEL', KEYS[1], KEYS[2])`;
 
 /**
- * Checks for the key in which earlier releases stored 'window@machine'. It does not prove that the lab wrote the other
- * keys.
+ * Checks for the marker key in which earlier versions of Distributed Lab stored 'window@machine'. The marker does not
+ * prove that a lab wrote the other keys on the server.
  */
 async function hasLegacyMark(redis: Redis): Promise<boolean> {
   return (await redis.type(claimMark)) === 'string' && /^\S+@\S+$/.test((await redis.get(claimMark)) ?? '');
@@ -60,7 +63,8 @@ async function recordLabKeys(redis: Redis, log: WriteLog): Promise<void> {
 }
 
 async function beginRun(redis: Redis, endpoint: Endpoint, reset: () => Promise<void>): Promise<ClaimedRun> {
-  // The log starts first, so that no write falls between the check for foreign keys and the run.
+  // Open the write log before checking for other clients' keys. Otherwise, a write made between that check and the
+  // start of the run would be missed.
   const log = await WriteLog.open(endpoint, redis);
   try {
     await reset();
@@ -97,7 +101,7 @@ export async function claimRedis(endpoint: Endpoint, owner: string): Promise<Cla
     loss.lose(reason);
   };
   const renew = async (): Promise<void> => {
-    // The key is missing if the user removed their own data with FLUSHDB.
+    // Recreate the claim key if it is missing, which happens when the user runs FLUSHDB.
     await redis.set(claimKey, owner, 'PX', claimLeaseMs, 'NX');
     const holder = await redis.get(claimKey);
     if (holder !== owner) {

@@ -51,7 +51,10 @@ export class WriteLog {
   readonly #labSources = new Set<string>();
   readonly #labKeys = new Set<string>();
   readonly #foreignKeys = new Set<string>();
-  /** A script's commands follow the command that started it. */
+  /**
+   * Whether the last client command came from the lab. MONITOR lists the commands inside a script right after the
+   * command that ran the script.
+   */
   #lastWasLab = false;
   #monitoring = false;
   #onEcho: ((message: string) => void) | undefined;
@@ -61,7 +64,7 @@ export class WriteLog {
     this.#redis = redis;
     this.#Command = command;
     this.#writeCommands = writeCommands;
-    // A broken connection makes `labKeys` fail.
+    // Ignore socket errors here, because `labKeys` throws if the connection is broken.
     this.#socket = connect({ host: endpoint.host, port: endpoint.port }).on('error', () => {});
   }
 
@@ -133,7 +136,7 @@ export class WriteLog {
       ? args.slice(2, 2 + Number(args[1]))
       : this.#writtenKeys(name, args);
     const script = /^(eval|script)$/.test(name) ? args.slice(0, 2).join(' ') : '';
-    // Keys that a script names literally instead of declaring them.
+    // Also collect keys that are hardcoded in a script instead of passed in KEYS.
     for (const [, called = '', key = ''] of script.matchAll(
       /redis\.p?call\(\s*['"](\w+)['"]\s*,\s*['"]([^'"]+)['"]\s*[,)]/g,
     )) {

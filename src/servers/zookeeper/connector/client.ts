@@ -218,8 +218,8 @@ export class ZooKeeperClient implements ZooKeeper {
   }
 
   /**
-   * Schedules the next state update. Each response postpones the next change but does not reset the timer, since firing
-   * early costs only one extra update.
+   * Schedules the next state update. Each response postpones the next state change, but the timer is not reset. A timer
+   * that fires too early only causes one extra update.
    */
   #scheduleUpdate(change: number, now: number): void {
     if (this.#updateAt <= change) return;

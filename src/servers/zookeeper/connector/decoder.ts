@@ -47,7 +47,7 @@ function* partsOf(fields: FieldReader): Generator<number> {
 function multiReply(fields: FieldReader, paths: readonly string[]): DecodedReply {
   const value: unknown[] = [];
   for (const opcode of partsOf(fields)) {
-    // In a failed multi, the parts before the failing one have error code 0.
+    // When a multi request fails, the operations before the failed operation have error code 0.
     const error = opcode === opcodes.error ? fields.int() : undefined;
     if (error) return failure(error, paths[value.length] ?? '');
     value.push(error === undefined ? operationOf(opcode).result(fields) : null);

@@ -126,8 +126,9 @@ class JavaScriptDriver implements Driver {
 }
 
 /**
- * Builds a sync request. The library does not support sync, and drops the connection on a response to an unknown
- * request type. The request is therefore presented to the library as a delete, whose response body it does not parse.
+ * Builds a sync request. The library does not support sync, and it drops the connection if it receives a response to an
+ * unknown request type. As a workaround, the request is labeled as a delete, because the library does not parse the
+ * body of a delete response.
  */
 function syncRequest(path: string): RawRequest {
   const header = { type: requestTypes.delete, xid: 0 };

@@ -1,10 +1,11 @@
 /**
  * A driver for the `zookeeper` package, a Node addon that wraps ZooKeeper's official C client. The addon is built for
- * one ABI, so it is not available for every Node version. By default, it treats ten consecutive empty responses as the
- * end of the session.
- * The addon reports a broken connection in the middle of its own processing. At that point, the client cannot be closed
- * and the closed socket is still being polled, so opening a socket that reuses its file descriptor crashes Node. The
- * driver therefore defers connection events, errors and initialization with `setImmediate`.
+ * one ABI, so it is not available for every Node version. By default, the addon assumes that the session has ended
+ * after ten consecutive empty responses.
+ * When a connection breaks, the addon invokes its callbacks before it has finished handling the failure. The client
+ * cannot be closed during those callbacks. The addon is also still polling the closed socket, so Node crashes if a new
+ * socket reuses the file descriptor. The driver therefore defers connection events, errors and initialization with
+ * `setImmediate`.
  * Source: zookeeper 7.3.0
  */
 import { createRequire } from 'node:module';
@@ -31,8 +32,8 @@ interface RawClient {
   /** Session timeout in milliseconds. */
   readonly timeout: number;
   /**
-   * The addon itself. Its wrapper methods format a log line for every request, which takes longer than sending the
-   * request.
+   * The native addon, which the driver calls directly. The package's wrapper methods format a log line for every
+   * request, and the formatting takes longer than sending the request.
    */
   readonly native: RawRequests;
   init(config: object): void;

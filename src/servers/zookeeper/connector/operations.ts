@@ -15,7 +15,7 @@ function dataAndMode(fields: FieldReader): string[] {
   // The ACL is not reported, because it can contain password digests.
   fields.list(4, () => [fields.int(), fields.counted(), fields.counted()]);
   const flags = fields.int();
-  // Container nodes and TTL nodes also outlive their session.
+  // Report container nodes and TTL nodes as persistent, because they outlive the session that created them.
   return [data, Object.entries(modeFlags).find(([, known]) => known === flags)?.[0] ?? 'persistent'];
 }
 

@@ -1,4 +1,4 @@
-/** How the lab relay handles ZooKeeper connections. */
+/** ZooKeeper protocol support for the lab relay. */
 import type { WireProtocol } from '../../../instrumentation/wire/wire-protocol.ts';
 import { framing, xids, ZooKeeperDecoder } from './decoder.ts';
 import { defaultSessionTimeout } from './protocol.ts';
@@ -17,7 +17,10 @@ export const frameRequest: WireProtocol['frameRequest'] = (bytes) => {
 
 export const frameReply: WireProtocol['frameReply'] = frameRequest;
 
-/** Crash points match a command's arguments. Closing a session and the parts of a multi are not crash points. */
+/**
+ * Omits session close requests and the operations inside a multi request, because neither should trigger a crash point.
+ * Crash points are matched against the recorded command's arguments.
+ */
 export const recorded: WireProtocol['recorded'] = (command) => {
   if (command.operation === 'zookeeper.close') return undefined;
   return command.operation === 'zookeeper.multi' ? { ...command, args: [] } : command;

@@ -17,7 +17,7 @@ const claimPath = `${markPath}/claim`;
  * empty.
  */
 const ledgerFormat = /^[0-9a-f ]*$/;
-/** Keeps the list below ZooKeeper's limit of 1 MB per znode. */
+/** This limit keeps the zxid list below ZooKeeper's maximum of 1 MB per znode. */
 const maxStoredZxids = 50_000;
 
 interface Znode {
@@ -46,7 +46,8 @@ async function refuseForeignNodes(
 }
 
 /**
- * Deletes the lab's znodes. Returns false if any had to be kept because another client modified it or added a child.
+ * Deletes the lab's znodes, and returns whether all of them were deleted. A znode is kept if another client has
+ * modified it or added a child to it.
  */
 async function deleteLabNodes(session: ZooKeeperSession, zxids: ReadonlySet<string>): Promise<boolean> {
   const owned: Znode[] = [];

@@ -1,7 +1,7 @@
 /** Collects the transaction IDs (zxids) of a connection's successful writes. Source: zookeeper.jute and ZooDefs.OpCode. */
 import type { Tap } from '../../core/ownership-relay.ts';
 
-/** create, setData, multi, create2, createContainer, createTTL */
+/** Opcodes for create, setData, multi, create2, createContainer and createTTL. */
 const writeOpcodes: ReadonlySet<number> = new Set([1, 5, 14, 15, 19, 21]);
 const maxFrameBytes = 16 * 2 ** 20;
 

@@ -16,7 +16,7 @@ const sizeOf = (event: HistoryEvent): number => 200 + (event.type === 'state' ? 
 
 export class EventFeed {
   readonly #inspector: Inspector;
-  /** Undefined when the reader needs the complete history. */
+  /** Events waiting to be read. Undefined if the reader must be sent the complete history instead. */
   #queue: HistoryEvent[] | undefined;
   /** How much the queue has grown since it was filled from the history or was last empty. */
   #backlog = 0;

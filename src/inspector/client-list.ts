@@ -34,7 +34,8 @@ export class ClientList {
     const actors = [...this.#log.all('lock').flatMap(({ holders }) => holders), ...this.#log.all('transaction')];
     const owners = new Set(actors.map(({ client }) => client));
     for (const [id] of due) {
-      // A fault still applies when the client reconnects, so the user must be able to remove it.
+      // Keep listing a client that has an active fault, so that the user can remove the fault. It would still apply if
+      // the client reconnected.
       const hasFault = Object.values(this.#log.get('client', id)?.faults ?? {}).some(Boolean);
       if (owners.has(id) || hasFault) this.#disconnectedAt.set(id, now);
       else {

@@ -173,7 +173,7 @@ export class Inspector {
     };
   }
 
-  /** Returns the retained events that subscribers have received. The next batch continues from there. */
+  /** Returns the retained history, up to the last event sent to subscribers. The next batch starts after that event. */
   history(): Inspection {
     const { window } = this.#log;
     return { header: this.header, from: window.from, now: this.now(), events: window.events() };

@@ -18,7 +18,10 @@ const pace = {
 } as const;
 /** The pause after a slow sample, as a multiple of its duration. */
 const restFactor = 4;
-/** Some warnings need to see a lock twice, a second apart, unless it was found at the start. */
+/**
+ * Delay before a full scan's final sample. For locks found after startup, some warnings require two samples taken one
+ * second apart.
+ */
 const confirmationMs = 1100;
 
 type Sink = Pick<Inspector, 'now' | 'scopeOf' | 'sample' | 'updateServer'>;
@@ -57,7 +60,7 @@ export class ServerMonitor {
     return this.#enqueue(() => this.#sample());
   }
 
-  /** Like `sample`, but a failure appears only in the server's record. */
+  /** Takes a sample without throwing. Any failure is reported in the server's record. */
   refresh(): Promise<void> {
     return this.sample().catch(() => {});
   }
@@ -157,8 +160,9 @@ export class ServerMonitor {
 }
 
 /**
- * Monitors a sandbox server that has been added to the Inspector, and resolves after the first attempt to sample it.
- * @param signal cancels only the start; `close` ends the monitoring
+ * Starts monitoring a sandbox server, and resolves after the first sampling attempt. The server must already have been
+ * added to the Inspector.
+ * @param signal Cancels startup only. Call `close` to stop monitoring.
  */
 export async function monitorServer(
   inspector: Sink,

@@ -5,13 +5,16 @@ import type { ChangeCause } from '../protocol/inspector/state.ts';
 import type { Sample, SampleScope } from '../servers/core/sample-types.ts';
 import type { TrafficSink } from './traffic.ts';
 
-/** The server was read at some point between these times. Traffic after `from` may be newer than the sample. */
+/** The interval during which a sample was taken. The sample may not reflect traffic after `from`. */
 export interface SampleTime {
   readonly from: number;
   readonly to: number;
 }
 
-/** Repeated findings with the same name, server and source line (or else subject) are counted in one warning. */
+/**
+ * One occurrence of a problem. Findings with the same name, server and source line are merged into one warning. If a
+ * finding has no source line, its subject is used instead.
+ */
 export type Finding = Omit<WarningRecord, 'id' | 'count'>;
 
 export interface TrackerContext {
@@ -19,7 +22,7 @@ export interface TrackerContext {
   /** In attach mode there is no traffic, only samples. */
   readonly mode: 'sandbox' | 'attach';
   now(): number;
-  /** The user's current patterns; a new object after each change. */
+  /** Returns the user's current key patterns. The object is replaced whenever the patterns change. */
   patterns(): KeyPatterns;
   /** Publishes a lock, which must not be mutated afterwards. An unchanged record is ignored. */
   putLock(lock: LockRecord, cause: ChangeCause, time: number): void;
@@ -41,5 +44,8 @@ export interface Tracker extends Partial<Omit<TrafficSink, 'isLockKey'>> {
   restarting?(): void;
 }
 
-/** Traffic may be incomplete for this many nanoseconds after a reported gap, because gaps are repeated only once a second. */
+/**
+ * Time in nanoseconds for which traffic is considered incomplete after a gap is reported. The proxy reports an ongoing
+ * gap only once per second.
+ */
 export const gapDuration = 1.2e9;

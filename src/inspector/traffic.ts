@@ -3,7 +3,7 @@ import type { SourceLine } from '../protocol/history.ts';
 import type { InspectedKind } from '../protocol/inspector/records.ts';
 
 export interface ClientIdentity {
-  /** Unique and readable; the same for all connections of one process. */
+  /** A unique, human-readable ID, shared by all connections from the same process. */
   readonly id: string;
   readonly pid?: number | undefined;
 }
@@ -25,10 +25,10 @@ export interface Command {
   readonly connection: Connection;
   /** When the proxy forwarded the command to the server. */
   readonly time: number;
-  /** As in lab histories: 'redis.set', 'postgres.query', 'zookeeper.create'. */
+  /** The command name as it appears in lab histories, such as 'redis.set', 'postgres.query' or 'zookeeper.create'. */
   readonly operation: string;
   readonly key?: string | undefined;
-  /** As in lab histories. For 'zookeeper.multi', each argument is `{ operation, args }`. */
+  /** The arguments, in the lab history format. For 'zookeeper.multi', each argument is `{ operation, args }`. */
   readonly args: readonly unknown[];
   /** Zero-based position of the command's last byte in the client's stream on this connection. */
   readonly offset?: number | undefined;
@@ -39,9 +39,14 @@ export interface Command {
 export interface Reply {
   /** When the proxy received the reply from the server. */
   readonly time: number;
-  /** As in lab histories. For Postgres: `{ rowCount, rows }`, with only the first rows. */
+  /**
+   * The result, in the lab history format. A Postgres result is `{ rowCount, rows }`, where `rows` may be truncated.
+   */
   readonly value?: unknown;
-  /** `code` is the SQLSTATE, the first word of a Redis error, or the ZooKeeper error name; 'skipped' after a failure in a Postgres pipeline. */
+  /**
+   * The server's error. `code` is the SQLSTATE, the first word of a Redis error, or the ZooKeeper error name. The code
+   * is 'skipped' if an earlier command in the same Postgres pipeline failed.
+   */
   readonly error?: { readonly code: string; readonly message: string; readonly detail?: string };
   /** Postgres: the command tag of each completed statement, such as 'UPDATE 1' or 'COMMIT'. */
   readonly tags?: readonly string[];
@@ -53,12 +58,16 @@ export interface Reply {
 export interface TrafficSink {
   opened(connection: Connection): void;
   command(command: Command): void;
-  /** Called in command order, at most once per command. After `gap` or `closed`, pending commands get no reply. */
+  /**
+   * Reports a reply. Replies are reported in command order, at most once per command. After `gap` or `closed`, replies
+   * to pending commands are not reported.
+   */
   reply(command: Command, reply: Reply): void;
   /**
-   * Some traffic of this connection is not being reported. Repeated at least once a second while traffic is skipped.
-   * 'detail': only commands that cannot affect a lock were skipped, and pending commands still get their replies.
-   * 'overload': any command may be missing. 'unreadable': the connection is encrypted or uses another protocol.
+   * Reports that the proxy is skipping some of a connection's traffic. Called at least once per second during the gap.
+   * - 'detail': Only commands that cannot affect a lock were skipped. Replies to pending commands are still reported.
+   * - 'overload': Any command may be missing.
+   * - 'unreadable': The connection is encrypted or uses another protocol.
    */
   gap(connection: Connection, reason: 'detail' | 'overload' | 'unreadable'): void;
   closed(connection: Connection): void;

@@ -32,12 +32,12 @@ export class CrashPoints {
     this.#reached = reached;
   }
 
-  /** Arms a crash point. Only commands sent after this call count toward it. */
+  /** Sets a crash point. `boundary.nth` counts only the matching commands that are sent after this call. */
   arm(id: number, boundary: Boundary): void {
     this.#armed.set(id, { boundary, left: boundary.nth - 1 });
   }
 
-  /** Disarms a crash point and resumes any command that is paused at it. */
+  /** Removes a crash point and resumes any command that is paused there. */
   release(id: number): void {
     this.#armed.delete(id);
     this.#paused.get(id)?.();

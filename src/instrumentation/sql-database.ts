@@ -20,11 +20,11 @@ export interface QueryContext<Client> {
   readonly client: Client;
   readonly tracer: Tracer;
   readonly service: string;
-  /** The calling line, for cases where it is no longer on the stack. */
+  /** The caller's source line. Set this field if the caller is no longer on the stack. */
   readonly line?: SourceLine | undefined;
 }
 
-/** A `pg` or `mysql2` connection. Either event means that the connection has ended. */
+/** A `pg` or `mysql2` connection. Both the 'end' and 'error' events indicate that the connection is closed. */
 interface SqlClient {
   on(event: 'end' | 'error', listener: () => void): unknown;
 }
@@ -83,7 +83,7 @@ export async function connectDatabase<Client extends SqlClient>(
       else pool.discard(client);
     }
   };
-  /** Captures the calling line, which is no longer on the stack by the time a session is available. */
+  /** Captures the caller's source line up front, because the caller is off the stack once a session is available. */
   const here = (): SourceLine | undefined => tracer.lineOf(new Error());
   return {
     query: (statement, values, line = here()) => session((one) => one.query(statement, values, line)),

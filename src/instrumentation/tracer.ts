@@ -24,7 +24,7 @@ export interface Command<T> {
   readonly key?: string | undefined;
   /** The arguments sent to the service. */
   readonly args: unknown;
-  /** The calling line, for cases where it is no longer on the stack. */
+  /** The caller's source line. Set this field if the caller is no longer on the stack. */
   readonly line?: SourceLine | undefined;
   /**
    * Whether the server processes commands in the order they are issued. If so, this command must not overtake a paused

@@ -37,7 +37,7 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
     labs,
     catalogue,
     chooseRuntime: async (chosen) => {
-      // Clean up after crashed windows before starting this window's first server.
+      // Before starting the first server, remove any resources that crashed VS Code windows left behind.
       swept ??= sweep().catch((error) => log(`Could not clean up leftover resources: ${error}`));
       await swept;
       return chooseRuntime(chosen, { window });

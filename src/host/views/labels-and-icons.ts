@@ -1,4 +1,4 @@
-/** The labels and icons of the trees, quick picks and status bar, as data. */
+/** Builds labels and icons as plain data for the tree views, quick picks and status bar. */
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import { codeChoices } from '../../protocol/client-choices.ts';
 import type { LabServerStatus, LabState } from '../../protocol/panel-state.ts';
@@ -42,7 +42,7 @@ export interface SceneLine {
   readonly icon: Icon;
   /** A short summary of each client's outcome. */
   readonly description: Text;
-  /** The summary in words, for screen readers. */
+  /** A version of `description` for screen readers, with words instead of symbols. */
   readonly spoken: Text;
 }
 

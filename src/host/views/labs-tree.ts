@@ -1,4 +1,4 @@
-/** The Labs view: the labs with their scenes. */
+/** The Labs view, which lists each lab and its scenes. */
 import * as vscode from 'vscode';
 import { byTrack, type LabInfo, type Track, trackTitles } from '../../protocol/catalogue.ts';
 import type { InvalidLab } from '../../protocol/lab-process-messages.ts';

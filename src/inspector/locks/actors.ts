@@ -21,7 +21,7 @@ export function actorOf({ connection, origin }: Command): Actor {
   };
 }
 
-/** Tracks which clients are connected, and since when their traffic has been reported in full. */
+/** Tracks which clients are connected and when the proxy last skipped any of their traffic. */
 export class Coverage {
   readonly #connections = new Map<string | undefined, Set<Connection>>();
   #reducedUntil = Number.NEGATIVE_INFINITY;
@@ -42,13 +42,19 @@ export class Coverage {
     return this.#connections.has(client);
   }
 
-  /** The proxy repeats a gap every second, so one report also covers the second that follows. */
+  /**
+   * Records a gap in the reported traffic. The proxy reports an ongoing gap once per second, so the gap is assumed to
+   * last until the next report is overdue.
+   */
   gap(reason: GapReason, now: number): void {
     this.#reducedUntil = now + 1.5 * second;
     if (reason !== 'detail') this.#incompleteUntil = this.#reducedUntil;
   }
 
-  /** With reduced detail the proxy skips reads, and an EXPIRE that is pipelined behind the first SETNX of a key. */
+  /**
+   * Returns whether the proxy has reported every command since `time`. Under load, the proxy skips reads. It also skips
+   * an EXPIRE that is pipelined after a key's first SETNX.
+   */
   hasAllDetailSince(time: number): boolean {
     return time > this.#reducedUntil;
   }

@@ -4,12 +4,15 @@ import { isSameTask } from '../../protocol/inspector/wait-graph.ts';
 import { type Actor, lockLimits, millisecond, second } from './actors.ts';
 import { BoundedMap } from './bounded-map.ts';
 
-/** Attempts that are further apart count as separate try-locks. */
+/** Maximum time between retries. After a longer interval, an attempt is treated as an unrelated try-lock call. */
 const maxRetryInterval = 6 * second;
 
 export interface Contender {
   readonly actor: Actor;
-  /** Undefined for the entry that counts the attempts of a task that uses a new token each time. */
+  /**
+   * The token that the contender sent. Some tasks use a new token for each attempt, so their attempts are counted in an
+   * entry that has no token.
+   */
   readonly token: string | undefined;
   readonly since: number;
   attempts: number;

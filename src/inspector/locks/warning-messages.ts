@@ -1,4 +1,4 @@
-/** The wording and evidence of the warnings about Redis and ZooKeeper locks. */
+/** Builds the message and evidence for each Redis or ZooKeeper lock warning. */
 import type { Evidence, Holder } from '../../protocol/inspector/records.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { Finding } from '../tracker.ts';

@@ -56,7 +56,10 @@ export class ClientIdentifier {
     return owner ? this.#identityOf(owner) : { id: this.#uniqueId(fallbackName) };
   }
 
-  /** Connections that arrive during a search share the next one. */
+  /**
+   * Looks up the owners of waiting connections. Connections that arrive during a lookup are batched into the next
+   * lookup.
+   */
   async #search(): Promise<void> {
     this.#searching = true;
     while (this.#waiting.size > 0) {
@@ -89,7 +92,7 @@ export class ClientIdentifier {
   }
 
   #uniqueId(programName: string): string {
-    // A program named 'worker-2' must not collide with the second 'worker'.
+    // Rename 'worker-2' to 'worker_2', because the ID 'worker-2' is reserved for the second process named 'worker'.
     const wanted = programName.replace(/-(\d+)$/, '_$1');
     const name = this.#nameCounts.has(wanted) || this.#nameCounts.size < maxNames ? wanted : fallbackName;
     const count = (this.#nameCounts.get(name) ?? 0) + 1;

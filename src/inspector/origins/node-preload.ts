@@ -9,7 +9,7 @@ import { nodePreloadEntry } from '../../platform/package-paths.ts';
 
 async function preloadCode(): Promise<string> {
   if (!nodePreloadEntry.endsWith('.ts')) return readFile(nodePreloadEntry, 'utf8');
-  // Reached only when running from source. An import would pull esbuild into the packaged bundles.
+  // esbuild is needed only when running from source. Require it at run time to keep it out of the packaged bundles.
   const esbuild = createRequire(nodePreloadEntry)('esbuild') as typeof import('esbuild');
   const { outputFiles } = await esbuild.build({ ...preloadBundle, entryPoints: [nodePreloadEntry], write: false });
   return outputFiles.map(({ text }) => text).join('');

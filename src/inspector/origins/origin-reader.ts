@@ -113,7 +113,7 @@ export class OriginReader {
     try {
       unlinkSync(this.#path(segment));
     } catch {
-      // Usually there is no such file. Anything left is removed with the folder.
+      // The file usually does not exist. Any leftover file is deleted later, along with its folder.
     }
   }
 }

@@ -9,12 +9,12 @@ interface Launcher {
   readonly executable: RegExp;
   /** Options whose value is the next argument. */
   readonly withValue: RegExp;
-  /** Options that are known to take no value. After any other option, the next argument might be its value. */
+  /** Options that take no value. An argument that follows an unrecognized option might be that option's value. */
   readonly alone: RegExp;
   /** Options that replace the program with inline code or standard input. */
   readonly inline?: RegExp;
   readonly file: RegExp;
-  /** Shortens a program name that is not a file name. */
+  /** Shortens a program name, such as a fully qualified class name. File names are not shortened. */
   readonly shorten?: (name: string) => string;
 }
 
@@ -49,7 +49,7 @@ function launchedProgram(launcher: Launcher, args: readonly string[], exact: boo
     if (launcher.inline?.test(argument)) return undefined;
     if (launcher.withValue.test(argument)) i++;
     else if (launcher.alone.test(argument)) continue;
-    // A Java argument file may itself name the main class.
+    // An unknown option may take a value, and a Java argument file (@file) may contain the main class name.
     else if (/^[-@]/.test(argument)) certain = false;
     else {
       const name = baseName(argument);
@@ -61,10 +61,13 @@ function launchedProgram(launcher: Launcher, args: readonly string[], exact: boo
   return undefined;
 }
 
-/** @param exact false when `argv` was split at spaces, so that an element may be a fragment of an argument */
+/**
+ * Returns a display name for the program that `argv` runs.
+ * @param exact False if `argv` was obtained by splitting at spaces, which can break one argument into several.
+ */
 export function programName(argv: readonly string[], exact = true): string {
   const [first = '', ...args] = argv;
-  // A process that sets its title puts its arguments into the first element.
+  // If a process has changed its title, argv[0] contains the arguments as well as the executable.
   const path = args.some(Boolean) || /\.exe$/i.test(first) ? first : (first.split(/:?\s/, 1)[0] ?? '');
   const executable = baseName(path).replace(/\.exe$/i, '');
   const launcher = launchers.find((candidate) => candidate.executable.test(executable));

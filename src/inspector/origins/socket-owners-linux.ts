@@ -5,8 +5,8 @@ import { type FindOwners, type OwnerSearch, type ProcessInfo, portPair } from '.
 import { programName } from './program-name.ts';
 
 /**
- * The CPU time between two turns of the event loop. Reads are synchronous because /proc returns one page or link at a
- * time, and hundreds of thread pool round trips take seconds on a busy machine.
+ * CPU time that the search may use before yielding to the event loop. The search reads /proc synchronously. Each read
+ * returns only one page or link, and hundreds of asynchronous reads would take seconds on a busy machine.
  */
 const sliceMicroseconds = 8000;
 
@@ -31,7 +31,7 @@ export function parseProcNet(table: string): [pair: string, inode: number][] {
   ]);
 }
 
-/** Yields the complete lines of each read. */
+/** Reads a file in chunks, each of which ends at a line boundary. */
 function* pagesOf(file: string): Generator<string> {
   const descriptor = ifReadable(() => openSync(file, 'r'));
   if (descriptor === undefined) return;
@@ -52,7 +52,8 @@ function* pagesOf(file: string): Generator<string> {
 /** Returns a map from descriptor link targets to port pairs. */
 function* socketsOf(pairs: ReadonlySet<string>): Generator<void, Map<string, string>> {
   const sockets = new Map<string, string>();
-  // Java uses IPv6 sockets for IPv4 too. The kernel can skip a row while the table changes, hence the second pass.
+  // Include tcp6, because Java uses IPv6 sockets even for IPv4. Read each table twice, because the kernel can skip a
+  // row while the table is changing.
   for (const table of ['tcp', 'tcp6', 'tcp', 'tcp6']) {
     for (const page of pagesOf(`/proc/net/${table}`)) {
       for (const [pair, inode] of parseProcNet(page)) {
@@ -76,7 +77,7 @@ function highestFirst(folder: string): number[] {
 function* candidates(knownPids: readonly number[]): Generator<number> {
   yield* knownPids;
   const others = highestFirst('/proc').filter((pid) => !knownPids.includes(pid));
-  // Pids wrap around, so the newest processes are those just below the last assigned pid.
+  // Search the newest processes first. PIDs wrap around, so count down from the most recently assigned PID.
   const newest = Number(ifReadable(() => readFileSync('/proc/loadavg', 'latin1').split(' ')[4])) || 0;
   yield* others.filter((pid) => pid <= newest);
   yield* others.filter((pid) => pid > newest);
@@ -88,13 +89,16 @@ function describeProcess(pid: number): ProcessInfo {
   return { pid, started, name: programName(readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')) };
 }
 
-/** A child that was just forked shares its parent's sockets until it executes its own program. */
+/**
+ * Returns the parent's PID if the parent has the same socket open, or `pid` otherwise. A newly forked child shares its
+ * parent's sockets until it calls exec.
+ */
 function originalOwner(pid: number, descriptor: number, socket: string): number {
   const parent = ifReadable(() => /^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]);
   return ifReadable(() => readlinkSync(`/proc/${parent}/fd/${descriptor}`)) === socket ? Number(parent) : pid;
 }
 
-/** Yields wherever the search can pause. */
+/** Searches for the socket owners, yielding after each step so that the caller can pause the search. */
 function* searchSteps({ pairs, knownPids, found }: OwnerSearch): Generator<void> {
   const sockets = yield* socketsOf(pairs);
   if (sockets.size === 0) return;

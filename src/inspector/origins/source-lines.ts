@@ -22,17 +22,18 @@ export class SourceLines {
   }
 
   /**
-   * Opens the channel. All of a user's sandboxes share its path, so an old terminal also works with the next sandbox.
+   * Opens the channel that hooks use to report source lines. The channel path is the same for all of a user's
+   * sandboxes, so existing terminals keep working when a new sandbox starts.
    */
   static async open({ cache = cacheFolder() }: { readonly cache?: string } = {}): Promise<SourceLines> {
     const channel = resolve(cache, 'source-lines');
     await mkdir(channel, { recursive: true });
-    // Access to the folder is what authenticates a hook.
+    // Restrict the folder to the current user, because any hook that can access the folder is trusted.
     await chmod(channel, 0o700);
     return new SourceLines(channel, await installNodePreload(channel));
   }
 
-  /** Accepts records for connections to a proxy, which must already own `proxyPort`. */
+  /** Starts accepting hook records for a proxy's connections. The proxy must already be listening on `proxyPort`. */
   async listen(server: string, proxyPort: number): Promise<void> {
     const folder = join(this.#channel, String(proxyPort));
     await removeFolder(folder);
@@ -77,7 +78,7 @@ export class SourceLines {
     this.#readers.clear();
     const folders = [...this.#folders.values()];
     this.#folders.clear();
-    // A folder that a running program keeps busy is cleared by the next `listen` on its port.
+    // Removal can fail while a program is still using a folder. The next `listen` call for that port cleans it up.
     await Promise.allSettled(folders.map(removeFolder));
   }
 }

@@ -6,26 +6,26 @@ export interface Limit {
 }
 
 export const limits = {
-  /** Reserved for each client, so that a load test does not hide a quiet program. */
+  /** Each client's reserved budget. It prevents a load test from crowding out a low-traffic program. */
   client: { perSecond: 200, burst: 1000 },
-  /** Shared by the clients of one server. */
+  /** The budget shared by all of a server's clients. */
   server: { perSecond: 2500, burst: 2000 },
-  /** For commands that may affect a lock, once the other budgets are exhausted. */
+  /** An extra budget for commands that may affect a lock. It is used after the other budgets are exhausted. */
   locks: { perSecond: 2500, burst: 3000 },
 } as const satisfies Record<string, Limit>;
 
-/** An exhausted budget measures the load over this many seconds. */
+/** Length of the window over which the load is measured while a budget is exhausted, in seconds. */
 const measuringSeconds = 0.5;
 
 /**
- * A token bucket that stays closed once it is empty, until the load falls below its rate.
- * Admitting a fraction of the commands would report acquisitions without their releases.
+ * A token bucket. Once it is empty, it rejects every command until the load falls below the refill rate. If it admitted
+ * some of the commands, the Inspector could see a lock being acquired but miss the release.
  */
 export class Budget {
   readonly #limit: Limit;
   #tokens: number;
   #updatedAt = Number.NEGATIVE_INFINITY;
-  /** The commands refused since `#updatedAt`; 0 while the budget is open. */
+  /** Number of commands rejected since `#updatedAt`, or 0 if the budget is not exhausted. */
   #refused = 0;
   #lastCommandAt = 0;
 

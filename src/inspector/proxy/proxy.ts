@@ -16,7 +16,9 @@ export interface ProxyOptions {
   readonly port: number;
   /** Called for each connection, so a restarted server may use another port. */
   target(): Address;
-  /** A new connection waits for the result, so this must settle in bounded time. */
+  /**
+   * Identifies a new connection's client. The promise must settle in bounded time, because the connection waits for it.
+   */
   identify(clientPort: number, proxyPort: number): Promise<ClientIdentity>;
   readonly faults: ClientFaults;
   readonly sink: TrafficSink;
@@ -26,14 +28,17 @@ export interface ProxyOptions {
   onError?(error: unknown): void;
 }
 
-/** Shared by the connections of one client. */
+/** State shared by all of a client's connections. */
 interface Route {
   readonly link: Link;
   readonly budget: Budget;
   sockets: number;
 }
 
-/** A session outlives its connection, so passwords are kept for this many of the most recent sessions. */
+/**
+ * Number of recent sessions whose passwords are kept. A password cannot be discarded on disconnect, because a session
+ * outlives its connection.
+ */
 const maxSessions = 10_000;
 
 const readBuffer = Buffer.allocUnsafe(64 * 1024);
@@ -139,7 +144,7 @@ export class SandboxProxy {
     this.#sockets.add(socket);
     socket.once('close', () => this.#sockets.delete(socket));
     socket.on('error', () => {
-      // The link passes errors on as resets. Before a socket joins a link, there is no peer to notify.
+      // Nothing to do. If the socket belongs to a link, the link resets the peer. Otherwise, there is no peer yet.
     });
   }
 
@@ -165,7 +170,7 @@ export class SandboxProxy {
     const { cut, delayMs } = this.#options.faults.of(client);
     link?.delay(delayMs);
     if (cut) link?.cut();
-    // A fault can change while a chunk is being decoded, and releasing held chunks would re-enter the decoder.
+    // Defer releasing the buffered chunks. This method can run during decoding, and the decoder is not reentrant.
     else queueMicrotask(() => this.#options.faults.of(client).cut || link?.flow());
   }
 }

@@ -38,10 +38,10 @@ export class Reporter implements DecoderListener {
   readonly #options: ReporterOptions;
   readonly #connection: Connection;
   #decoder: PassiveDecoder | undefined;
-  /** The time of the chunk being decoded. */
+  /** Arrival time of the chunk that is being decoded. */
   #time = 0;
   readonly #lastGap: Record<GapReason, number> = { detail: never, overload: never, unreadable: never };
-  /** Commands reported before an overload get no reply. */
+  /** Number of overloads so far. A reply is not reported if an overload has occurred since its command was sent. */
   #overloads = 0;
   #isDropRequested = false;
   #droppedReply: 'pending' | 'arrived' | undefined;
@@ -54,7 +54,7 @@ export class Reporter implements DecoderListener {
     this.#notify((sink) => sink.opened(this.#connection));
   }
 
-  /** The state of the reply that must not reach the client, if there is one. */
+  /** The state of the reply that is being dropped, or undefined if no reply is being dropped. */
   get droppedReply(): 'pending' | 'arrived' | undefined {
     return this.#droppedReply;
   }
@@ -90,7 +90,7 @@ export class Reporter implements DecoderListener {
     const offset = this.#decoder?.offset;
     const command: Command = { connection: this.#connection, time: this.#time, operation, key, args, offset };
     const overloads = this.#overloads;
-    // The sink is receiving this connection's commands again, so the next overload must be reported immediately.
+    // Any previous overload has ended. Reset the throttle so that the next overload is reported immediately.
     this.#lastGap.overload = never;
     this.#notify((sink) => sink.command(command));
     const onReply = hasNoReply ? undefined : this.undecodedCommand();
@@ -100,7 +100,7 @@ export class Reporter implements DecoderListener {
     };
   }
 
-  /** Applies a requested reply drop to the current command. */
+  /** Marks the current command's reply to be dropped, if the user has requested that fault. */
   undecodedCommand(): (() => void) | undefined {
     if (!this.#isDropRequested) return undefined;
     this.#isDropRequested = false;

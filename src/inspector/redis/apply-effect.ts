@@ -1,4 +1,7 @@
-/** Updates a Redis lock from traffic. Replies on different connections may arrive in a different order than the server ran them. */
+/**
+ * Updates a Redis lock based on observed traffic. Replies on different connections do not necessarily arrive in the
+ * order in which the server ran the commands.
+ */
 import { hasLockWord } from '../key-patterns.ts';
 import { type Actor, second } from '../locks/actors.ts';
 import { areDifferentTasks, type Contender } from '../locks/contenders.ts';
@@ -44,7 +47,8 @@ export function applyEffect(lock: RedisLock, effect: Effect, call: Call): void {
     case 'count': {
       const hold = lock.holdOf(effect.owner.token);
       if (!hold) return;
-      // A reply showing that the lock is still held may refer to a reader whose own reply has not arrived yet.
+      // Treat a reader's last unlock as a release, even if the reply shows that the lock is still held. The remaining
+      // holder may be another reader whose acquisition has not been observed yet.
       if (hold.owner.shared && hold.owner.count === -effect.change) return releaseByOwner(lock, hold, call);
       hold.owner = effect.owner;
       lock.setLease(effect.ttlMs, call.sent, call.time);
@@ -78,8 +82,8 @@ function acquire(lock: RedisLock, { owner, ttlMs, wasFree }: EffectOf<'acquire'>
 }
 
 /**
- * Marks a contender as waiting for a notification. Redisson threads share a subscription, and each retries when the
- * last lease it saw expires.
+ * Marks a contender as waiting for a notification. Redisson threads share one subscription. Each thread also retries
+ * when the most recent lease that it observed expires.
  */
 export function park(lock: RedisLock, contender: Contender): void {
   const wakesUp = lock.holds[0]?.owner.kind === 'redisson' && lock.lease;
@@ -94,7 +98,7 @@ function refuse(lock: RedisLock, { owner, ttlMs, queued }: EffectOf<'refuse'>, c
     call.time,
   );
   if (queued || (call.subscribed && (contender.attempts > 1 || owner.kind !== 'redisson'))) park(lock, contender);
-  // Changes from later retries can wait until the next tick.
+  // Publish a new waiter immediately. Its later retries are published on the next tick.
   if (contender.attempts === 2 || queued) lock.publish('seen', call.time);
 }
 
@@ -103,7 +107,7 @@ function write(lock: RedisLock, { key, owner, ttlMs }: EffectOf<'write'>, call: 
   if (isOwn) return ttlMs === undefined ? undefined : renew(lock, { ttlMs }, call);
   const newTtlMs = ttlMs === undefined ? (lock.content(call.time)?.ttlMs ?? null) : ttlMs;
   for (const hold of lock.holds) lock.lose(hold, call.time, 'seen');
-  // A key whose placeholder is replaced by a result is an idempotency marker or a cache entry.
+  // Reclassify the key. If a result has replaced a placeholder, the key is an idempotency marker or a cache entry.
   lock.looksLikeLock = isLockContent(key, { type: 'string', value: owner.token, ttlMs: newTtlMs }, false);
   acquire(lock, { type: 'acquire', key, owner, ttlMs: newTtlMs, wasFree: true }, call);
   for (const hold of lock.holds) hold.uncertain = true;
@@ -145,7 +149,8 @@ function releaseByOwner(lock: RedisLock, hold: Hold, { actor, connection, time }
 }
 
 /**
- * Returns the hold that a successful release ended, if the next acquisition was seen before the reply to that release.
+ * Handles a release whose reply arrived after the next acquisition had already been observed. Returns the earlier
+ * `Hold` that was released, or undefined if the replies arrived in order.
  */
 function overtaken(lock: RedisLock, { actor, connection, sent }: Call, token?: string): Hold | undefined {
   // Replies on one connection are always in order.
@@ -165,7 +170,7 @@ function release(lock: RedisLock, token: string, call: Call): void {
     confirm(lock, hold);
     releaseByOwner(lock, hold, call);
   } else if (waiter && lock.holds.length === 0) {
-    // The server handed the lock to a queued waiter, which released it before the next sample.
+    // The server handed the lock to a queued waiter, and the waiter released it before any sample showed the handoff.
     const handedOver = { owner: stringOwner(token), actor: waiter.actor, since: call.sent };
     lock.add(handedOver);
     lock.publish('acquired', call.sent);
@@ -183,12 +188,13 @@ function miss(lock: RedisLock, tokens: readonly string[] | undefined, call: Call
   const current = lock.holds.find((hold) => isCallers(hold) && hold.since < call.sent);
   if (current && (isOver || current.forced)) {
     lock.changedAt = call.time;
-    // The warning below has better evidence than one inferred from earlier releases.
+    // Prevent `lose` from inferring a warning from earlier releases. The warning reported below has better evidence.
     lock.releasedBy = undefined;
     lock.lose(current, call.time);
   }
   const lost = lock.unreleased.find(isCallers);
-  // Some libraries clean up after every failed attempt, possibly with the token of an earlier acquisition.
+  // This call may not be a late release. Some libraries send a release after every failed attempt to acquire the lock,
+  // and may reuse the token from an earlier acquisition.
   const wasRefused = lock.contenders.filter(
     ({ actor, token }) => actor.client === call.actor.client && token === lost?.owner.token,
   );
@@ -205,17 +211,21 @@ function miss(lock: RedisLock, tokens: readonly string[] | undefined, call: Call
 
 const programOf = ({ client }: Actor): string | undefined => client?.replace(/-\d+$/, '');
 
-/** @param lost an earlier hold of the caller that ended without a release */
+/**
+ * Returns whether the traffic shows that the caller does not own the lock.
+ * @param lost the caller's earlier acquisition, if the caller lost the lock without releasing it
+ */
 function isNonOwner(lock: RedisLock, hold: Hold, lost: Hold | undefined, { actor, connection }: Call): boolean {
   const refusals = lock.contenders.filter(
     (other) => other.actor.client === actor.client && other.actor.task === actor.task,
   );
   if (hold.actor.client !== actor.client) {
-    // Connections whose process is unknown may belong to one pool.
+    // If either process is unidentified, the two clients may really be pooled connections from the same program.
     if (connection.client.pid === undefined || (hold.connection && hold.connection.client.pid === undefined))
       return lost?.loss !== undefined;
     if (lost || refusals.length > 0) return true;
-    // A shell script runs each command in a new process, and a worker may be handed a token that it verifies.
+    // Another process can legitimately release the lock in two situations. A shell script runs each command in a new
+    // process. A worker may also be given the owner's token, and compare it with the key before deleting the key.
     const isNextCommand = !lock.coverage.isConnected(hold.actor.client) && programOf(hold.actor) === programOf(actor);
     return !isNextCommand && hold.readBy !== actor.client && lock.coverage.hasAllDetailSince(hold.since);
   }
@@ -236,13 +246,14 @@ function deleteUnchecked(lock: RedisLock, call: Call): void {
   if (!lock.content(sent)) return miss(lock, undefined, call);
   const lost = lock.unreleased.find((hold) => mayBeOwner(hold, actor));
   for (const hold of lock.holds) {
-    // The server may have run this DEL before the acquisition. The next sample decides.
+    // The server may have run this DEL before the acquisition. The next sample will show whether the lock is held.
     if (hold.since > sent && hold.connection && hold.connection !== call.connection) hold.uncertain = true;
     else if (!lock.isCertain(hold)) lock.remove(hold, hold.actor.client === actor.client ? 'released' : 'seen', time);
     else if (!isNonOwner(lock, hold, lost, call)) releaseByOwner(lock, hold, call);
     else {
       if (lost) lock.reportLoss(lost, call);
-      // An unconfirmed guess may be a cache entry, which any client may invalidate.
+      // Warn only if there is good evidence that the key is a lock. Otherwise, it could be a cache entry, which any
+      // client may delete.
       const isKnownLock = lost || lock.releasedBy || hasLockWord(lock.name) || !lock.looksLikeLock;
       const finding = releasedByNonOwner(lock, holderOf(hold), actor, time);
       if (isKnownLock || isLockAcquisition(lock.name, hold.owner, null)) lock.warn(finding);

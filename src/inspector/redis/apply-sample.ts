@@ -1,4 +1,4 @@
-/** Corrects a Redis lock with a sample that is newer than all traffic on its key. */
+/** Updates a Redis lock's tracked state from a sample. The sample must be newer than all traffic on the lock's key. */
 import type { ChangeCause } from '../../protocol/inspector/state.ts';
 import { type Actor, millisecond, second } from '../locks/actors.ts';
 import { lockWithoutExpiry } from '../locks/warning-messages.ts';
@@ -10,7 +10,7 @@ import { type Content, ownersOf } from './lock-detection.ts';
 const expireGrace = second;
 const clockTolerance = 20 * millisecond;
 
-/** Returns the client that sent this token, unless several did. */
+/** Returns the client that sent `token`, or an empty actor if the token does not identify exactly one client. */
 function senderOf(lock: RedisLock, token: string): Actor {
   const senders = [
     ...lock.contenders.filter((contender) => contender.token === token),
@@ -59,7 +59,7 @@ export function applySample(lock: RedisLock, content: Content, { from, to }: Sam
   if (cause || !lock.isPublished) lock.publish(cause ?? 'seen', to);
 
   const [hold] = lock.holds;
-  // The members of a semaphore expire by their scores.
+  // A semaphore (sorted set) needs no TTL, because each member's score determines when that member expires.
   if (
     !hold ||
     hold.reportedNoExpiry ||

@@ -9,7 +9,7 @@ export type Effect = { readonly key: string } & (
       readonly ttlMs: number | null | undefined;
       readonly wasFree: boolean;
     }
-  /** `queued`: the caller was added to a queue on the server. */
+  /** A failed attempt to acquire the lock. `queued` is true if the server added the caller to a wait queue. */
   | {
       readonly type: 'refuse';
       readonly owner: Owner;
@@ -26,7 +26,7 @@ export type Effect = { readonly key: string } & (
       readonly ttlMs: number | null | undefined;
     }
   | { readonly type: 'renew'; readonly token?: string | undefined; readonly ttlMs: number | null }
-  /** A removal that checked the owner's token. `token` is absent when only its digest was sent. */
+  /** A release that verified the owner's token. `token` is absent if the client sent only a digest of the token. */
   | { readonly type: 'release'; readonly token?: string }
   /** A release or renewal that changed nothing. `tokens` are the arguments that may identify the caller. */
   | { readonly type: 'miss'; readonly tokens?: readonly string[] }

@@ -1,4 +1,4 @@
-/** Reads the owners of a lock from the content of its key, and guesses whether a key is a lock at all. */
+/** Guesses whether a Redis key is a lock, and extracts the lock's owners from the key's value. */
 import type { LockRecord } from '../../protocol/inspector/records.ts';
 import type { RedisEntry } from '../../servers/core/sample-types.ts';
 import { hasJobWord, hasLockWord, wordsOf } from '../key-patterns.ts';
@@ -77,7 +77,10 @@ function classifyValue(token: string): 'random' | 'owner' | 'flag' | 'number' | 
   return /^(tok|owner|holder|worker|client|node|host|thread|pid|instance)/i.test(value) ? 'owner' : 'word';
 }
 
-/** A lock that names its owner is meant to be released. A plain flag may be left to expire on purpose. */
+/**
+ * Returns whether the owner is expected to release the lock explicitly. This is assumed if the value identifies the
+ * owner. A program may deliberately let a plain flag expire.
+ */
 export const expectsRelease = (key: string, { kind, token }: Owner): boolean =>
   kind === 'redisson' || (classifyName(key) === 'lock' && classifyValue(token) !== 'flag');
 
@@ -92,12 +95,12 @@ const minuteMs = 60_000;
 export function isLockAcquisition(key: string, { kind, token }: Owner, ttlMs: number | null): boolean {
   if (kind === 'redisson') return true;
   const name = classifyName(key);
-  // A counting semaphore stores its number of permits.
+  // This key stores a counting semaphore's permit count, so it is not a lock.
   if (ttlMs === null && kind === 'string' && /semaphore/i.test(key) && /^\d+$/.test(token)) return false;
   if (name === 'lock') return token !== '0' || ttlMs !== null;
   if (name === 'data' || kind === 'semaphore') return false;
   const value = classifyValue(token);
-  // Markers are kept for hours; a lease is short.
+  // A TTL of over an hour suggests an idempotency marker, because lock leases are short.
   if (value === 'document' || (ttlMs ?? 0) > 60 * minuteMs) return false;
   if (value === 'random' || (value === 'owner' && kind === 'string'))
     return (ttlMs ?? 0) <= 15 * minuteMs || hasJobWord(key);
@@ -107,8 +110,8 @@ export function isLockAcquisition(key: string, { kind, token }: Owner, ttlMs: nu
 }
 
 /**
- * Guesses whether a key is a lock without using traffic. `byValue` also accepts a random token with a short TTL under a
- * neutral name.
+ * Guesses whether a key is a lock from its name and content alone.
+ * @param byValue Also accept a key whose name does not suggest a lock, if it contains a token and has a short TTL.
  */
 export function isLockContent(key: string, content: Content, byValue: boolean): boolean {
   const { type, ttlMs } = content;

@@ -5,11 +5,14 @@ import { BoundedMap } from '../locks/bounded-map.ts';
 import type { TrackerContext } from '../tracker.ts';
 import { RedisLock } from './lock.ts';
 
-/** Free locks stay in the samples for a while, because the scan of a large database would rarely find them held. */
+/**
+ * Limits on the recently freed locks that are still sampled directly. In a large database, a scan would rarely reach
+ * these keys while they are locked.
+ */
 const recentlyFree = { count: 200, age: 120 * second } as const;
 
 export class LockTable {
-  /** A sample from before this time may be older than traffic on a key that is no longer in the table. */
+  /** The last time that traffic changed any evicted lock. Older samples of untracked keys may be stale. */
   forgottenAt = Number.NEGATIVE_INFINITY;
   /** Locks with holders or waiters. */
   readonly active = new BoundedMap<string, RedisLock>(lockLimits.locks, (lock) => this.#forget(lock));
@@ -45,7 +48,7 @@ export class LockTable {
     return lock;
   }
 
-  /** Moves a lock to the part of the table that matches its state. */
+  /** Moves a lock to the active, free or candidate map, according to its state. */
   update(lock: RedisLock): void {
     if (this.get(lock.database, lock.name) !== lock) return lock.withdraw('seen', this.#context.now());
     for (const part of [this.active, this.#free, this.#candidates]) part.delete(lock.id);

@@ -13,12 +13,12 @@ export interface Hold {
   owner: Owner;
   actor: Actor;
   readonly since: number;
-  /** The connection that acquired the lock; undefined when only a sample showed the hold. */
+  /** The connection that acquired the lock, or undefined if the holder was discovered by sampling. */
   connection?: Connection | undefined;
   /** Whether a command with an unknown outcome may have released or renewed the lock. */
   uncertain?: boolean;
   forced?: boolean;
-  /** The last other client that read the token. */
+  /** The most recent client, other than the holder, to read the token. */
   readBy?: string | undefined;
   /** When the tracker learned that the hold had ended. */
   endedAt?: number;
@@ -48,12 +48,12 @@ export class RedisLock {
   readonly name: string;
   readonly coverage: Coverage;
   readonly contenders = new Contenders();
-  /** In attach mode, one waiter for each subscriber to the unlock channel. */
+  /** Waiters inferred in attach mode, one for each subscriber to the unlock channel. */
   subscribers: readonly Waiter[] = [];
   holds: Hold[] = [];
-  /** Holds that ended without a release by their owner, newest first. A late release is matched with these. */
+  /** Past acquisitions that their owners never released, newest first. Used to recognize a late release. */
   unreleased: Hold[] = [];
-  /** The server's deadline lies between `earliest` and `until`. */
+  /** The current lease. On the server, it expires at some time between `earliest` and `until`. */
   lease: { readonly from: number; readonly earliest: number; readonly until: number } | undefined;
   withoutExpirySince: number | undefined;
   renewals = 0;
@@ -61,7 +61,7 @@ export class RedisLock {
   looksLikeLock = false;
   /** The key was used as a counter or a cache entry, so creating it with NX again does not make it a lock. */
   isData = false;
-  /** The time of the last change that traffic showed. Older samples are ignored. */
+  /** When a command last changed the lock. Samples taken before this time are ignored. */
   changedAt = Number.NEGATIVE_INFINITY;
   usedAt = 0;
   /** Commands in flight that may release or renew the lock. */
@@ -74,7 +74,7 @@ export class RedisLock {
   mayBeLeftToExpire = false;
   /** Whether a client has acquired and released the lock on different connections. */
   pooled = false;
-  /** Recent calls of scripts with an unknown outcome. A sampled token is attributed to the caller that sent it. */
+  /** Recent script calls whose outcomes are unknown. Used to identify the holder when a sample reveals its token. */
   callers: { readonly actor: Actor; readonly tokens: readonly string[] }[] = [];
   /** Whether the published record lists waiters. */
   hasWaiters = false;
@@ -104,7 +104,7 @@ export class RedisLock {
     return this.holds.find(({ owner }) => owner.token === token);
   }
 
-  /** Returns whether all traffic that could have affected the hold was seen. */
+  /** Returns whether the tracker has seen every command that could have affected this acquisition. */
   isCertain(hold: Hold): boolean {
     return hold.actor.client !== undefined && !hold.uncertain && this.coverage.isCompleteSince(hold.since);
   }
@@ -154,7 +154,7 @@ export class RedisLock {
     this.publish(cause, time);
   }
 
-  /** Ends a hold without an observed release by its owner. */
+  /** Removes a holder that was not seen releasing the lock. */
   lose(hold: Hold, time: number, cause?: ChangeCause): void {
     const { lease } = this;
     if (hold.forced) hold.loss = { reason: 'forced', time };
@@ -165,7 +165,7 @@ export class RedisLock {
     const releases = this.releasedBy === client || (!this.mayBeLeftToExpire && expectsRelease(this.name, hold.owner));
     const releaseWasDue = this.pending === 0 && releases && this.coverage.isConnected(client);
     if (hold.forced || releaseWasDue) this.reportLoss(hold);
-    // Another client's reply can overtake the reply to the release.
+    // If a command is in flight, assume that it released the lock and that another client's reply arrived first.
     this.remove(hold, cause ?? (hold.loss ? 'expired' : this.pending > 0 ? 'released' : 'seen'), time);
     this.unreleased = [hold, ...this.unreleased].slice(0, maxUnreleased);
   }

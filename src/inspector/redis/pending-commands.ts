@@ -25,8 +25,8 @@ export class PendingCommands {
   }
 
   /**
-   * Returns the locks that a command may release or renew. Ignores acquisition attempts, because contention would
-   * otherwise block all samples.
+   * Returns the locks that a command may release or renew. Samples of these locks are ignored until the reply arrives.
+   * Acquisition attempts are excluded, because a contended lock nearly always has an attempt in flight.
    */
   #locksAtRisk(command: Command): RedisLock[] {
     const name = nameOf(command);

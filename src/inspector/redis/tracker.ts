@@ -19,9 +19,9 @@ import { keysOfCall, Scripts } from './scripts.ts';
 import { Subscriptions } from './subscriptions.ts';
 import { type Transaction, Transactions } from './transactions.ts';
 
-/** Samples normally confirm an expiry. Without them, a lock is removed this long after the end of its lease. */
+/** Time to wait after a lease ends before removing the lock, if no sample has confirmed that it expired. */
 const unconfirmedExpiry = 2 * second;
-/** A command without a reply stops holding back samples after this time. */
+/** Maximum time to ignore a lock's samples while waiting for a command's reply. */
 const maxPendingAge = 10 * second;
 
 export class RedisTracker implements Tracker {
@@ -232,7 +232,7 @@ export class RedisTracker implements Tracker {
       const { database, key } = entry;
       let lock = this.#table.get(database, key);
       if (lock ? lock.pending > 0 || lock.changedAt >= time.from : this.#table.forgottenAt >= time.from) continue;
-      // In the sandbox, traffic has already shown whether a key with a neutral name was written conditionally.
+      // Guessing from the value is rarely needed in the sandbox, where traffic shows whether a write was conditional.
       const looksLikeLock =
         lock?.looksLikeLock || isLockContent(key, entry, isAttached || Boolean(lock?.callers.length));
       if (!lock) {

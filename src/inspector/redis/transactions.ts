@@ -9,7 +9,7 @@ const maxQueued = 1000;
 export class Transaction {
   /** The commands that may affect a lock, by their position in the reply to EXEC. */
   readonly queued = new BoundedMap<number, Command>(maxQueued);
-  /** The number of commands since MULTI; undefined before it. */
+  /** Number of commands queued since MULTI, or undefined if the client has not sent MULTI yet. */
   length: number | undefined;
   /** The value that the client read from each watched key: null if it did not exist, undefined if it was not read. */
   readonly watched = new BoundedMap<string, string | null | undefined>(maxQueued);
@@ -32,7 +32,10 @@ export class Transaction {
     else if (operation === 'redis.exists' && reply === 0) this.watched.set(key, null);
   }
 
-  /** WATCH makes a write conditional on what the client read before MULTI. */
+  /**
+   * Reinterprets an effect on a watched key, based on what the client read before MULTI. Writing a key that was missing
+   * is an acquisition. Deleting a key after reading its token is a release.
+   */
   withConditions(effect: Effect): Effect {
     const token = this.watched.get(effect.key);
     if (effect.type === 'write' && token === null) return { ...effect, type: 'acquire', wasFree: true };

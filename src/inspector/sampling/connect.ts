@@ -78,8 +78,9 @@ async function openAt(
 }
 
 /**
- * @param unproven the settings have never worked, so a failure is examined for a TLS mismatch
- * @throws HumanError for the most informative failure
+ * Tries each of the target's endpoints until a connection succeeds.
+ * @param unproven True if these settings have never worked. Failures are then checked for a TLS mismatch.
+ * @throws HumanError if every endpoint fails. The error describes the most informative failure.
  */
 export async function connectSampler(
   target: Target,

@@ -1,4 +1,7 @@
-/** Turns a driver's error into a cause and a next step. The original is dropped, because it can contain the password. */
+/**
+ * Converts a driver error into a message that explains the cause and the next step. The original error is discarded
+ * because it can contain the password.
+ */
 import { errorMessage, HumanError } from '../../protocol/errors.ts';
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
 import { hostAndPort } from '../../protocol/inspector/server-url.ts';

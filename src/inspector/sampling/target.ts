@@ -63,7 +63,7 @@ export async function targetOf(url: ServerUrl, environment: NodeJS.ProcessEnv): 
     (host): SecureEndpoint => ({
       ...host,
       tls,
-      // Redis 5 rejects any user name, and later versions assume this one.
+      // Omit the Redis user name 'default'. Redis 5 rejects all user names, and later versions use 'default' anyway.
       ...(user && !(kind === 'redis' && user === 'default') ? { user } : {}),
       ...(password ? { password } : {}),
       ...(database ? { database } : {}),

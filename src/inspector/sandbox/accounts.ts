@@ -1,4 +1,7 @@
-/** The accounts that applications use. They are the same on every runtime, unlike the runtimes' own SQL accounts. */
+/**
+ * Creates the accounts that applications log in with. The built-in SQL accounts vary by runtime, but these accounts are
+ * the same everywhere.
+ */
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
 import { registerPassword } from '../../redaction/process-secrets.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';

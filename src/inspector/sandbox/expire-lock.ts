@@ -1,4 +1,4 @@
-/** Takes a lock from its holder the way a timeout would: by ending its lease or the holder's session. */
+/** Forces a lock to expire by ending its lease or its holder's session, as a timeout would. */
 import { HumanError } from '../../protocol/errors.ts';
 import type { LockRecord } from '../../protocol/inspector/records.ts';
 import { text } from '../../protocol/text.ts';
@@ -9,8 +9,10 @@ import type { SandboxProxy } from '../proxy/proxy.ts';
 import type { SandboxServer } from './servers.ts';
 
 /**
- * @param begin called just before the server is changed
- * @throws HumanError 'lock-gone', 'cannot-expire'; the connection's error
+ * Expires `lock` on its server.
+ * @param begin called just before the lease or session is ended
+ * @throws HumanError 'lock-gone' if the lock no longer exists, or 'cannot-expire' if it cannot be forced to expire.
+ * @throws the driver's error if the connection fails.
  */
 export async function expireLock(
   lock: LockRecord,
@@ -23,7 +25,7 @@ export async function expireLock(
       await redis.select(lock.database ?? 0);
       if (!(await redis.exists(lock.name))) throw lockGone();
       begin();
-      // Any longer lease could be renewed before it ends.
+      // Expire the key immediately. With any longer TTL, the holder could renew the lease in time.
       await redis.pexpire(lock.name, 0);
     });
   }

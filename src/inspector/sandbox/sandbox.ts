@@ -25,7 +25,10 @@ export interface SandboxOptions extends ServerOptions {
 }
 
 export interface StartedSandbox extends Sandbox {
-  /** The connection variables of `environment`, without those for source lines. They contain passwords. */
+  /**
+   * The environment variables for connecting to the servers, including passwords. Unlike `environment`, this omits the
+   * variables that enable source line reporting.
+   */
   readonly variables: Readonly<Record<string, string>>;
   /** Explains why a port or password is not the usual one for this workspace. */
   readonly notices: readonly Text[];

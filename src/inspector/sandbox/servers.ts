@@ -1,4 +1,4 @@
-/** Starts the sandbox's servers on a runtime that no lab shares. */
+/** Starts the sandbox's servers on a dedicated runtime, separate from the labs. */
 
 import type { ServerSet } from '../../engine/servers/server-set.ts';
 import type { ServerSpec } from '../../engine/servers/server-spec.ts';
@@ -37,7 +37,7 @@ export async function startServers(
 ): Promise<SandboxServer[]> {
   progress({ text: text('Choosing a runtime', '正在选择运行方式') });
   await unlessAborted(signal, sweep(log));
-  // A sandbox restarts its servers and discards their data, so it never uses the user's own.
+  // Never use the user's external servers, because a sandbox restarts its servers and discards their data.
   const choice = settings.runtime === 'external' ? 'auto' : settings.runtime;
   const kinds = wanted.map(({ kind }) => kind);
   // A sandbox stores no histories, so the history folder does not need to be writable.

@@ -1,4 +1,7 @@
-/** Tracks Postgres advisory locks. Traffic gives exact times and source lines; samples give waiters and computed keys. */
+/**
+ * Tracks Postgres advisory locks. Exact times and source lines come from traffic. Waiters and server-computed keys come
+ * from samples.
+ */
 import { type Holder, recordId } from '../../protocol/inspector/records.ts';
 import type { ChangeCause } from '../../protocol/inspector/state.ts';
 import type { SampledAdvisoryLock } from '../../servers/core/sample-types.ts';
@@ -12,7 +15,7 @@ const computedKeyLimit = 1000;
 /** A session's granted or pending request for a lock. */
 interface Claim extends SampledAdvisoryLock {
   readonly actor: Holder;
-  /** The acquisitions seen in traffic. Both are 0 for a claim that only a sample has shown. */
+  /** Number of acquisitions seen in traffic, by scope. Both counts are 0 if the claim was discovered by sampling. */
   readonly counts: Record<AdvisoryCall['scope'], number>;
 }
 
@@ -24,9 +27,9 @@ const identityOf = ({ database, key, session, shared, granted }: SampledAdvisory
 export class AdvisoryLocks {
   readonly #context: TrackerContext;
   readonly #claims = new Map<string, Claim>();
-  /** When traffic last changed each session's claims. An older sample must not undo the change. */
+  /** The last time that a statement changed each session's locks. Older samples must not undo that change. */
   readonly #changedAt = new Map<string | undefined, number>();
-  /** The keys that samples have revealed for expressions such as hashtext('job'). */
+  /** Maps expressions such as hashtext('job') to their numeric keys, as discovered by sampling. */
   readonly #computedKeys = new Map<string, string>();
 
   constructor(context: TrackerContext) {
@@ -107,7 +110,10 @@ export class AdvisoryLocks {
     for (const lock of [...gone, ...added, ...resolved]) this.#publish(lock, 'seen', to);
   }
 
-  /** Matches a claim named by an expression with the session's sampled lock, if there is only one of each. */
+  /**
+   * Finds the numeric key for a lock that was requested with an expression. This works only if the session has exactly
+   * one such request and exactly one lock that was discovered by sampling.
+   */
   #resolve(computed: Claim, gone: readonly Claim[]): Claim | undefined {
     const isOwn = ({ session }: Claim): boolean => session === computed.session;
     const [sampled, another] = [...this.#claims.values()].filter((claim) => isOwn(claim) && claim.actor.sinceFirstSeen);

@@ -1,4 +1,4 @@
-/** Tracks one database session's transactions, using its traffic when that is complete and samples otherwise. */
+/** Tracks one database session's transactions from its traffic. Falls back to samples if the traffic is incomplete. */
 import type { ChangeCause } from '../../protocol/inspector/state.ts';
 import type { SampledSession } from '../../servers/core/sample-types.ts';
 import { gapDuration, type SampleTime } from '../tracker.ts';
@@ -7,7 +7,7 @@ import type { PreparedTransactions } from './prepared.ts';
 import { gidOf, statementText, writtenTableOf } from './statements.ts';
 import { type SqlTrackerContext, type Statement, Transaction } from './transaction.ts';
 
-/** A statement in autocommit mode is listed as a transaction once it has run this long, in nanoseconds. */
+/** Time in nanoseconds after which a running autocommit statement is listed as a transaction. */
 const slowStatement = 50e6;
 
 /** The command tags that end a transaction. ROLLBACK is also the tag of ROLLBACK TO SAVEPOINT and of a failed COMMIT. */
@@ -24,7 +24,7 @@ export class DatabaseSession {
   lastTraffic = Number.NEGATIVE_INFINITY;
   readonly #context: SqlTrackerContext;
   readonly #prepared: PreparedTransactions;
-  /** Commands without a reply, in order. Only the first is running. */
+  /** Commands awaiting a reply, oldest first. The server is running only the oldest command. */
   readonly #pending = new Map<Command, Statement>();
   #isTraced = false;
   #incompleteUntil = Number.NEGATIVE_INFINITY;
@@ -114,7 +114,10 @@ export class DatabaseSession {
     this.#pending.clear();
   }
 
-  /** @returns whether the session has ended; the server keeps running a statement whose client has disconnected */
+  /**
+   * Handles a disconnect, and returns whether the session is known to have ended. A session can outlive its connection,
+   * because the server keeps running the current statement.
+   */
   closed(now: number): boolean {
     const hasEnded = this.#isTraced && this.#pending.size === 0;
     if (hasEnded) this.#end('session-ended', now);
@@ -125,7 +128,7 @@ export class DatabaseSession {
 
   sample(sampled: SampledSession | undefined, time: SampleTime): void {
     if (this.lastTraffic >= time.from) return;
-    // Parsing a statement can block before the proxy reports it as a command.
+    // A statement can block while the server is parsing it, before the proxy has reported it as a command.
     const isUnreported = !this.transaction && sampled?.wait !== undefined;
     if (this.#isTraced && !isUnreported) this.#supplement(sampled, time);
     else if (!sampled || sampled.state === 'idle') this.#end('seen', time.to);
@@ -133,7 +136,7 @@ export class DatabaseSession {
     this.#previousSample = sampled && { session: sampled, time: time.to };
   }
 
-  /** Adds what traffic cannot show: locked tables and waits. */
+  /** Adds the sample's locked tables and lock waits to the transaction, because traffic does not reveal them. */
   #supplement(sampled: SampledSession | undefined, { to }: SampleTime): void {
     if (!this.transaction) return;
     if (!sampled || sampled.state === 'idle') {
@@ -152,7 +155,8 @@ export class DatabaseSession {
   #follow(sampled: SampledSession, { from, to }: SampleTime): void {
     const { wait, statement, transactionAge, stateAge } = sampled;
     const previous = this.#previousSample;
-    // An age that is shorter than the time since the previous sample was reset. MariaDB rounds ages down to seconds.
+    // An age has been reset if it has decreased, or if it is less than the time since the previous sample. Skip the
+    // second test for whole seconds, because MariaDB rounds ages down to the second.
     const wasReset = (age: number | undefined, before: number | undefined): boolean =>
       previous !== undefined &&
       age !== undefined &&
@@ -169,7 +173,7 @@ export class DatabaseSession {
     if (sql && sql !== transaction.statements.at(-1)?.sql) transaction.add({ sql, time: to - (stateAge ?? 0) });
   }
 
-  /** Publishes the latest state. The states within one batch of events are coalesced. */
+  /** Publishes the transaction's latest state. Multiple changes within one event batch produce a single update. */
   publish(now: number): void {
     const { transaction } = this;
     if (!transaction || !this.#isChanged) return;

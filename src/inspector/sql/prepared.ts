@@ -8,7 +8,7 @@ import { preparedId, type SqlTrackerContext } from './transaction.ts';
 export class PreparedTransactions {
   readonly #context: SqlTrackerContext;
   readonly #records = new Map<string, TransactionRecord>();
-  /** When traffic last changed each global ID. An older sample must not undo the change. */
+  /** When each transaction was last prepared or resolved, by global ID. Older samples must not undo that change. */
   readonly #changedAt = new Map<string, number>();
 
   constructor(context: SqlTrackerContext) {

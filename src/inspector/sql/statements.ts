@@ -1,4 +1,7 @@
-/** Recognizes the few things that the Inspector needs in Postgres statements. Samples correct whatever this misses. */
+/**
+ * Extracts table names, global transaction IDs and advisory lock calls from Postgres statements. This is not a full
+ * parser, so the Inspector relies on samples to fill in anything that is missed.
+ */
 import { abbreviateText } from '../abbreviate.ts';
 import type { Command } from '../traffic.ts';
 
@@ -32,7 +35,10 @@ export function gidOf(sql: string, tag: string): string | undefined {
 
 export interface AdvisoryCall {
   readonly action: 'lock' | 'try' | 'unlock' | 'unlock-all';
-  /** '42' or '1,2'; or the expression, such as "hashtext('job')", when only the server can compute the key. */
+  /**
+   * The lock key, such as '42' or '1,2'. If only the server can compute the key, this field contains the SQL
+   * expression, such as "hashtext('job')".
+   */
   readonly key: string;
   readonly shared: boolean;
   readonly scope: 'session' | 'transaction';

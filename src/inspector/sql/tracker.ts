@@ -89,7 +89,8 @@ export class SqlTracker implements Tracker {
     if (id === undefined) return undefined;
     const known = this.#sessions.get(id);
     if (known?.client === client.id) return known;
-    // A sample saw the session before its handshake ended, or a restarted server has reused the ID.
+    // Replace any existing entry for this ID. Either the session was sampled before its handshake finished, or the
+    // server has restarted and reused the ID.
     if (known?.transaction) this.#context.removeTransaction(known.transaction.id, 'seen', this.#context.now());
     return this.#add(id, client.id);
   }

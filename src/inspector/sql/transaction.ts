@@ -1,4 +1,4 @@
-/** An open or prepared transaction, as the SQL tracker accumulates it. */
+/** The SQL tracker's state for an open or prepared transaction. */
 import { recordId, type TransactionRecord } from '../../protocol/inspector/records.ts';
 import type { ChangeCause } from '../../protocol/inspector/state.ts';
 import type { SampledSession } from '../../servers/core/sample-types.ts';
@@ -16,7 +16,7 @@ export interface Statement {
   finished?: number;
 }
 
-/** Receives the transactions whose traffic is completely known. */
+/** Receives events only for transactions whose traffic was observed in full. */
 export interface TransactionListener {
   statement(client: string, transaction: Transaction, statement: Statement): void;
   ended(client: string, transaction: Transaction, cause: ChangeCause, time: number): void;
@@ -52,7 +52,7 @@ export class Transaction {
   }
 
   add(statement: Statement): void {
-    // The first statement stays, because it locates the transaction in the source.
+    // Always keep the first statement, because it shows where the transaction begins in the source code.
     if (this.statements.push(statement) > retainedStatements) this.statements.splice(1, 1);
   }
 

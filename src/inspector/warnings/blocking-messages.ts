@@ -1,4 +1,4 @@
-/** The messages and evidence of the warnings about blocked work. */
+/** Builds the message and evidence for each warning about blocked work. */
 import { formatDuration } from '../../protocol/duration.ts';
 import type { SourceLine } from '../../protocol/history.ts';
 import type { Evidence, TransactionRecord } from '../../protocol/inspector/records.ts';

@@ -1,11 +1,14 @@
-/** Detects `idle-blocker`, `prepared-in-doubt` and `deadlock`. Each is reported once for as long as its condition lasts. */
+/** Raises the `idle-blocker`, `prepared-in-doubt` and `deadlock` warnings. An ongoing problem is reported only once. */
 import type { Snapshot } from '../../protocol/inspector/records.ts';
 import { serverOf, stateSince, type WaitEdge, waitCycles, waitEdges } from '../../protocol/inspector/wait-graph.ts';
 import type { Finding } from '../tracker.ts';
 import type { Command, Reply } from '../traffic.ts';
 import { deadlock, deadlockVictim, idleBlocker, preparedInDoubt } from './blocking-messages.ts';
 
-/** How long each condition must last, in nanoseconds. Correct programs pass through all of these states briefly. */
+/**
+ * Time in nanoseconds that each condition must persist before it triggers a warning. All of these conditions occur
+ * briefly in correct programs.
+ */
 export const thresholds = { idle: 2e9, prepared: 5e9, observedCycle: 0.3e9, inferredCycle: 2e9 } as const;
 
 /** The SQLSTATE `deadlock_detected`. */
@@ -20,11 +23,11 @@ export class BlockingWarnings {
     this.#warn = warn;
   }
 
-  /** @param isFinal no more evidence will arrive */
+  /** @param isFinal true if this is the last check and no more evidence will arrive */
   check(snapshot: Snapshot, isFinal = false): void {
     const { time: now, clients } = snapshot;
     const isAbandoned = isFinal && clients.length > 0 && clients.every(({ connections }) => connections === 0);
-    // The records of a disconnected server are stale, so their age proves nothing.
+    // Ignore records from disconnected servers, because those locks and transactions may have ended already.
     const stale = new Set(snapshot.servers.filter(({ state }) => state === 'reconnecting').map(({ id }) => id));
     const transactions = snapshot.transactions.filter(({ server }) => !stale.has(server));
     const edges = waitEdges({ transactions, locks: snapshot.locks.filter(({ server }) => !stale.has(server)) });

@@ -1,6 +1,7 @@
 /**
- * Detects `released-before-commit`. Traffic does not show which lock protects which transaction, and one process may run
- * unrelated work concurrently. A release is therefore reported only if the traffic offers no other explanation for it.
+ * Raises the `released-before-commit` warning. Traffic does not show which lock protects which transaction, and a
+ * process may run unrelated tasks concurrently. To avoid false positives, the warning is suppressed if the traffic
+ * suggests that the lock and the transaction are unrelated.
  */
 import { formatDuration } from '../../protocol/duration.ts';
 import type { SourceLine } from '../../protocol/history.ts';
@@ -14,7 +15,10 @@ import type { Statement, Transaction, TransactionListener } from '../sql/transac
 import { type Finding, gapDuration } from '../tracker.ts';
 import type { Command } from '../traffic.ts';
 
-/** How long an inferred finding waits for evidence that its statement does not depend on a lock, in nanoseconds. */
+/**
+ * Delay before an inferred finding is reported, in nanoseconds. During this time, new traffic may show that the
+ * statement does not depend on the lock.
+ */
 const grace = 3e9;
 const shapeLimit = 500;
 const commitLimit = 32;
@@ -35,15 +39,16 @@ class ClientActivity {
   readonly open = new Set<Transaction>();
   /** The most recently committed writes. */
   readonly committed: Statement[] = [];
-  /** The shapes of statements that the client has run in a transaction while it held no lock. */
+  /** Statements that the client has run in a transaction without holding any lock, normalized by `shapeOf`. */
   readonly unprotected = new Set<string>();
-  /** The locks that the client has acquired between the last write of a transaction and its commit, by ID. */
+  /** IDs of the locks that the client acquired after a transaction's last write but before its commit. */
   readonly acquiredAfterWrite = new BoundedMap<string, true>(shapeLimit);
   hasRunConcurrentTransactions = false;
   incompleteUntil = Number.NEGATIVE_INFINITY;
 
   areUnrelated(lock: LockRecord, { sql }: Statement): boolean {
-    // A second task that took the lock for a transaction would have overlapped with the first.
+    // A lock acquired after the last write probably belongs to another task. If that task also used transactions, the
+    // client would have run two transactions concurrently.
     const hasOtherUse = this.acquiredAfterWrite.has(lock.id) && !this.hasRunConcurrentTransactions;
     return hasOtherUse || this.unprotected.has(shapeOf(sql));
   }
@@ -110,7 +115,7 @@ export class EarlyReleases implements TransactionListener {
     if (!transaction?.explicit || candidates.length > 1) return;
     const isOwnSession = lock.server === transaction.server && holder.session === transaction.session;
     if (lock.kind === 'advisory' && (!isOwnSession || lock.expiry === 'transaction')) return;
-    // A task that is waiting for a statement cannot acquire or release a lock at the same time.
+    // If the lock was acquired or released while a statement was running, the lock belongs to a different task.
     const wasBusy = (at: number): boolean =>
       transaction.statements.some((one) => one.time < at && at < (one.finished ?? Number.POSITIVE_INFINITY));
     if (!isOwnSession && (wasBusy(holder.since) || wasBusy(time))) return;

@@ -8,7 +8,10 @@ const limitPerName = 25;
 export class WarningList {
   readonly #log: EventLog;
   readonly #now: () => number;
-  /** For each name, the warning IDs by group, least recently updated first. IDs are opaque because groups contain paths. */
+  /**
+   * Warning IDs, keyed by warning name and then by group, with the least recently updated group first. Group keys are
+   * not used as IDs because they contain file paths.
+   */
   readonly #ids = new Map<string, Map<string, string>>();
   #count = 0;
 

@@ -13,7 +13,7 @@ export interface LockNode {
   readonly persistent: boolean;
   readonly createdAt: number;
   actor: Actor;
-  /** Known once a sample has shown the node. */
+  /** ID of the transaction that created the node. Undefined until the node appears in a sample. */
   czxid?: bigint;
   heldSince?: number | undefined;
   sinceFirstSeen?: boolean;

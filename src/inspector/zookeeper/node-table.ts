@@ -65,7 +65,8 @@ export class NodeTable {
     const { lock } = node;
     this.nodes.delete(node.path);
     lock.nodes.splice(lock.nodes.indexOf(node), 1);
-    // A watch fires only once, so a client that is still waiting for the lock will retry.
+    // Give each watcher one second to retry. A watch fires only once, so a client that still wants the lock must send
+    // another request.
     for (const watcher of lock.contenders.filter(({ parkedUntil }) => parkedUntil > time + second))
       watcher.parkedUntil = time + second;
     this.publish(lock, node.heldSince === undefined ? 'seen' : cause, time);

@@ -27,7 +27,10 @@ export class ZooKeeperTracker implements Tracker {
   readonly #coverage = new Coverage();
   /** Keyed by session ID, which a client keeps when it reconnects. */
   readonly #clients = new BoundedMap<string | undefined, ClientIdentity>(10_000);
-  /** The nodes that a request was meant to remove. By the time of its reply, a successor may have created the same path. */
+  /**
+   * The nodes that each request is meant to remove. Paths are not enough, because the next holder may create a node at
+   * the same path before the reply arrives.
+   */
   readonly #targets = new WeakMap<Command, LockNode[]>();
   /** Expired nodes whose holder seemed to have crashed, by client and path. */
   readonly #lost = new BoundedMap<string, { readonly node: LockNode; readonly loss: Loss }>(lockLimits.locks);
@@ -158,7 +161,7 @@ export class ZooKeeperTracker implements Tracker {
     if (lost) this.#context.warn(expiredWhileHeld(lost.node.lock, holderOf(lost.node), lost.loss, { actor, time }));
     if (!succeeded) return;
     this.#table.touch(path, time);
-    // The delete was sent before the tracker knew the node.
+    // The tracker may have discovered the node only after the delete request was sent.
     const node = this.#table.nodes.get(path);
     if (!node) return;
     if (node.actor.session === actor.session) this.#table.remove(node, 'released', time);
@@ -191,7 +194,7 @@ export class ZooKeeperTracker implements Tracker {
     const expired = forced || (!node.removal && !node.persistent && this.#isKnownHolder(node));
     if (expired) {
       const loss: Loss = { reason: forced ? 'forced' : 'session', time };
-      // Do not warn if the process has exited, because the session timeout is meant to free its locks.
+      // Do not warn if the holder's process has exited. Session expiration is the normal way to free its locks.
       if (forced || this.#isAlive(actor)) this.#context.warn(expiredWhileHeld(node.lock, holderOf(node), loss));
       else this.#lost.set(`${actor.client}\0${node.path}`, { node, loss });
     }
@@ -229,7 +232,7 @@ export class ZooKeeperTracker implements Tracker {
       if (!node.persistent || node.reportedNoExpiry || !node.lock.isPublished || from - node.createdAt < second)
         continue;
       node.reportedNoExpiry = true;
-      // An empty node that was only sampled may be the parent of a queue that is free.
+      // Do not warn about an empty node that was discovered by sampling. It may be the parent of an empty lock queue.
       if (node.actor.client !== undefined || sampled.get(node.path)?.data)
         this.#context.warn(lockWithoutExpiry(node.lock, holderOf(node), 'persistent', to));
     }
@@ -245,7 +248,7 @@ export class ZooKeeperTracker implements Tracker {
       return undefined;
     const createdAt = time - Math.max(0, age);
     const actor = { session, client: this.#clients.get(session)?.id };
-    // The node at the head of a queue may have waited first, so its age is not the time it has held the lock.
+    // A sequential node's creation time is not its acquisition time, because the client may have waited in the queue.
     const held = sequential ? { sinceFirstSeen: true } : { heldSince: createdAt };
     return this.#table.add({ path, persistent: session === undefined, actor, createdAt, czxid, ...held }, sequential);
   }

@@ -25,7 +25,7 @@ export class FieldReader {
     return this.#bytes.subarray(this.skip(length), this.#at);
   }
 
-  /** @param width in bytes */
+  /** Reads a signed integer that is `width` bytes wide. */
   int(width = 4): number {
     return this.#bytes.readIntBE(this.skip(width), width);
   }

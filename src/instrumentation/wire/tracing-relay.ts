@@ -156,7 +156,7 @@ class RelayConnection {
       this.#reading(() => this.#decoder.fromClient(bytes));
       if (this.#isOpen) break;
       if (!this.#exchange.command && !this.#decoder.awaitsReply) this.#sendNext();
-      // The history records a failure, and the program receives the server's own bytes.
+      // Ignore errors here. They are recorded in the history, and the program gets the server's reply unchanged.
       else await this.#pass(this.#exchange).catch(() => {});
       this.#deliver();
     }
@@ -216,7 +216,7 @@ class RelayConnection {
       const message = this.#received.subarray(0, frame.end);
       this.#decoder.fromServer(message);
       if (frame.isHeartbeat || (frame.isPublication && this.#messages.length === 0)) this.#program.write(message);
-      // Order matters: a client ignores a watch event that overtakes the reply that sets the watch.
+      // Preserve message order. A client ignores a watch event that arrives before the server has confirmed the watch.
       else this.#messages.push(message);
       this.#received = this.#received.subarray(frame.end);
     }

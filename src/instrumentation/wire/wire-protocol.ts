@@ -8,11 +8,15 @@ export interface WireProtocol {
   /** Creates the decoder for one connection. */
   decoder(listener: DecoderListener): Decoder;
   /**
-   * Finds the first request, which contains at most one command. Returns undefined if it is incomplete.
-   * @throws Error when the bytes belong to another protocol
+   * Finds the first request in `bytes`, or returns undefined if that request is incomplete. A request contains at most
+   * one command.
+   * @throws Error if the bytes belong to another protocol.
    */
   frameRequest(bytes: Buffer): Frame | undefined;
-  /** Finds the first server message. Needed only if some messages must not be held back. */
+  /**
+   * Finds the first server message in `bytes`. Implement this method only if some messages, such as heartbeats, must be
+   * forwarded while a reply is paused.
+   */
   frameReply?(bytes: Buffer): Frame | undefined;
   /** Returns the command as labs should record it, or undefined to omit it. By default, it is recorded unchanged. */
   recorded?(command: DecodedCommand): DecodedCommand | undefined;

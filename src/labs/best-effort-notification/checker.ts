@@ -116,7 +116,10 @@ function explain(events: readonly HistoryEvent[], { id, status }: Paid, orderSta
   };
 }
 
-/** Blames a `reconcile` that never queried this order. The sender is allowed to give up, so the receiver must query. */
+/**
+ * Blames the `reconcile` operation if it never queried this order. The sender may stop retrying, so the receiver is
+ * responsible for finding missed updates.
+ */
 function idleReconcile(operations: Operations, id: string): Pick<CheckResult, 'cause' | 'operations'> | undefined {
   const all = [...operations.values()];
   const reconcile = all.findLast(({ invoke }) => invoke.process === receiver && invoke.operation === 'reconcile');

@@ -9,7 +9,7 @@ import { link, NotificationHarness, receiver, sender } from './harness.ts';
 import { notificationSearch } from './search.ts';
 import { payment, services, watch } from './tables.ts';
 
-/** More attempts than two notifications need if the sender gives up on each after ten. */
+/** An attempt count that a correct sender never reaches, given two notifications and at most ten attempts for each. */
 const manyTries = 30;
 
 const processes = [
@@ -33,7 +33,7 @@ const notificationScene = { processes, watch, check: checkNotifications } as con
 /** Ann's two payments. */
 const [first, second] = [payment(1), payment(2)];
 
-/** Returns whether a process reaches any of the crash points before `over` resolves. */
+/** Returns whether any of the crash points is reached before the `over` promise resolves. */
 async function reachesAny(points: readonly CrashPoint[], over: Promise<void>): Promise<boolean> {
   return Promise.race([...points.map(({ hit }) => hit), over.then(() => false)]);
 }
@@ -69,7 +69,8 @@ const receiverDown: Scene = {
 };
 
 /**
- * Where the sender crashes: after writing the payment but not the notification, then after committing but not sending.
+ * The sender's crash points. The first crash occurs between writing the payment and writing the notification. The
+ * second occurs between committing the transaction and sending the notification.
  */
 const crashFilters: readonly (readonly CrashPointFilter[])[] = [
   [{ side: 'after', service: 'accounts', words: 'into payment' }],

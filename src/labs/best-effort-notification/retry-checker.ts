@@ -14,8 +14,8 @@ const maxAttempts = 10;
 /** The minimum number of attempts needed to detect backoff. */
 const minAttempts = 5;
 /**
- * The minimum ratio of the second half of the retry intervals to the first half. Doubling each interval gives a ratio
- * of 4, or less on a busy machine.
+ * Minimum growth factor that qualifies as backoff. The checker compares the later half of the retry intervals with the
+ * earlier half. A sender that doubles each interval has a factor of 4, or less on a busy machine.
  */
 const growth = 1.25;
 

@@ -25,7 +25,7 @@ import { link, NotificationHarness, notifyCall, receiver, sender } from './harne
 import type { Payment } from './naive.ts';
 import { payment } from './tables.ts';
 
-/** The approximate number of command boundaries that the sender or the receiver passes for three notifications. */
+/** Approximate number of injection points in the sender or the receiver during three notifications. */
 const boundaries = 30;
 /** The maximum fault duration in milliseconds. */
 const most = 400;
@@ -44,7 +44,9 @@ const faults: readonly FaultRange[] = [
   { kind: 'sever', targets: links, from, weight: 3 },
 ];
 
-/** An outage long enough for the sender to give up on a notification, so that reconciliation has something to find. */
+/**
+ * An outage long enough for the sender to give up on a notification. Reconciliation must then find the missed update.
+ */
 const notificationOutage: FaultCase = { id: 'cut:discard', targets: [link], until: outage };
 
 /** Builds a scenario in which the last notification fails, so no later notification can hide the failure. */
@@ -105,8 +107,8 @@ const senderDies: Scenario = {
 };
 
 /**
- * The number of attempts after which a scenario stops waiting for the sender to give up. A scene checks the retry
- * limit.
+ * Number of attempts after which a scenario stops waiting for the sender to give up. The retry limit itself is checked
+ * by one of the lab's scenes.
  */
 const attemptLimit = 12;
 
@@ -183,8 +185,8 @@ export function notificationSearch(base: Pick<LabSearch, 'processes' | 'watch'>)
     race,
     check: checkUnderFaults,
     run(stage, _, planned) {
-      // Faults are injected into the first notification, and refunding the same order tests out-of-order delivery. If
-      // the fault interrupts the receiver, refund the other order instead, because the refund would hide partial work.
+      // Faults affect the first order's notification, so refunding that order tests out-of-order delivery. If the fault
+      // interrupts the receiver, refund the second order instead. Refunding the first would hide a partial update.
       const isCutShort = planned.some(
         ({ kind, from, until }) => from.process === receiver && (kind === 'kill' || (kind === 'cut' && until?.sever)),
       );
@@ -194,8 +196,8 @@ export function notificationSearch(base: Pick<LabSearch, 'processes' | 'watch'>)
 }
 
 /**
- * Checks a search run. Reconciliation is meant for notifications that the sender gave up on, so it does not excuse a
- * notification that was lost.
+ * Checks a fault search run. Losing a notification is a violation even if reconciliation later repairs the order.
+ * Reconciliation is intended only for notifications whose retries were exhausted.
  */
 function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
   const result = checkNotifications(events);
@@ -250,7 +252,7 @@ class WorkloadRun {
     await this.#harness.waitUntilIdle();
   }
 
-  /** Runs `reconcile`, and throws to trigger a retry if a fault may have made it skip orders. */
+  /** Runs `reconcile`. If a fault may have caused it to skip orders, this method throws so that the caller retries. */
   async #query(): Promise<void> {
     let isInterrupted = false;
     const unlisten = this.#stage.listen(({ type }) => {

@@ -16,7 +16,7 @@ import { orderIn, paymentIn, shipmentIn } from './tables.ts';
 
 export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
   const shipped = effectsOf(events, shipmentIn);
-  // A refunded order may or may not have shipped, depending on when the refund notification arrived.
+  // Only paid orders must ship. A refunded order may also have shipped before the refund notification arrived.
   const wanted = lastStates(events).flatMap((state) => {
     const payment = paymentIn(state);
     if (!payment) return [];
@@ -97,7 +97,7 @@ function shippedLate(
   return undefined;
 }
 
-/** Builds a violation that blames the last of the given shipments. */
+/** Builds a violation and attributes it to the last shipment in `found`. */
 function violated(
   events: readonly HistoryEvent[],
   name: string,

@@ -10,7 +10,7 @@ import { eureka } from './registries.ts';
 
 const { client, servers, last } = eureka;
 const links = servers.map((server) => `${client}>${server}`);
-/** The number of command boundaries in two lookups. */
+/** Number of injection points during two lookups. */
 const boundaries = 8;
 
 export function lookupSearch({ processes, watch }: Pick<LabSearch, 'processes' | 'watch'>): LabSearch {

@@ -35,8 +35,8 @@ function askedTooLate(events: readonly HistoryEvent[]): boolean {
 }
 
 /**
- * Finds a read that relied only on the leader's lease. If a restart takes longer than the lease, the two leaders never
- * overlap, so this is the only observable symptom.
+ * Finds a read that relied on the leader's lease without confirmation from a quorum. If the follower's restart outlasts
+ * the lease, there are never two leaders at once. The unconfirmed read is then the only evidence of the bug.
  */
 function findUnconfirmedRead(events: readonly HistoryEvent[], registry: Registry): CheckResult | undefined {
   const faultAt = activeFaults(events);
@@ -65,8 +65,9 @@ function findUnconfirmedRead(events: readonly HistoryEvent[], registry: Registry
 }
 
 /**
- * Builds a scenario with two leaders. An isolated leader keeps its role for one second, assuming that its followers
- * will not vote for another candidate during that time. A restarted follower can vote immediately.
+ * Builds a scenario with two leaders. An isolated leader keeps its role for one second, on the assumption that no
+ * follower will vote for another candidate that soon. A restarted follower breaks this assumption, because it can vote
+ * immediately.
  */
 function twoLeaders(registry: Registry): Scenario {
   return {

@@ -7,8 +7,9 @@ import type { Registry } from '../../workloads/registry/registry.ts';
 import { registrySearch } from '../../workloads/registry/registry-search.ts';
 
 /**
- * Session timeout in milliseconds. A client disconnects after two thirds of this time without a response, which must be
- * longer than an election takes on a busy machine. It retries a connection attempt after one third.
+ * Session timeout in milliseconds. A client disconnects if it gets no response for two thirds of the timeout. That
+ * period must be long enough for an election on a busy machine. A connection attempt is retried after one third of the
+ * timeout.
  */
 const sessionTimeout = 18_000;
 

@@ -10,7 +10,7 @@ import { faultCasesFor, maxAttempts, ProcessTracker, processFaults } from '../..
 import { checkPayments } from './checker.ts';
 import { EurekaHarness, instances, servers } from './harness.ts';
 
-/** The number of command boundaries in two payments. */
+/** Number of injection points during two payments. */
 const boundaries = 10;
 /** Response delay of a slow instance in milliseconds, well below the call timeout. */
 const slow = 800;

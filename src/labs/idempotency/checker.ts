@@ -190,7 +190,10 @@ function changeOf(
   };
 }
 
-/** Returns the request that owns a key. This is the first request, unless a concurrent request was charged instead. */
+/**
+ * Returns the request that claimed an idempotency key. The first request normally claims the key, but a concurrent
+ * request can win the race and be charged instead.
+ */
 function ownerOf(
   others: readonly CompletedRequest[],
   firstCharge: FirstCharge,
@@ -217,7 +220,7 @@ function violated(
     outcome: 'violated',
     ...found,
     operations: guilty === undefined ? [op] : [guilty],
-    // If the instance sent no commands, there is no line to blame. The call's own line belongs to the load balancer.
+    // Report no source line if the instance sent no commands. The only available line is in the load balancer.
     ...(last === undefined ? {} : last === guilty ? { guilty } : blame(operations, last)),
     interval: { from, to: operations.get(op)?.completion?.time ?? from },
   };

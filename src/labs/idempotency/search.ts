@@ -1,5 +1,6 @@
 /**
- * The fault search workload for the payment service. Payments are requested twice concurrently, then again at the end.
+ * The fault search workload for the payment service. It sends two concurrent requests for each payment, and retries
+ * every payment at the end of the run.
  */
 
 import type { CheckResult } from '../../checkers/core/check-result.ts';
@@ -21,7 +22,7 @@ import { completedRequests } from './payment-history.ts';
 const [faulted, other] = instances;
 /** The maximum number of final attempts for each payment. It exceeds the number of faults in a schedule. */
 const maxAttempts = 5;
-/** The approximate number of command boundaries that an instance passes for one payment. */
+/** Approximate number of injection points in an instance during one payment. */
 const boundaries = 12;
 const stores = [`${faulted}>accounts`, `${faulted}>redis`];
 

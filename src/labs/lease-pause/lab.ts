@@ -52,7 +52,10 @@ const inFlight: Scene = {
   run: (stage) => freezeDuringWrite(stage, lockOptions),
 };
 
-/** A writes twice, and the store's first response is held. `cutLink`, if given, is cut for the same period. */
+/**
+ * Makes client A write twice, and delays the store's response to the first write.
+ * @param cutLink a link to cut while the response is delayed
+ */
 async function writeSlowly(stage: Stage, cutLink?: string): Promise<void> {
   const [a, b] = clientPair(stage);
   const { time } = await a.invoke('acquire', key, ttl).ok();

@@ -62,7 +62,7 @@ const lock: WritingLockFactory = ({ redis, postgres, pause }) => {
       }
     },
 
-    // One statement checks and writes, so the store rejects a token lower than the row's.
+    // Check and write atomically. The store rejects a token lower than the stored token.
     async write(key, value) {
       const { rowCount } = await postgres.query(
         'UPDATE orders SET status = $2, fence = $3 WHERE id = $1 AND fence <= $3',

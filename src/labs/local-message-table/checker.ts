@@ -1,4 +1,4 @@
-/** Checks that stock was deducted exactly once for each committed order, and for no other order. */
+/** Checks that stock was deducted exactly once for each committed order, and never for an uncommitted order. */
 
 import { blame, blameCommands, type Explanation } from '../../checkers/core/blame.ts';
 import type { CheckResult } from '../../checkers/core/check-result.ts';

@@ -44,8 +44,8 @@ export class OutboxHarness extends ServiceHarness {
   }
 
   /**
-   * Returns whether a process reaches a crash point. Releases the crash point if the work finishes without reaching it.
-   * @param over returns whether the server state shows that the work has finished
+   * Returns whether a process reaches a crash point. If the work finishes first, the crash point is removed.
+   * @param over checks the server state and returns true once the work has finished
    */
   async reachesCrashPoint(point: CrashPoint, running: Operation, over: () => boolean, what: string): Promise<boolean> {
     const isReached = await Promise.race([point.reached(running), this.waitUntil(over, what).then(() => false)]);
@@ -120,7 +120,7 @@ export class OutboxHarness extends ServiceHarness {
     return this.isOrdered(last) && this.isWithdrawn(last) && this.isAllSent && this.isAcknowledged(last);
   }
 
-  /** Waits until more than `times` further statements have failed in the inventory database. */
+  /** Waits for the next `times + 1` statement failures in the inventory database. */
   waitForFailures(times: number): Promise<void> {
     return waitForEvent(this.stage, (event) => event.type === 'fail' && event.service === 'inventory', times + 1);
   }

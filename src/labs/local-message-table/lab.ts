@@ -12,8 +12,8 @@ import { messageTableSearch } from './search.ts';
 import { services, watch } from './tables.ts';
 
 /**
- * Twice the required number of attempts. A consumer that has not parked the message by then is assumed to retry
- * forever.
+ * Number of failures after which a consumer is assumed to retry forever. The exercise requires the consumer to park a
+ * message after half as many failures.
  */
 const maxFailures = 10;
 
@@ -26,7 +26,7 @@ const processes = [
 
 const shopScene = { watch, processes, check: checkDelivery } as const;
 
-/** Places Ann's first order, and kills the order service at whichever of these crash points it reaches first. */
+/** Places Ann's first order, and kills the order service as soon as it reaches any of the given crash points. */
 async function crashAt(stage: Stage, filters: readonly CrashPointFilter[]): Promise<void> {
   const harness = new OutboxHarness(stage);
   harness.startService('relay');

@@ -17,7 +17,7 @@ import { faultCasesFor, maxAttempts, ProcessTracker, processFaults } from '../..
 import { checkDelivery } from './checker.ts';
 import { OutboxHarness } from './harness.ts';
 
-/** The approximate number of command boundaries that a process passes for a few messages. */
+/** Approximate number of injection points in a process that handles a few messages. */
 const boundaries = 30;
 
 const faults: readonly FaultRange[] = [
@@ -173,8 +173,8 @@ async function run(stage: Stage, rounds: readonly (readonly number[])[]): Promis
   for (let i = 0; i < maxAttempts; i += 1) {
     const last = order(4 + i);
     if (!(await tracker.runWhenUp(() => harness.placeOrder(last)))) continue;
-    // Once the last order is handled, so are all earlier orders. An outage can exhaust a message's retries, in which
-    // case later messages are parked behind it.
+    // Messages are processed in sequence, so it is enough to wait for the last order. That order's message may end up
+    // parked if an outage exhausted an earlier message's retries.
     await stage.waitForState(`${last.id} is handled`, () => harness.isSettled(last) || harness.isParked(last));
     return;
   }

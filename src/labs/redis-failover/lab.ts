@@ -50,7 +50,10 @@ async function tryAcquire(client: ClientHandle): Promise<boolean> {
   return (await client.invoke('acquire', key, ttl).done).type === 'ok';
 }
 
-/** Writes, works and releases the lock. The release needs a connection to Redis, so it waits for `reconnected`. */
+/**
+ * Makes the client write `value`, do its work and release the lock. The release waits for the `reconnected` promise,
+ * because it needs a Redis connection.
+ */
 async function finish(client: ClientHandle, value: string, reconnected?: Promise<void>): Promise<void> {
   await client.invoke('write', key, value).ok();
   await client.invoke('work', key, task).ok();

@@ -21,7 +21,7 @@ const slack = 500;
  * lease, so the lock is rarely free.
  */
 const longTask = 1200;
-/** Maximum number of extra times that each client acquires the lock while another client is being debugged. */
+/** Limit on each client's additional lock acquisitions while the user is debugging another client. */
 const maxRounds = 500;
 
 /** One acquire, work and release cycle. The acquire operation may already be in progress. */
@@ -40,8 +40,9 @@ async function use({ client, asking = client.invoke('acquire', key, ttl), length
 }
 
 /**
- * Runs the clients' parts concurrently. While the user steps through one client in the debugger, the others keep taking
- * turns with the lock. Each requests the lock again as soon as another client acquires it, so there is always a waiter.
+ * Runs the clients concurrently. While the user steps through one client in the debugger, the other clients repeatedly
+ * acquire and release the lock. Each client requests the lock again as soon as the next client acquires it, so there is
+ * always a waiter.
  */
 async function runConcurrently(
   { debugged }: Stage,
@@ -67,7 +68,7 @@ async function runConcurrently(
     await run(got);
     if (client.name === debugged) return end();
     // Run one more round after the debugged client finishes. If that client deleted the holder's lock, the violation
-    // only shows when another client acquires it.
+    // becomes visible only when another client acquires the lock.
     for (let round = 0, last = over; round < maxRounds && !last; round++) {
       while (turn === own && !over) await taken.promise;
       last = over;

@@ -30,8 +30,8 @@ const ttl = 1500;
  */
 const task = { long: 250, short: 150 };
 /**
- * Time allowed for the next client to acquire the lock after the lease or session timeout, in milliseconds. Covers a
- * ZooKeeper tick, the polling interval and a busy machine.
+ * Time allowed for the next client to acquire the lock after the lease or session expires, in milliseconds. It allows
+ * for one ZooKeeper tick, one polling interval and delays on a busy machine.
  */
 const slack = 1000;
 /** Number of contended acquisitions: two per client if the lock is fair. */

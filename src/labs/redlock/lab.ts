@@ -20,7 +20,7 @@ const shortTtl = 180;
 const task = 400;
 /** Time within which a client must give up if a majority is unreachable, in milliseconds. */
 const refusalLimit = 1000;
-/** Number of commands in one attempt on every master, plus the first command after that attempt. */
+/** Number of commands to wait for: one lock request per master, plus the client's next command. */
 const roundOfCommands = masters.length + 1;
 
 const lockScene = {
@@ -85,7 +85,7 @@ const slowMasters: Scene = {
     await inject(stage, 'delay', slow);
     const acquiring = a.invoke('acquire', key, shortTtl);
     for (let i = 0; i < roundOfCommands; i++) await acquiring.asked();
-    // A client that is still retrying has correctly discarded the late votes. Remove the delay so it can succeed.
+    // If the client is still retrying, it has correctly discarded the late votes. Remove the delay to let it succeed.
     await heal(stage, 'delay', slow);
     if ((await acquiring.done).type !== 'ok') {
       // Let the delayed requests that are still in flight arrive before retrying.
@@ -96,7 +96,7 @@ const slowMasters: Scene = {
   },
 };
 
-/** Drops a master's response to `acquiring` after the master has granted its vote. */
+/** Waits until a master has granted its vote, then drops the master's response. */
 async function loseVote(stage: Stage, acquiring: Operation, master: string): Promise<void> {
   const link = `${acquiring.process}>${master}`;
   await Promise.race([stage.owned(key, acquiring.process, master), acquiring.done]);
@@ -129,7 +129,9 @@ const votesLeft: Scene = {
   },
 };
 
-/** Kills two masters so that A acquires the lock with exactly three votes. The caller restarts the two. */
+/**
+ * Kills two masters so that client A acquires the lock with exactly three votes. The caller must restart both masters.
+ */
 async function bareMajority(stage: Stage, length: number): Promise<void> {
   await inject(stage, 'kill', ['redis-4', 'redis-5']);
   await stage.client('A').invoke('acquire', key, length).ok();

@@ -1,5 +1,6 @@
 /**
- * Checks that stock was deducted exactly once for each committed order and for no other, and explains any violation.
+ * Checks that stock was deducted exactly once for each committed order, and never for an uncommitted order. Also
+ * explains the cause of any violation.
  */
 
 import { blame, type Explanation } from '../../checkers/core/blame.ts';
@@ -49,7 +50,8 @@ function checkHalfMessages(events: readonly HistoryEvent[], operations: Operatio
 }
 
 /**
- * Runs `checkDelivery`, and also reports a half message that was parked after its last status check and resolved later.
+ * Runs `checkDelivery`. If a half message was parked after its last status check but was eventually resolved, the
+ * verdict also states how long the message was parked.
  */
 export function checkParkedDelivery(events: readonly HistoryEvent[]): CheckResult {
   const result = checkDelivery(events);
@@ -169,7 +171,7 @@ function blameFor(operations: Operations, { command, says }: Decision): Pick<Exp
   const answer = [...operations.values()].find(({ invoke }) => invoke.parent === op)?.invoke.op;
   if (answer === undefined) return {};
   const last = lastCommandOf(operations, answer);
-  // If the handler sent no commands, there is no line to blame. The line of the broker's call would not help.
+  // Report no source line if the handler sent no commands. The only available line is in the broker.
   return last === answer ? { guilty: answer } : blame(operations, last);
 }
 

@@ -32,21 +32,21 @@ export class MessageHarness extends ServiceHarness {
     }
   }
 
-  /** Places an order, then kills and restarts the order service at whichever of these crash points it reaches first. */
+  /** Places an order. Kills and restarts the order service as soon as it reaches any of the given crash points. */
   async crashAt(one: Order, filters: readonly CrashPointFilter[]): Promise<void> {
     const points = await Promise.all(filters.map((where) => this.stage.crashPoint('order-service', where)));
     const ordering = this.placeOrder(one);
     const there = points.map((point) => point.reached(ordering));
-    // Wait for the first crash point. An operation that has completed can no longer reach any of them.
+    // Wait until the operation either reaches a crash point or completes.
     const died = (await Promise.race(there)) || (await Promise.all(there)).includes(true);
     if (died) await this.restart('order-service');
     await ordering.done;
   }
 
   /**
-   * Places an order, and runs a status check while the order service is paused at `where`, if its code gets there. A
-   * service that reports 'rolled-back' and then commits anyway is killed before it sends the commit to the broker,
-   * because on RocketMQ that commit would still deliver the message.
+   * Places an order. If the order service reaches the given crash point, runs a status check while the service is
+   * paused. A faulty service may report 'rolled-back' and then commit anyway. Such a service is killed before it sends
+   * the commit to the broker, because RocketMQ would still deliver the message on receiving that commit.
    * @param meanwhile runs after the status check, before the service resumes
    */
   async checkAt(one: Order, where: CrashPointFilter, meanwhile?: () => Promise<void>): Promise<void> {

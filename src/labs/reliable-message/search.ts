@@ -1,6 +1,6 @@
 /**
- * The fault search workload for the producer. Each order runs concurrently with a status check, and checks then
- * continue until every half message is resolved.
+ * The fault search workload for the producer. A status check runs while each order is being placed. Afterward, the
+ * broker keeps running status checks until every half message is resolved.
  */
 
 import type { CheckResult } from '../../checkers/core/check-result.ts';
@@ -34,12 +34,12 @@ import { halfMessageIn, halfMessagesOf, isSent } from './half-messages.ts';
 import { MessageHarness } from './harness.ts';
 
 /**
- * The number of final rounds, and of status checks per round, before a half message counts as unresolved. These limits
- * outlast the faults of any schedule.
+ * A half message is considered unresolved after `tries` final rounds, each with up to `checks` status checks. These
+ * rounds take longer than any fault schedule.
  */
 const tries = 3;
 const checks = 60;
-/** The approximate number of command boundaries that a producer passes for three orders and their status checks. */
+/** Approximate number of injection points in the producer during three orders and their status checks. */
 const boundaries = 45;
 
 const faults: readonly FaultRange[] = [
@@ -123,8 +123,8 @@ export function reliableMessageSearch(base: Pick<LabSearch, 'processes' | 'watch
     },
     run: (stage) =>
       settling(stage, async (harness, tracker) => {
-        // A fault may abort the first order and a status check may roll back the last, so the second order ensures that
-        // the checker has something to verify.
+        // Place three orders so that at least the second one commits and can be verified. A fault may abort the first
+        // order, and a status check may roll back the third.
         for (const [i, begin] of [begun, begun, checkedWhileOpen].entries()) {
           await tracker.allUp();
           const ordering = await begin(harness, order(i + 1), stage);
@@ -156,8 +156,8 @@ async function checkedWhileOpen(harness: MessageHarness, one: Order, stage: Stag
 }
 
 /**
- * Keeps a transaction open through ten status checks, then resumes it.
- * @param last where the producer crashes after it resumes
+ * Keeps a transaction open during ten status checks, then lets the producer continue.
+ * @param last the crash point at which the producer is then killed
  */
 async function outlastChecks(stage: Stage, harness: MessageHarness, last: CrashPointFilter): Promise<void> {
   const slow = await stage.crashPoint('order-service', { side: 'before', ...writing });

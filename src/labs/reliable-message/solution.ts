@@ -31,7 +31,7 @@ export const orderService = ({ database, call }: ServiceTools) => ({
     try {
       return await database.transaction(async ({ query }) => {
         await query("SET LOCAL lock_timeout = '50ms'");
-        // Record the rollback. Otherwise, a transaction that is merely late could still commit.
+        // Record the rollback, so that a delayed transaction cannot commit after this check.
         const recordRollback =
           "INSERT INTO message_transaction (id, state) VALUES ($1, 'rolled-back') ON CONFLICT DO NOTHING";
         await query(recordRollback, [transaction]);

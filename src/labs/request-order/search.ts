@@ -17,7 +17,7 @@ import { CartHarness, queuesDrained } from './harness.ts';
 import type { Change } from './naive.ts';
 
 const [faulted, other] = instances;
-/** The number of command boundaries that an instance passes while applying a few changes. */
+/** Number of injection points in an instance that applies a few changes. */
 const boundaries = 12;
 const stores = instances.map((instance) => `${instance}>carts`);
 const links = [...stores, ...instances.map((instance) => `${sender}>${instance}`)];

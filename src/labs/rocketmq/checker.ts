@@ -1,4 +1,4 @@
-/** Checks that stock was deducted exactly once for each committed order, and describes how its message arrived. */
+/** Checks that stock was deducted exactly once for each committed order, and describes how messages were delivered. */
 import { blame, type Explanation } from '../../checkers/core/blame.ts';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { operationsOf } from '../../checkers/core/operations.ts';

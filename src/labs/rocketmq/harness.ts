@@ -22,7 +22,7 @@ export class BrokerHarness extends ServiceHarness {
     return this.stage.client(producer).ask('order', one);
   }
 
-  /** Places an order, and pauses the producer at `where` if its code gets there. */
+  /** Places an order, and pauses the producer if it reaches the given crash point. */
   async pauseAt(one: Order, where: CrashPointFilter): Promise<{ ordering: Operation; point?: CrashPoint }> {
     const point = await this.stage.crashPoint(producer, { ...where, during: 'order' });
     const ordering = this.placeOrder(one);
@@ -31,12 +31,15 @@ export class BrokerHarness extends ServiceHarness {
     return { ordering };
   }
 
-  /** Places an order, then kills and restarts the producer at `where` if its code gets there. */
+  /** Places an order. Kills and restarts the producer if it reaches the given crash point. */
   async crashAt(one: Order, where: CrashPointFilter): Promise<void> {
     if ((await this.pauseAt(one, where)).point) await this.restart(producer);
   }
 
-  /** Resumes a paused order, kills the producer before it sends the commit to the broker, and lets the run settle. */
+  /**
+   * Resumes a paused order, and kills the producer before it sends the commit to the broker. Then restarts the producer
+   * and waits for the outstanding messages to be processed.
+   */
   async resumeAndCrash(ordering: Operation, point?: CrashPoint): Promise<void> {
     const committed = await this.stage.crashPoint(producer, beforeBrokerCommit);
     point?.release();

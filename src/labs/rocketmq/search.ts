@@ -14,7 +14,7 @@ import {
 import { faultCasesFor, ProcessTracker, processFaults } from '../../workloads/services/service-search.ts';
 import { BrokerHarness, beforeBrokerCommit, consumer, producer } from './harness.ts';
 
-/** The approximate number of command boundaries that either process passes in this workload. */
+/** Approximate number of injection points in the producer or the consumer during this workload. */
 const boundaries = 24;
 /** Twice the broker's longest delay before the first status check, in milliseconds. */
 const checked = 1500;
@@ -38,7 +38,10 @@ const checkedFirst: Scenario = {
   },
 };
 
-/** Covers both cases in one run, because each waiting run occupies a broker. */
+/**
+ * Tests pauses both before and after the local transaction. They share one run, because a run ties up a broker for the
+ * whole pause.
+ */
 const lateResume: Scenario = {
   id: 'late-resume-after-check',
   description: text(
@@ -102,7 +105,8 @@ async function run(stage: Stage, rounds: readonly (readonly number[])[]): Promis
   for (const process of [producer, consumer]) tracker.keepRunning(process, () => stage.client(process).ask('run', {}));
   for (const round of rounds)
     await Promise.all(round.map((n) => tracker.runWhenUp(() => harness.placeOrder(order(n)))));
-  // Do this last. The broker sleeps for a second before checking a half message that is followed by resolved ones.
+  // Send the abandoned half message last. If resolved half messages followed it in the queue, the broker would sleep
+  // for a second before checking it.
   await stage.client('operator').ask('abandon', order(1)).ok();
   await harness.settle();
 }

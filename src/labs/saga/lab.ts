@@ -37,7 +37,7 @@ const coordinator = part('coordinator', {
   calls: services.map(({ name }) => name),
 });
 
-/** The saga log for the exercise. The reference uses the pattern's own table. */
+/** The saga log for the exercise. The reference implementation uses the table defined by the saga pattern instead. */
 const sagaLog = `
 CREATE TABLE saga_log (
   id text PRIMARY KEY,
@@ -73,7 +73,10 @@ const lateRefusal: Scene = {
   check: (events) => checkOrderCompleted(events, book.id),
 };
 
-/** Places an order and kills the coordinator if it reaches `where`. Then restarts it and runs recovery. */
+/**
+ * Places an order, and kills the coordinator if it reaches the given crash point. Then restarts the coordinator and
+ * runs recovery.
+ */
 async function killedAt(stage: Stage, order: Order, where: CrashPointFilter): Promise<void> {
   const orders = stage.client('coordinator');
   const point = await stage.crashPoint('coordinator', where);
@@ -95,7 +98,9 @@ const deadCoordinator: Scene = {
   },
 };
 
-/** Places an order, pauses each service during its first compensation, and calls `inject` there. */
+/**
+ * Places an order and pauses each service during its first compensation. Calls `inject` while the service is paused.
+ */
 async function injectAtCompensation(
   stage: Stage,
   order: Order,
@@ -132,7 +137,10 @@ const failingCompensation: Scene = {
   },
 };
 
-/** Number of unanswered charge attempts after which the link heals, because a coordinator may retry indefinitely. */
+/**
+ * The link is restored after this many unanswered charge attempts. Without a limit, a coordinator that retries
+ * indefinitely would never finish the scene.
+ */
 const maxChargeAttempts = 8;
 
 const lateStep: Scene = {

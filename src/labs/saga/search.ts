@@ -19,9 +19,9 @@ import {
 } from '../../workloads/services/service-search.ts';
 import { checkOrderCompleted, checkOrders } from './checker.ts';
 
-/** Number of command boundaries in three orders. */
+/** Number of injection points during three orders. */
 const boundaries = 30;
-/** Number of command boundaries in a service that handles a few requests in sequence. */
+/** Number of injection points in a service that handles a few requests in sequence. */
 const serviceBoundaries = 24;
 
 const services = ['order-service', 'stock-service', 'account-service'] as const;
@@ -160,8 +160,8 @@ export function sagaSearch(
       for (const round of faults.length === 0 ? [requests] : requests.map((request) => [request])) {
         await Promise.all(round.map((request) => tracker.runWhenUp(() => orders.ask('order', request))));
       }
-      // A coordinator that could not reach its log may leave an order to recovery, so restart it. The loop ends because
-      // each fault is injected only once.
+      // If the saga log was unreachable, the coordinator may have left an order unfinished. Restart the coordinator to
+      // trigger recovery. The loop terminates because each fault is injected only once.
       for (;;) {
         await tracker.allUp();
         await tracker.waitUntilIdle('coordinator', ...services);
@@ -186,7 +186,7 @@ async function downBefore(last: LastCall, stage: Stage, requests: readonly objec
 }
 
 /**
- * Places orders in sequence until the coordinator is about to make the call `last`.
+ * Places orders one at a time until the coordinator is about to call the operation named by `last`.
  * @param meanwhile runs while the coordinator is paused before that call
  */
 async function whilePausedBefore(

@@ -89,7 +89,7 @@ export const price = ({ database }: ServiceTools) => ({
   },
 });
 
-/** The cart before the second split. It can join `cart` and `price` because the orders service owns both tables. */
+/** Cart operations before the second split. The orders service owns `cart` and `price`, so it can join them. */
 export const cartOfTheOrders = ({ database }: ServiceTools) => ({
   async total({ ids }: Ids) {
     const statement = `SELECT customer_id AS id, sum(quantity * amount)::int AS total

@@ -49,8 +49,8 @@ export function reportsOf(events: readonly HistoryEvent[]): Report[] {
 }
 
 /**
- * The shortest call timeout that a solution may use, in nanoseconds. Slower responses count as missing, because they
- * may arrive after the report has been returned.
+ * The shortest call timeout that a solution may use, in nanoseconds. A response that takes longer is treated as
+ * missing, because the solution may already have returned the report.
  */
 const timeout = 1e9;
 

@@ -57,7 +57,10 @@ function isSchemaError({ invoke, completion }: Operation): boolean {
   );
 }
 
-/** Compares the change's impact before and after the split. After the split, it must affect only the table's owner. */
+/**
+ * Compares the impact of the schema change before and after the split. After the split, the change must break queries
+ * only in the service that owns the table.
+ */
 export function checkImpact(events: readonly HistoryEvent[]): CheckResult {
   const before = impactOf(events, 0, monolithOperations);
   const after = impactOf(events, 1, operations);
@@ -91,7 +94,7 @@ export function checkImpact(events: readonly HistoryEvent[]): CheckResult {
   };
 }
 
-/** Checks that after the second split, the change breaks queries only in the price service. */
+/** Checks that a schema change made after the second split breaks only the price service's queries. */
 export function checkSecondImpact(events: readonly HistoryEvent[]): CheckResult {
   const touched = impactOf(events, 0, operations);
   if (!touched || touched.broken.length === 0) return nothingChanged;

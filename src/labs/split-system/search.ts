@@ -14,7 +14,7 @@ import { checkReports, checkSplit } from './checker.ts';
 /** The services that the report must call after the split. */
 const dependencies = ['users', 'goods', 'stock', 'purchasing'] as const;
 const links = dependencies.map((owner) => `orders>${owner}`);
-/** The number of command boundaries in three reports. */
+/** Number of injection points during three reports. */
 const boundaries = 30;
 /** Outage duration in milliseconds. It exceeds the call timeout. */
 const outageMs = 2600;
@@ -50,7 +50,7 @@ export function reportSearch(base: Pick<LabSearch, 'processes' | 'sharing' | 'wa
     async run(stage) {
       const tracker = new ProcessTracker(stage);
       const [orders, dba] = [stage.client('orders'), stage.client('dba')];
-      /** Requests the report until the process survives an attempt, and then records the expected result. */
+      /** Requests the report, retrying if the orders service crashes. Then records the expected result. */
       const report = async (): Promise<void> => {
         do await tracker.runWhenUp(() => orders.ask('report', {}));
         while (tracker.isDown('orders'));

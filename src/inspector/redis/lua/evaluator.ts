@@ -1,6 +1,6 @@
 /**
- * Evaluates a Lua syntax tree with partly unknown values, which a real Lua VM cannot do. A script can reach nothing but
- * its `Host`, and every step counts against the host's budget.
+ * Evaluates a Lua syntax tree. Unlike a real Lua VM, this evaluator supports unknown values. A script can access only
+ * its `Host`, which also limits the number of evaluation steps.
  */
 import type { Chunk, Expression, FunctionDeclaration, Statement } from 'luaparse';
 import { binary, type LuaFunction, library, numberOf, Table, unknown, type Value } from './values.ts';
@@ -8,9 +8,12 @@ import { binary, type LuaFunction, library, numberOf, Table, unknown, type Value
 export interface Host {
   /** `redis.call` */
   call(args: Value[]): Value;
-  /** Decides a condition whose value is unknown. */
+  /** Chooses true or false for a condition whose value is unknown. */
   guess(): boolean;
-  /** @throws when the budget is used up */
+  /**
+   * Deducts `steps` from the evaluation budget.
+   * @throws Error if the budget is exhausted.
+   */
   spend(steps: number): void;
 }
 
@@ -19,7 +22,7 @@ interface Scope {
   readonly parent?: Scope;
 }
 
-/** The values of a `return`, a `break`, or undefined when a block ran to its end. */
+/** A block's result: an array of values after `return`, 'break' after `break`, or undefined if it ended normally. */
 type Exit = Value[] | 'break' | undefined;
 
 const inside = (parent: Scope): Scope => ({ variables: new Map(), parent });
@@ -142,7 +145,7 @@ class Evaluator {
     return value === unknown ? this.#host.guess() : value !== undefined && value !== false;
   }
 
-  /** A call in the last position contributes all its results. */
+  /** Evaluates an expression list. If the last expression is a function call, all of its return values are included. */
   #list(nodes: readonly Expression[], scope: Scope): Value[] {
     const values: Value[] = [];
     for (const node of nodes) {

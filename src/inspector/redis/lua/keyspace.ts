@@ -1,4 +1,7 @@
-/** A simulated Redis for one run of a script. Each fact that the script reads is a choice whose default is the tracked state. */
+/**
+ * Simulates Redis for one run of a script. Whenever the script reads data, the simulation chooses among the possible
+ * results. The default choice is the result that matches the tracked state.
+ */
 
 import { setOptions, ttlOf } from '../command-effects.ts';
 import type { Content } from '../lock-detection.ts';
@@ -12,12 +15,12 @@ export interface Assumptions {
   readonly tokens: readonly string[];
 }
 
-/** Stands for a value that differs from every argument. */
+/** Placeholder for a value that matches none of the script's arguments. */
 export const foreignValue = '\0foreign';
 
 export class SimulatedKey {
   type: string;
-  /** Undefined when the script did not depend on the key's existence. */
+  /** Whether the key existed before the script ran. Undefined if its existence did not affect the script. */
   existed: boolean | undefined;
   exists: boolean | undefined;
   oldValue: string | undefined;
@@ -25,7 +28,7 @@ export class SimulatedKey {
   readonly oldFields: Map<string, string>;
   readonly fields: Map<string, string>;
   readonly readFields = new Set<string>();
-  /** Undefined while unchanged. */
+  /** The key's new TTL, or undefined if the script has not changed it. */
   ttlMs: number | null | undefined;
   /** The script set a TTL that the simulation cannot calculate. */
   hasUnknownTtl = false;
@@ -110,7 +113,7 @@ export class Keyspace {
   readonly keys = new Map<string, SimulatedKey>();
   /** The values that the script appended to lists. */
   readonly enqueued: string[] = [];
-  /** The script has read a number that is not tracked, so estimates are only placeholders. */
+  /** Whether the script has read an untracked number. If it has, `Estimate` values are treated as unknown. */
   #hasPlaceholders = false;
   readonly #assumptions: Assumptions;
 

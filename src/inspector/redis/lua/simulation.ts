@@ -1,6 +1,7 @@
 /**
- * Determines what a script did. The script is simulated on the tracked state; if that does not produce the reply that the
- * server sent, the closest state that does is used. The result therefore does not depend on the order in which replies arrive.
+ * Determines a script's effects by simulating it, starting from the tracked state. If the simulated reply differs from
+ * the server's reply, the simulation looks for the most similar starting state that produces the server's reply. This
+ * makes the result independent of the order in which replies arrive.
  */
 import type { Chunk } from 'luaparse';
 import type { Effect } from '../command-effects.ts';
@@ -9,7 +10,7 @@ import { evaluate } from './evaluator.ts';
 import { type Assumptions, foreignValue, Keyspace, type SimulatedKey } from './keyspace.ts';
 import { Estimate, Table, unknown, type Value } from './values.ts';
 
-/** Limits on the work for one call of a script. */
+/** Limits on the simulation work for a single script call. */
 const limits = { runs: 48, steps: 20_000, choices: 24 } as const;
 const impossible = Number.POSITIVE_INFINITY;
 const outOfSteps = new Error('The script needs too many steps to simulate.');
@@ -53,7 +54,11 @@ class Simulation {
     this.#call = call;
   }
 
-  /** Follows `choices`, then the defaults. `guessed` is the default for unknown conditions. */
+  /**
+   * Simulates the script once.
+   * @param choices The option to take at each choice point. Any further choice points use their default option.
+   * @param guessed The default value for unknown conditions.
+   */
   run(contentOf: Assumptions['contentOf'], choices: readonly number[], guessed = false): Run {
     const { tree, keys, args } = this.#call;
     const widths: number[] = [];
@@ -63,7 +68,7 @@ class Simulation {
     const keyspace = new Keyspace({ contentOf, choose, tokens: [...args, ...keys.slice(1)].slice(0, 4) });
     const result = evaluate(tree, keys, args, {
       call: (values) => keyspace.call(values),
-      // After a few guesses the default alternates, so that a loop on an unknown condition ends.
+      // After the first few guesses, invert every third guess so that loops with unknown conditions terminate.
       guess: () => choose([guessed, !guessed]) !== (++guesses > 4 && guesses % 3 === 0),
       spend: (steps) => {
         this.#steps += steps;
@@ -132,8 +137,9 @@ export function simulate(
   try {
     const actual = simulation.explain(contentOf, reply);
     if (!actual) return undefined;
-    // Redisson's unlock returns a stored reply when it is retried, which can explain any reply without reading the lock.
-    // The caller's hold has ended whether or not this call was a retry.
+    // When retried, Redisson's unlock script returns a stored reply without reading the lock. The simulation can
+    // therefore mistake any unlock for a retry. Report a release, because the caller no longer holds the lock either
+    // way.
     const [lock = ''] = call.keys;
     if (!actual.keys.has(lock) && contentOf(lock)?.type === 'hash') {
       const expected = simulation.run(contentOf, []).keyspace.keys.get(lock);
@@ -144,7 +150,7 @@ export function simulate(
     return [...actual.keys].flatMap(([key, state]): Effect[] => {
       if (state.hasUnknownTtl) return [...changesOf(key, state, tokens), { type: 'unknown', key, tokens }];
       if (state.written) return changesOf(key, state, tokens);
-      // A script that would have acquired a free lock was refused.
+      // The script did not write this key. If it would have acquired a free lock, the call was a failed acquisition.
       ifFree ??= simulation.run(() => undefined, [], true).keyspace;
       const free = ifFree.keys.get(key);
       const [intent] = free ? changesOf(key, free, tokens) : [];

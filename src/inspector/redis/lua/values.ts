@@ -88,7 +88,10 @@ function typeOf(value: Value): Value {
   return value instanceof Table ? 'table' : value instanceof Estimate ? 'number' : typeof value;
 }
 
-/** The library functions that lock scripts depend on. All others return `unknown`. Loops iterate over tables directly. */
+/**
+ * The Lua library functions that lock scripts need. Any other function returns `unknown`. `pairs` and `ipairs` return
+ * their arguments unchanged, because the evaluator iterates over tables directly.
+ */
 export const library: ReadonlyMap<string, LuaFunction> = new Map(
   Object.entries<LuaFunction>({
     tonumber: ([value]) => [value === unknown || value instanceof Estimate ? value : numberOf(value)],

@@ -6,7 +6,7 @@ import { checkSelfWait } from '../checkers/locks/waiting/waiting-for-own-lock.ts
 import type { Scene } from '../course/lab.ts';
 import type { CheckerData } from './schema.ts';
 
-/** Default for a waiter's longest retry interval, in milliseconds. */
+/** Default for `slack`, the longest time in milliseconds that a waiting client may take to retry. */
 const defaultSlack = 500;
 
 /** @param key the key to check if `checker` does not specify one */

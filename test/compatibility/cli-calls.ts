@@ -1,10 +1,16 @@
-/** The CLI calls that a release snapshot pins. Together they use every command and flag of the released versions. */
+/**
+ * The CLI calls whose results are recorded in a release snapshot. Together, the calls cover every command and flag in
+ * the released versions.
+ */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 
 const servers = ['--runtime', 'processes', '--settings', 'settings.json'];
 const scene = (id: string) => ['run', 'redis-lock', '--scene', id, ...servers, '--json'];
-/** The search ends at the first violation, so the long limit only matters on a busy machine. */
+/**
+ * The time limit is generous to allow for a busy machine. The search normally stops much sooner, at the first
+ * violation.
+ */
 const search = [...servers, '--seconds', '600', '--seed', '1', '--json'];
 
 export const validCalls = [
@@ -51,7 +57,8 @@ export function callCli(checkout: string, workspace: string, args: readonly stri
 }
 
 function fieldsOf(value: unknown, path: string): string[] {
-  // The fields of a fault depend on its kind, and a search may find any kind first.
+  // Do not record the fields of individual faults. Each kind of fault has different fields, and the kind that a search
+  // finds first can vary.
   if (path === '.faults') return [`${path}: ${Array.isArray(value) ? 'array' : typeof value}`];
   if (Array.isArray(value)) return value.flatMap((item) => fieldsOf(item, `${path}[]`));
   if (typeof value !== 'object' || value === null) return [`${path}: ${typeof value}`];

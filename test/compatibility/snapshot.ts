@@ -24,7 +24,8 @@ const calls: object[] = [];
 async function record(args: string[]) {
   const { code, fields } = await callCli(checkout, workspace, args);
   console.log(`${code} dlab ${args.join(' ')}`);
-  // Whether a search reports a cause and a line depends on which violation it finds first.
+  // Omit `cause` and `line` from search results. Only some violations have these fields, and the violation that a
+  // search finds first can vary.
   const stable = fields.includes('.found: boolean') ? fields.filter((field) => !/^\.(cause|line)/.test(field)) : fields;
   // A usage error for a valid call means that the release predates that flag.
   if (code !== 2 || invalidCalls.includes(args)) calls.push({ args, code, fields: stable });

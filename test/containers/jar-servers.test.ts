@@ -86,7 +86,7 @@ describe('the first start of a Java server', () => {
       cancel.abort(new Error('cancelled'));
       await assert.rejects(preparing, /cancelled/);
       assert.deepEqual(stillRunning(compilers), compilers);
-      // The next caller reuses the output of the compiler that is still running.
+      // The compiler is still running, and the next call to `prepare` reuses its output.
       const { args } = await servers.rocketmq.executable.prepare(cache, 1, '', new AbortController().signal);
       assert.ok(args.at(-2)?.startsWith(cache));
     } finally {

@@ -91,7 +91,8 @@ describe('cleanup after a crash', function () {
     await untilNone('leftover processes', limit, () => stillRunning(tree));
   });
 
-  // sweep.test.ts checks more cheaply which containers a sweep removes and which it keeps.
+  // Only the full suite runs this test in containers. sweep.test.ts has a faster test that a sweep removes the right
+  // containers.
   for (const runtime of isFullSuite ? (['processes', 'containers'] as const) : (['processes'] as const)) {
     it(`stops the clients when the lab process is also killed, and sweeps the servers at the next start (${runtime})`, async () => {
       const dead = await tenClients(runtime);

@@ -40,8 +40,8 @@ const follows = ({ replica }: Pair): Promise<void> =>
   until(replica, 'the replica is connected', ({ role, linked }) => role === 'replica' && linked);
 
 /**
- * Writes a value and waits for it to replicate. WAIT covers only writes on its own connection, so that connection
- * writes a marker first.
+ * Writes a value and waits for it to replicate. WAIT covers only writes that were sent on the same connection, so this
+ * function writes a marker key on that connection before it sends WAIT.
  */
 async function putAndReplicate({ primary }: Pair, value: string): Promise<void> {
   await put(primary.endpoint, value);

@@ -62,7 +62,8 @@ for (const [name, make] of Object.entries(runtimes)) {
       await untilNone(`leftover resources of the ${name} runtime`, 2000, () => testRuntime.left());
     });
 
-    // Cancellation works the same way for all containers, but differs by server type for processes.
+    // In containers, cancellation works the same way for every server type, so testing one type is enough. With local
+    // processes, each server type is canceled differently.
     for (const kind of name === 'containers' && !isFullSuite ? (['postgres'] as const) : commonKinds) {
       it(`leaves nothing behind when canceled in advance: ${kind}`, async () => {
         const id = uniqueId(kind);

@@ -126,7 +126,8 @@ describe('leftovers', () => {
       assert.equal((await containersOf(dead.having.window)).length, 2);
       assert.equal((await networksOf(dead.having.window)).length, 1);
       await kill(dead.owner);
-      // Any other process that starts containers may sweep these first, so the number that this sweep removes varies.
+      // Do not check how many resources this sweep removes. Any other process that starts containers also runs a sweep,
+      // and may remove the leftovers first.
       await sweep();
       assert.deepEqual(await containersOf(dead.having.window), []);
       assert.deepEqual(await networksOf(dead.having.window), []);

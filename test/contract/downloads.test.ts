@@ -1,4 +1,7 @@
-/** Jar downloads through local proxies and mirrors, bundled as in `dlab`, on each supported Node version. */
+/**
+ * Tests JAR downloads through local proxies and mirrors on each supported Node version. The download code is bundled in
+ * the same way as it is for `dlab`.
+ */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';

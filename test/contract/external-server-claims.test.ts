@@ -1,4 +1,4 @@
-/** A claim on an external server deletes what the lab created, and nothing else. */
+/** Tests that a lab that has claimed an external server deletes only the data that the lab created. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';

@@ -1,4 +1,7 @@
-/** Observers of standalone servers reconnect. Consul, Eureka and RocketMQ have the same test in test/containers. */
+/**
+ * Tests that observers reconnect to standalone servers. The equivalent tests for Consul, Eureka and RocketMQ are in
+ * test/containers.
+ */
 import assert from 'node:assert/strict';
 import { adminOf } from '../../src/servers/registry.ts';
 import { Observations } from './support/observations.ts';

@@ -1,4 +1,7 @@
-/** Postgres on macOS exits without a valid locale. Wrapper scripts give the real programs the same requirement. */
+/**
+ * On macOS, Postgres exits if the environment has no valid locale. This test simulates that behavior by wrapping
+ * `postgres` and `initdb` in shell scripts.
+ */
 import assert from 'node:assert/strict';
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -24,7 +24,10 @@ describe('a client’s connection to Redis', function () {
   let redis: Redis;
   let duplicate: Redis | undefined;
   let sent: FromClient[] = [];
-  /** Unhandled rejections. These would be blamed on the client's code even if it had no way to catch them. */
+  /**
+   * Unhandled rejections during the test. A lab would blame such a rejection on the client code, even if that code had
+   * no way to catch it.
+   */
   let uncaught: unknown[] = [];
   const onUnhandled = (error: unknown): void => void uncaught.push(error);
 

@@ -34,8 +34,8 @@ endOnSignals();
 sweepWhenInterrupted();
 await runSuite(${JSON.stringify(suite)}, { folder: ${JSON.stringify(directory)}, write: (text) => process.stdout.write(text) });`,
     );
-    // A separate process group lets SIGINT reach every process, as Ctrl+C does in a terminal. A separate cache keeps
-    // other tests from sweeping this run's records.
+    // Use a separate process group so that SIGINT reaches every process, as it does when a user presses Ctrl+C. Use a
+    // separate cache folder so that other tests cannot clean up the resources that this run records there.
     const env = { ...process.env, XDG_CACHE_HOME: join(directory, 'cache') };
     const run = spawn(process.execPath, [join(directory, 'run.mjs')], {
       detached: true,

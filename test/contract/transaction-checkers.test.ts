@@ -164,7 +164,7 @@ describe('transaction checkers on real servers', () => {
     });
     const result = checkUnfinished(await look());
     assert.equal(result.name, 'left-open');
-    // The cause names the blocked client.
+    // The verdict's `cause` must mention the blocked client, whose name is 'other'.
     assert.match(result.cause?.en ?? '', /\bother\b/);
     assert.deepEqual(result.operations, [op]);
     await (await session('payer')).query(`ROLLBACK PREPARED 'o-1'`);

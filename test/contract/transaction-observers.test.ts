@@ -340,7 +340,8 @@ describe('the Redis stream observer', () => {
       await client.xreadgroup('GROUP', 'stock', 'one', 'STREAMS', 'messages', '>');
       const taken = await seen.next((one) => one.key === 'messages' && groupOf(one).pending.length > 0);
       assert.deepEqual(groupOf(taken).pending, [{ id: first, consumer: 'one', deliveries: 1 }]);
-      // The consumer already exists, so only polling can detect its further activity.
+      // Redis sends no notification when an existing consumer claims or acknowledges a message, so the observer must
+      // detect these changes by polling.
       await client.xclaim('messages', 'stock', 'one', 0, first as string);
       await seen.next(({ value }) => value?.includes('"deliveries":2') ?? false);
       await client.xack('messages', 'stock', first as string);

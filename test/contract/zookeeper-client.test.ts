@@ -186,8 +186,8 @@ const cases: Readonly<Record<string, () => Promise<void>>> = {
     const { client, link } = await ensemble.linked(library, 6000);
     for (let i = 0; i < 5; i++) {
       await until(async () => (await failure(client.exists('/a'))) === 'ok', 'the client is connected');
-      // Let the client finish reading the response. It then detects the broken connection only after the requests below
-      // are issued.
+      // Let the client finish reading the last response first. That way, the client does not detect the broken
+      // connection until the requests below have been issued.
       await afterwards();
       link.sever();
       const ended = await Promise.all(Array.from({ length: 5 }, () => failure(client.exists('/a'))));

@@ -15,7 +15,7 @@ type TracedEvent = Extract<FromClient, { type: 'event' }>['event'];
 
 const ensemble = new Ensemble();
 const connected: ZooKeeper[] = [];
-/** The labs folder. Source lines are recorded only for files next to it, which excludes this test file. */
+/** The labs folder. This test file is outside `src`, so the tracer treats it as a learner's code. */
 const labs = join(import.meta.dirname, '../../src/labs');
 
 /** Connects a traced client, as a scene would, and collects its events. */

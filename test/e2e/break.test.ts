@@ -47,7 +47,8 @@ describe('Break My Code in VS Code', function () {
     const list = await window.page.locator('.monaco-hover:visible').innerText();
     assert.match(list, /release, before DEL/, 'the hover should use regular spaces so that its lines can wrap');
     await faultCase.click();
-    // A crash at this point is harmless, so a pass shows that the replay has replaced the failing run.
+    // The replayed crash is harmless. A "Passed" verdict therefore proves that the panel is showing the replay instead
+    // of the earlier failed run.
     await panel.verdict('Passed');
     const shown = await window.panel();
     await shown.locator('#scene-title').filter({ hasText: 'Fault replay' }).waitFor();

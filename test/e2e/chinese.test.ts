@@ -6,7 +6,7 @@ import { itInFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import type { Window } from '../support/vscode.ts';
 
-/** Names and code terms that stay untranslated in the lab and the window. */
+/** Names and identifiers that are allowed to appear untranslated in the Chinese UI. */
 const names = new Set([
   ...'Distributed Lab SET DEL processes lock order key naive ts TS us ms'.split(' '),
   ...(await catalogueOf(labs)).flatMap(({ title, services }) => [
@@ -72,7 +72,7 @@ describe('the editor in Simplified Chinese', function () {
   });
 
   it('translates the walkthrough', async () => {
-    // The walkthrough shows its pages only when there is enough room.
+    // Close the editors and the bottom panel, because VS Code hides walkthrough pages when space is limited.
     await window.clear();
     await window.command('Welcome: Open Walkthrough...', 'Distributed Lab 入门');
     await window.frameWith('选择服务器的运行方式');

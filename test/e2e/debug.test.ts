@@ -47,8 +47,8 @@ describe('debugging a scene', function () {
   });
 
   it('pauses one client at a breakpoint while the others continue, and fails when it deletes their lock', async () => {
-    // However late A resumes, it deletes the key early in another client's lease. A DEL between two holders would be
-    // harmless.
+    // After client A resumes, make it wait until another client has just acquired the lock. Otherwise, client A might
+    // send DEL while the lock is free, which would be harmless.
     const waitForFreshLease = `const isLate = name === 'A';
     while (isLate && (await redis.pttl(key)) < 1200) await pause(10);`;
     const code = wrongLock

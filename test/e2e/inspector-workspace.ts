@@ -72,7 +72,10 @@ export async function openInspectorWorkspace(name: string, settings: object = {}
   return [await open(folder), folder];
 }
 
-/** Runs the programs in a sandbox terminal. Ends with order.mjs holding lock:order and blocked by psql. */
+/**
+ * Runs the programs in a sandbox terminal. When this function returns, order.mjs holds `lock:order` and is blocked by
+ * the psql transaction.
+ */
 export async function checkTerminalClients(window: Window, folder: string): Promise<void> {
   const page = await window.inspector('sandbox');
   await new InspectorEditor(window).runInTerminal('sh clients.sh');

@@ -14,7 +14,7 @@ async function inspectorProcesses(): Promise<Running[]> {
   return all.filter(({ command }) => command.includes('inspector-process.mjs')).flatMap(({ pid }) => treeOf(pid));
 }
 
-// The tests are consecutive steps in one window.
+// These tests share one window and must run in order, because each test continues where the previous test ended.
 describe('the Inspector', function () {
   this.timeout(300_000);
   let window: Window;

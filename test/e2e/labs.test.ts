@@ -13,7 +13,10 @@ import { PanelPage } from '../support/panel-page.ts';
  */
 const usual = new Set(['zk-sequential-lock', 'best-effort-notification']);
 
-/** Returns the last scene with an expected failure, which is rarely the simplest, and a client that fails it. */
+/**
+ * Returns a scene and a client that is expected to fail in that scene. The last such scene is chosen, because later
+ * scenes tend to be more complex.
+ */
 function expectedFailure(lab: Lab): { number: number; client: string } {
   for (const [i, scene] of [...lab.scenes.entries()].reverse()) {
     const client = lab.clients.find(({ id }) => scene.expect[id] === 'violated');

@@ -13,7 +13,7 @@ import type { Window } from '../support/vscode.ts';
 
 const endless = { '.distributed-lab/redis-lock.ts': endlessLock };
 
-/** Runs a scene that never finishes on its own. */
+/** Starts a scene that keeps running until it is stopped. */
 async function runEndless(window: Window): Promise<void> {
   const panel = new PanelPage(window);
   await panel.run();

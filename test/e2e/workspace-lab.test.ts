@@ -26,7 +26,7 @@ describe('a workspace lab', function () {
     const { page } = window;
     const key = window.line('async release(key)').getByText('key', { exact: true });
     await window.insist(() => key.hover(), page.locator('.monaco-hover').getByText('(parameter) key: string'));
-    // Errors reported before the declarations existed must clear.
+    // The editor may have reported type errors before the declarations were written. Those errors must disappear.
     await page.locator('.squiggly-error').first().waitFor({ state: 'detached' });
     await window.screenshot('workspace-lab');
 

@@ -102,7 +102,7 @@ describe('an untrusted workspace', function () {
     // The page rerenders while it counts restricted features, and drops any click during that time.
     const trusted = window.page.getByText('You trust this folder').first();
     await window.insist(() => trust.click(), trusted, 3_000);
-    // The page covers everything else until it is closed.
+    // Close the Workspace Trust page, because it hides the rest of the window.
     await window.page
       .getByRole('button', { name: /^Close/ })
       .last()

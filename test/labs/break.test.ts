@@ -57,7 +57,10 @@ describe('dlab break', function () {
 
   after(() => rm(folder, { recursive: true }));
 
-  /** Checks the JSON result of a search of the naive lock, and that rechecking its history gives the same verdict. */
+  /**
+   * Checks the JSON output from a fault search on the naive lock. Also verifies that `dlab check` gives the same
+   * verdict for the saved history.
+   */
   async function assertFound(out: string): Promise<void> {
     const line = JSON.parse(out);
     assert.deepEqual([line.lab, line.client, line.runtime, line.found], ['redis-lock', 'naive', 'processes', true]);
@@ -71,7 +74,9 @@ describe('dlab break', function () {
     assert.ok(again.out.includes(line.sentence), again.out);
   }
 
-  /** Searches the no-op lock. It fails the first run, and the time limit prevents further runs. */
+  /**
+   * Runs the fault search on the no-op lock. The lock fails in the first run, and the time limit prevents further runs.
+   */
   async function searchNoOpLock(language: string, ...more: string[]): ReturnType<typeof dlab> {
     const file = join(folder, 'open.ts');
     await writeFile(file, noOpLock);

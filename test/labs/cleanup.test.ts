@@ -1,4 +1,4 @@
-/** Nothing keeps running after the terminal of `dlab` closes or `dlab` is killed. */
+/** Tests that no processes are left running after `dlab` is killed or its terminal is closed. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -123,7 +123,7 @@ describe('cleanup after dlab ends abruptly', function () {
 
   async function closeTerminal(args: readonly string[], isReady: (one: Running) => boolean): Promise<void> {
     const terminal = await startUntil(['/usr/bin/python3', '-c', terminalScript, ...dlab, ...args], isReady);
-    // The command must clean up by itself.
+    // Kill the cleanup watcher first, to verify that `dlab` cleans up without its help.
     killWatcher();
     terminal.kill('SIGKILL');
     await assertNothingLeft();

@@ -179,7 +179,8 @@ describe('dlab', function () {
       assert.ok(checked.out.includes(sentence), 'the saved history should give the same verdict');
     }
 
-    // Attributing the naive client's history to the reference makes the violation unexpected.
+    // Relabel the naive client's history as a run of the reference client. The reference client is expected to pass, so
+    // `dlab check` must fail.
     const text = await readFile(lines[0]?.['history'] as string, 'utf8');
     const forged = join(folder, 'forged.jsonl');
     await writeFile(forged, text.replace('"client":"naive"', '"client":"reference"'));

@@ -16,7 +16,10 @@ import { narrowSearch, onlyAt } from '../support/narrow-search.ts';
 import { treeOf } from '../support/processes.ts';
 
 const never = new AbortController().signal;
-/** Maximum number of runs to wait for reuse, because a process may not be idle yet when the next run starts. */
+/**
+ * Maximum number of runs before a process must have been reused. Several runs may be needed, because a process can
+ * still be busy when the next run starts.
+ */
 const runs = 8;
 
 const clients = (): number[] =>

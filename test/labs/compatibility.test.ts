@@ -1,4 +1,7 @@
-/** Each release's public interface and stored files must keep working. test/compatibility/snapshot.ts records them. */
+/**
+ * Tests that the current build supports the public interface and stored files of every earlier release. The release
+ * snapshots are recorded by test/compatibility/snapshot.ts.
+ */
 import assert from 'node:assert/strict';
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** A process must keep concurrent requests separate. The first run of a search tests this. */
+/** Tests that the first run of a fault search detects code that mixes up concurrent requests. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,7 @@
-/** Labs on a user's own servers: settings take effect, and the user's data survives. */
+/**
+ * Tests labs on servers that the user provides. The server settings must take effect, and the user's data must be
+ * preserved.
+ */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,7 @@
-/** Verdicts of runs in which an observer loses its connection. The observers connect through links that the tests reset. */
+/**
+ * Tests a run's verdict when an observer loses its connection. The observers connect through links so that the tests
+ * can reset the connections.
+ */
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { catalogueOf } from '../../src/course/catalogue.ts';
@@ -32,7 +35,8 @@ function disconnectingRuntime(): Runtime {
       const link = await Link.open(id, () => node.endpoint);
       observed.set(id, { node, link });
       const { peers } = node;
-      // Wait for the observer's read, because a real container engine takes longer than that to change networks.
+      // Let the observer finish its current read first. With a real container engine, the read would finish before the
+      // network change took effect.
       const sever = async (): Promise<void> => {
         await lastRead;
         link.sever();
@@ -101,7 +105,10 @@ function turnAfter(id: string, inject: (stage: Stage) => Promise<unknown>): Scen
   return { ...(redisFailover.scenes[0] as Scene), id, run };
 }
 
-/** External servers refuse restarts, and a search then continues without the fault. */
+/**
+ * A scene in which a restart is refused, as it would be for an external server. The fault search continues without the
+ * fault in that situation.
+ */
 const refusedRestart = turnAfter('refused-restart', async (stage) => {
   const { node } = observed.get('primary') ?? assert.fail();
   mock.method(node, 'restart', () => Promise.reject(new Error('refused')), { times: 1 });

@@ -47,7 +47,7 @@ const bankAgain = sceneOf(
   all,
 );
 
-/** Resolves when the `by-learner` scene has sent its request to the bank. */
+/** Resolves when the `byLearner` scene below has sent its request to the bank service. */
 let requestSent = Promise.withResolvers<void>();
 
 /** A scene that waits for the learner to kill and restart the bank. */

@@ -80,7 +80,8 @@ describe('a lock implemented as a standalone program', function () {
     );
     const broke = afterSet.flatMap(({ trials }) => trials.filter(({ outcome }) => outcome === 'broke'));
     assert.ok(broke.length > 0, JSON.stringify(places));
-    // Clock skew cannot be injected into a program, so the result has no clock fault cases.
+    // Clock skew cannot be injected into an external program, so the result must not include any clock skew fault
+    // cases.
     assert.ok(places.every(({ trials }) => trials.every(({ name }) => !name.startsWith('clock'))));
   });
 

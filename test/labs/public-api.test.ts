@@ -1,4 +1,7 @@
-/** The built package exports exactly the names in test/compatibility/package-exports.json. Only ever add to that file. */
+/**
+ * Tests that the built package exports exactly the names listed in test/compatibility/package-exports.json. You may add
+ * names to that file, but never remove or change a name.
+ */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

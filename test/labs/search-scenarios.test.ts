@@ -1,4 +1,4 @@
-/** Runs individual scripted scenarios, fault cases and interleavings of the search on real servers. */
+/** Tests individual parts of the fault search on real servers: scripted scenarios, fault cases and interleavings. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -17,7 +17,7 @@ import { staleHolderSearch } from '../support/stale-holder-search.ts';
 
 const never = new AbortController().signal;
 
-/** The part of a lab's search to run, and what the result must report as the cause. */
+/** Selects which part of a lab's fault search to run, and specifies the cause that the search is expected to report. */
 type Selection =
   | { readonly scenarios: readonly string[] }
   | { readonly faultCases: readonly PublishedCaseName[]; readonly faults: readonly object[] }
@@ -545,7 +545,7 @@ describe('a targeted search', function () {
     const lab = restrict(labOf('zk-session-pause'), { scenarios: [] });
     assert.ok(lab.search);
     const scenario = scenarioOf(labOf(lab.id), 'stale-write-during-next-hold');
-    // A cannot open a new session until two of its writes have failed.
+    // Prevent client A from opening a new session until two of its writes have failed.
     const run: typeof scenario.run = (stage) => {
       let failedWrites = 0;
       stage.listen((event) => {
@@ -594,7 +594,8 @@ describe('a targeted search', function () {
     }));
     const search = { ...lab.search, faultCases: { visited: [{ process: 'A' }], each } };
     const { places = [] } = await searchSample({ ...lab, search }, 'searched/renews-in-two-steps');
-    // With the lab's own workload, detection depends on machine load, so only the next test requires a failure.
+    // Accept either outcome, because the lab's default workload may miss this bug depending on machine load. The next
+    // test requires the search to detect the bug.
     const afterGet = places.find(({ command }) => command === 'GET')?.trials[0]?.outcome;
     assert.ok(afterGet === 'broke' || afterGet === 'holds', afterGet);
   });

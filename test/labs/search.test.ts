@@ -21,7 +21,8 @@ import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
 const never = new AbortController().signal;
 const solution = join(labsFolder, redisLock.exercise.solution);
 /**
- * The lab to search, narrowed outside the full suite. `break.test.ts` covers all of the naive lock's injection points.
+ * The lab under test. The default suite limits the search to two fault cases for client A, because `break.test.ts`
+ * already covers all of the naive lock's injection points.
  */
 const searched = isFullSuite
   ? redisLock
@@ -93,7 +94,8 @@ describe('the fault search on a lock', function () {
       assert.ok(result.found, `${result.tries} runs`);
       places = result.places ?? [];
       assert.ok(result.tries <= 40, `${result.tries} runs`);
-      // One fault is enough, but not in every run. A second fault can make the required timing more likely.
+      // A single fault can cause the violation, but only with the right timing. The shrunk schedule may keep a second
+      // fault that makes this timing more likely.
       assert.ok([1, 2].includes(result.shrunk.length), JSON.stringify(result.shrunk));
       assert.equal(result.playbacks.failed, 1, 'the replay should reproduce the failure');
       const { verdict } = result;
@@ -101,7 +103,8 @@ describe('the fault search on a lock', function () {
       assert.ok(['held-by-two', 'waited-for-itself'].includes(verdict.name ?? ''), verdict.sentence.en);
       assertBlames(verdict, 'redis-lock/naive.ts');
 
-      // The view shows the replays but not the search runs, and only one history is kept.
+      // The view must show only the replays of the failure, not the other runs of the search. Only one history file is
+      // saved.
       assert.equal(runs, result.playbacks.of);
       assert.equal(view.phase, 'ready');
       assert.equal(view.run?.header.scene, 'break');
@@ -117,7 +120,7 @@ describe('the fault search on a lock', function () {
       const { history } = await readHistory(result.file);
       assert.deepEqual(history.events.at(-1), verdict);
       assert.deepEqual(redisLock.search?.check(history.events).operations, verdict.operations);
-      // Ignore `stop` faults, which only hold a client at a crash point before the planned fault is injected.
+      // Ignore faults of type `stop`, which only pause a client at a crash point until the planned fault is injected.
       const injected = history.events.flatMap((e) =>
         e.type === 'fault' && e.phase === 'begin' && e.fault !== 'stop' ? [e] : [],
       );
@@ -149,7 +152,8 @@ describe('the fault search on a lock', function () {
     const release = reported.indexOf('A release before DEL');
     session.selectFaultCase(release, 'stands-still');
     const names: (string | undefined)[] = [];
-    // Another client must request the lock while the new holder is working, which may not happen on a busy machine.
+    // The violation occurs only if another client requests the lock while the new holder is working. A run on a busy
+    // machine can miss that window, so try up to five times.
     while (names.length < 5 && names.at(-1) !== 'held-by-two') {
       const { verdict } = await session.run({ scene: 'break', client: 'naive' }, never);
       names.push(verdict.name ?? verdict.reason);
@@ -165,7 +169,7 @@ describe('the fault search on a lock', function () {
     assertBlames(result.verdict, redisLock.exercise.file);
   });
 
-  // Each lab's verification covers the search of its reference client.
+  // The reference client is not tested here, because lab verification already runs the fault search on it.
   itInFullSuite('does not break the solution in 10 runs', () => survives({ client: mine, mine: solution }, 22, 10));
 
   it('leaves the view unchanged when it finds no failure', async () => {

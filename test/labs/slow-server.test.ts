@@ -1,4 +1,4 @@
-/** On a busy machine, the lab's own requests to a server can time out. */
+/** Tests what happens when a request from the lab process to a server times out, as it can on a busy machine. */
 import assert from 'node:assert/strict';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { NoResponseError } from '../../src/platform/timeouts.ts';

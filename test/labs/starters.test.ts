@@ -1,4 +1,7 @@
-/** Tests the Go, Java and Python starter code. Every shared frame is built, but only the full suite runs every lab. */
+/**
+ * Tests the Go, Java and Python starter code. The default suite builds all of the shared boilerplate in
+ * src/labs/frames. Only the full suite runs the starter code for every lab.
+ */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

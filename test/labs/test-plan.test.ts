@@ -1,4 +1,7 @@
-/** Runs and searches hand-written test plans on a real Redis. Nothing here comes from the course or a lab. */
+/**
+ * Runs handwritten test plans on a real Redis server, both directly and through the fault search. These tests do not
+ * depend on the course or on any lab.
+ */
 import assert from 'node:assert/strict';
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -34,7 +34,8 @@ async function verified(
   }
 }
 
-// `verify-lab.test.ts` covers the full-suite-only cases in this file without servers.
+// Some of these tests run only in the full suite. `verify-lab.test.ts` covers the same behavior without starting
+// servers.
 describe('lab verification', function () {
   this.timeout(480_000);
   let workspace: string;

@@ -116,7 +116,8 @@ describe('a workspace lab', function () {
       assert.ok(checked.out.includes(line['sentence'] ?? 'nothing'));
     });
 
-    // verify.test.ts tests that a workspace lab's search detects an incorrect lock.
+    // This test uses a correct lock. verify.test.ts checks that the fault search detects an incorrect lock in a
+    // workspace lab.
     it('is searched at the injection points in its own code, like a built-in lab', async () => {
       const client = join(workspace, '.distributed-lab', 'mine-lock', 'solution.ts');
       const args = ['--client', client, '--runtime', 'processes', '--json', '--seconds', '1'];

@@ -49,7 +49,8 @@ describe('the lab process with a workspace', function () {
 
     const result = (await process.request({ method: 'run', scene: 'lost-reply', client: 'naive' })) as RunResponse;
     assert.equal(result.verdict.outcome, 'violated');
-    // The parent is the lab process, which shows that the code ran in a client process.
+    // The workspace code wrote its parent's PID to the file. If the parent is the lab process, the code ran in a client
+    // process.
     const started = logged.map((line) => /^The lab process (\d+) started/.exec(line)?.[1]).find(Boolean);
     assert.equal(await readFile(proof, 'utf8'), started);
   });

@@ -1,4 +1,7 @@
-/** Checks that a run's verdict, steps, featured lanes or card, and playhead are visible without scrolling. */
+/**
+ * Checks that the key parts of a run are visible without scrolling: the verdict, the steps, the playhead and the
+ * scene's main view. The main view is either a set of timeline lanes or a card.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { describeLab } from '../../src/course/catalogue.ts';
@@ -38,8 +41,8 @@ function wordinessOf(name: string): number {
 }
 
 /**
- * Returns the run with the longest verdict and one that explains why the reference passes. In the full suite, returns
- * every run.
+ * Returns the names of the recorded runs to test. The full suite tests every run. The default suite tests the run with
+ * the longest verdict, plus a run that explains why the reference client passes.
  */
 function namesOf({ id }: Lab): string[] {
   const all = recordedNames().filter((name) => name.startsWith(`${id}/`));

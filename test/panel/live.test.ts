@@ -28,7 +28,8 @@ describe('a run in the panel', () => {
     await begin();
     await panel.batch([{ type: 'events', events: until(1600) }], 1600 * ms);
     assert.deepEqual(await beliefs(), ['stale holder', 'waiting', 'ready']);
-    // Even without new messages, the playhead advances and B's wait extends to it.
+    // The playhead advances even without new messages. The line that shows client B waiting must extend to the
+    // playhead.
     await panel.until(`Number.parseFloat(document.querySelector('.playhead text').textContent) > 1.7`);
     const [wait, edge] = await panel.page.evaluate<[string, string]>(
       `[[...document.querySelectorAll('.c1 .wait')].at(-1).getAttribute('d'), document.querySelector('.playhead path').getAttribute('transform')]`,

@@ -32,7 +32,8 @@ describe('earlier runs in the panel', () => {
     assert.equal(await panel.page.locator('.timeline').count(), 2);
     assert.equal(await panel.page.locator('.timeline .parts').count(), 2, 'both timelines should mark the difference');
     const rows = await panel.page.locator('.parting button').allInnerTexts();
-    // The naive client assumes that it released its own lock, while the reference detects that it had lost the lock.
+    // The naive client assumes that it released its own lock. The reference client detects that it had already lost the
+    // lock.
     assert.match(rows[0] ?? '', /✗ naive\s+A: finished releasing lock:order-42\s/);
     assert.match(rows[1] ?? '', /✓ reference\s+A: finished releasing lock:order-42 \(no longer the owner\)/);
     const time = (await panel.page.locator('.parting time').first().innerText()).trim();

@@ -41,7 +41,7 @@ describe('the list of steps in the panel', () => {
       [...tops].sort((a, b) => a - b),
     );
     assert.ok((tops[0] ?? -1) > 0 && (tops[2] ?? 798) < 600, tops.join());
-    // Before a run, the exercise comes first.
+    // Before the first run, the exercise card appears above the timeline.
     await panel.snapshot(viewOf(undefined, { client: 'mine' }));
     assert.ok((await top('.exercise')) < (await top('.picture')));
   });

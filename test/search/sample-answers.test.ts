@@ -1,6 +1,7 @@
 /**
- * The complete fault search must detect every sample solution in `answers/searched` and pass all correct code. `npm
- * test` runs a few samples, selected by the commit hash. To run a single test:
+ * Tests the complete fault search. The search must find the bug in every sample solution in `answers/searched`, and
+ * must report no violation for correct code.
+ * `npm test` runs only a few samples, which are selected by the commit hash. To run a single test:
  * `DISTRIBUTED_LAB_PROVE=1 npx mocha test/search --fgrep '<full title>'`
  */
 import assert from 'node:assert/strict';
@@ -16,7 +17,10 @@ import { sampleOfAnswers, searchCasesOf } from '../support/search-cases.ts';
 import { runSearch } from '../support/search-runs.ts';
 import { historyFolder } from '../support/with-labs.ts';
 
-/** A brief search ends by itself, so the time limit only has to be out of reach on a slow machine. */
+/**
+ * A search with `extent: 'brief'` finishes without a time limit. The limit here is so long that even a slow machine
+ * never reaches it.
+ */
 const limits = { seconds: 900, seed: 1, extent: 'brief' } as const;
 const signal = new AbortController().signal;
 const commit = spawnSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8' }).stdout ?? '';
@@ -42,7 +46,8 @@ for (const lab of labs) {
         if (result.found) return;
         const { trials, unreached, unknown, untried } = countOutcomes(result.places ?? []);
         assert.ok(trials > unreached && unknown + untried === 0 && !result.orders?.untried, report);
-        // Whether a run reaches an injection point or a scenario depends on timing, so these gaps are only reported.
+        // Depending on timing, a search can miss an injection point or a scenario. Log the missing coverage instead of
+        // failing the test.
         if (inconclusive.length > 0 || !isComplete(result)) console.log(`      ${code.id}: ${report}`);
       });
     }

@@ -43,15 +43,19 @@ function applyDiff(source: string, diff: string): string {
 }
 
 /**
- * Masks timings, counts and seeds, but not line numbers. In a search, any client can win the lock and several faults
- * expose the same race, so only the first sentence of each line is compared.
+ * Masks timings, counts and seeds, but not line numbers. Fault search output varies further, because any client can
+ * acquire the lock first and several faults expose the same race. For that output, this function also masks client
+ * names and keeps only the first sentence of the line.
  */
 function normalize(line: string, isSearch: boolean): string {
   const masked = line.trim().replace(/(?<![\w:-])\d+(\.\d+)?( m?s\b)?/g, '#');
   return isSearch ? masked.replace(/\b[ABC]\b/g, 'client').replace(/(\. |[。：]).*/, '') : masked;
 }
 
-/** Returns the first line on the page that does not appear, in order, in the output. `…` matches any text. */
+/**
+ * Returns the first line of the tutorial's expected output that is missing from `stdout` or is out of order. In the
+ * expected output, `…` matches any text.
+ */
 function firstMissingLine({ args, output }: Command, stdout: string): string | undefined {
   const isSearch = args[0] === 'break';
   let remaining = stdout.split('\n').map((line) => normalize(line, isSearch));
@@ -69,8 +73,9 @@ describe('the tutorial', function () {
   const folder = scratchFolder();
 
   async function checkCommand(command: Command, locale: Locale): Promise<void> {
-    // Make the searches independent of machine speed. `break` stops when it finds the bug, so its limit can be generous.
-    // `run --places` continues past its limit until it is complete, so a short limit skips only the random schedules.
+    // Choose time limits that make the results independent of machine speed. `dlab break` stops when it finds the bug,
+    // so its limit can be generous. `dlab run --places` tests every injection point regardless of the limit, so a short
+    // limit skips only the random fault schedules.
     const search = { seconds: command.args[0] === 'break' ? 240 : 1 };
     const settings = await folder.write('settings.json', JSON.stringify({ runtime: 'processes', search }));
     const args = [join(root, 'bin/dlab.mjs'), ...command.args, '--locale', locale];

@@ -1,4 +1,7 @@
-/** Servers configured as a user's own might be, with TLS and logging, and helpers for attaching to them. */
+/**
+ * Starts servers with TLS and logging, to resemble the servers that a user might run. Also provides helpers that attach
+ * the Inspector to those servers.
+ */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { chown, readFile, writeFile } from 'node:fs/promises';
@@ -21,7 +24,10 @@ export const reader = `reader:${encodeURIComponent(readerPassword)}`;
 
 export interface ServerFiles {
   readonly folder: string;
-  /** Self-signed and valid for 127.0.0.1 only. It serves as the CA, the server's certificate and the client's. */
+  /**
+   * Path to a self-signed certificate that is valid only for 127.0.0.1. The same file serves as the CA certificate, the
+   * server certificate and the client certificate.
+   */
   readonly cert: string;
   readonly key: string;
   readonly keyAndCert: string;

@@ -9,7 +9,7 @@ interface Finding {
 
 const script = await readFile(new URL(import.meta.resolve('axe-core/axe.min.js')), 'utf8');
 
-/** Returns one message for each element and rule that it violates. */
+/** Returns the page's accessibility violations, with one message per combination of element and rule. */
 export async function findingsOf(page: Page): Promise<string[]> {
   // The content security policy blocks injected script tags, but does not apply to `evaluate`.
   await page.evaluate(script);

@@ -67,7 +67,10 @@ export const withTypes: Files = {
   '.vscode/settings.json': '{ "typescript.tsserver.useSyntaxServer": "never", "js/ts.validate.enabled": true }',
 };
 
-/** Key bindings for cleanup between tests. They avoid rendering and filtering the Command Palette for each command. */
+/**
+ * Key bindings for the cleanup commands that run between tests. A key press is faster than opening and searching the
+ * Command Palette for each command.
+ */
 export const chores = {
   clear: {
     key: 'Control+Alt+F7',
@@ -112,7 +115,8 @@ export class CodeServer {
     const home = await mkdtemp(join(tmpdir(), 'distributed-lab-e2e-'));
     try {
       await mkdir(join(home, 'cache'));
-      // Reuse the downloaded Consul. The target does not exist if Consul is installed on this machine.
+      // Link to the cached Consul download. If Consul is installed on this machine, there is no download and the
+      // symlink's target does not exist.
       await symlink(join(cacheFolder(), 'consul'), join(home, 'cache', 'consul'));
       await writeSettings(home, settings);
       await writeFile(join(settingsFolder(home), 'keybindings.json'), JSON.stringify(keybindings));

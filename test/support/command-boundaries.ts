@@ -6,7 +6,10 @@ import type { Around } from './databases.ts';
 
 export type Side = 'before' | 'after';
 
-/** A boundary number, starting at 1, or one side of the first command that contains a substring. */
+/**
+ * Identifies a command boundary either by its 1-based number or by a command. For example, `['before', 'COMMIT']` is
+ * the boundary before the first command that contains 'COMMIT'.
+ */
 export type Boundary = number | readonly [side: Side, substring: string];
 
 /** A crash point at which one operation waits to be resumed. The process's other operations continue. */

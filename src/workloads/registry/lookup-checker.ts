@@ -186,7 +186,10 @@ function refusalResult(
   };
 }
 
-/** Returns whether a lookup produced no address long after the last fault, although its server had recovered. */
+/**
+ * Returns whether a lookup failed to produce an address even though its server had recovered and the last fault was
+ * long past.
+ */
 function isPermanentFailure(cluster: Cluster, { address, server, from }: Lookup): boolean {
   if (address !== undefined) return false;
   const since = from - recoveryNs;

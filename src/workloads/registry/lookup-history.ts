@@ -50,7 +50,8 @@ function replacementTimes(states: readonly ServerState[]): (address: string) => 
   for (const { value, time } of states) if (value && !firstReport.has(value)) firstReport.set(value, time);
   const reportedAt = (address: string): number => firstReport.get(address) ?? 0;
   const replaced = new Map<string, number>();
-  // Keep only the two earliest successors per server, because at least one of them differs from any given address.
+  // For each server, track the addresses that it reported later in the run. Keeping the two oldest addresses is enough,
+  // because at least one of the two differs from the address being examined.
   const successors = new Map<string, readonly string[]>();
   for (const { service, value } of states.toReversed()) {
     if (!value) continue;
@@ -69,7 +70,7 @@ export interface Cluster {
   readonly faultAt: FaultAt;
   /** Returns the time of the target's first fault, or Infinity if it had none. */
   firstFaultOn(target: string): number;
-  /** The last time that a fault began or ended; -Infinity if there was none. */
+  /** Time of the most recent fault event (start or end), or -Infinity if the run had no faults. */
   readonly lastFault: number;
 }
 

@@ -1,4 +1,6 @@
-/** The fault search for registry clients, in which a service changes its address while a server is isolated. */
+/**
+ * Defines the fault search for registry clients. The workload changes a service's address while a server is isolated.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
@@ -10,15 +12,24 @@ import { EnsembleHarness } from './ensemble-harness.ts';
 import { newAddress, type RegistryScene } from './partition-scenes.ts';
 import { clientOf, type Registry } from './registry.ts';
 
-/** The number of command boundaries in a few lookups. */
+/** Number of command boundaries at which a fault can start. Eight boundaries cover a few lookups. */
 const boundaries = 8;
-/** A partition ends when the server's client completes its lookup after the address change, or after `most` ms. */
+/**
+ * Ends a partition once the isolated server's client has completed the lookup that follows the address change. The
+ * partition never lasts longer than `most` milliseconds.
+ */
 const partitionEnd = { moment: { when: 'succeeds', operation: 'lookup', nth: 2 }, most: 12_000 } as const;
 
-/** A lookup that sends nothing for this long is assumed to be waiting for the previous one. No event signals that. */
+/**
+ * If a lookup sends no command for this many milliseconds, it is assumed to be waiting for the previous lookup. A
+ * timeout is needed because no event reports this kind of waiting.
+ */
 const coalesceWaitMs = 100;
 
-/** The verdict for an excused 'unknown' result. The checker looks for stale reads first, so there were none. */
+/**
+ * The passing verdict for a run in which a fault justifies an 'unknown' result. The checker reports an 'unknown' result
+ * only after it has ruled out stale reads.
+ */
 const excused: CheckResult = {
   outcome: 'holds',
   name: 'no-stale-read',
@@ -71,8 +82,8 @@ export function registrySearch(
 ): LabSearch {
   const { servers } = registry;
   const [server = ''] = servers;
-  // All clients run the same code, so process faults target only one of them. Every server is isolated in turn, because
-  // any of them could be the leader.
+  // All clients run the same code, so process faults target only one client. Every server is isolated in turn, because
+  // any server could be the leader.
   const client = clientOf(server);
   return {
     processes: base.processes,
@@ -123,7 +134,8 @@ export function registrySearch(
     async run(stage) {
       const ensemble = await EnsembleHarness.begin(stage, registry);
       await ensemble.move(newAddress);
-      // The checker detects stale reads from server state, which is recorded after the registration's response.
+      // Wait until a server reports the new address. The checker needs that report to detect stale reads, and the
+      // report is recorded only after the registration has returned.
       await Promise.race(servers.map((one) => ensemble.waitForAddress(one, newAddress)));
       await Promise.all(servers.map((one) => ensemble.lookup(one)));
       for (const one of servers) {

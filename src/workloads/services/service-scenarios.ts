@@ -1,4 +1,4 @@
-/** Building blocks for the scripted scenarios that several fault searches share. */
+/** Building blocks for scripted scenarios, shared by the fault searches in several labs. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Scenario } from '../../engine/search/scenario.ts';
 import type { CrashPoint } from '../../engine/stage/crash-point.ts';
@@ -82,7 +82,8 @@ export async function dropRequestAt(
 }
 
 /**
- * Builds a scenario without faults, to catch code that survives every fault by refusing all requests.
+ * Builds a scenario without faults. The scenario catches code that passes every fault case simply by rejecting all
+ * requests.
  * @param check verifies that the first order completed
  */
 export function noFaultScenario(run: Scenario['run'], check: NonNullable<Scenario['check']>): Scenario {
@@ -90,7 +91,8 @@ export function noFaultScenario(run: Scenario['run'], check: NonNullable<Scenari
     id: 'no-faults',
     description: text('Orders are placed with no faults injected.', '正常下单，没有任何故障。'),
     run,
-    // Searches use short call timeouts. Skip the check if a call timed out, since that is a valid reason to refuse.
+    // The fault search uses short timeouts, so a call can time out even without a fault. Skip the check in that case,
+    // because a timeout is a valid reason to reject an order.
     check: (events) => (events.some(({ type }) => type === 'info') ? undefined : check(events)),
   };
 }

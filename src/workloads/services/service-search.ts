@@ -1,6 +1,6 @@
 /**
- * Shared parts of the fault searches for services: the faults to inject between a process's commands, and utilities
- * that keep a workload running through those faults.
+ * Fault search code shared by the labs that run services. This module defines the faults to inject between a process's
+ * commands. It also provides helpers that keep a workload running despite those faults.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
@@ -42,7 +42,10 @@ export function processFaults(process: string, { boundaries, links }: Exposure):
   ];
 }
 
-/** Returns faults that block a link's requests or responses for `most` ms, which should exceed the call timeout. */
+/**
+ * Returns faults that block a link's requests or responses for `most` milliseconds. `most` should be longer than the
+ * call timeout.
+ */
 export function linkFaults(process: string, { boundaries, links, most }: Exposure & { most: number }): FaultRange[] {
   const from = [{ when: 'crash-point', upTo: boundaries }] as const;
   const targets = linkTargets([process], links);
@@ -54,13 +57,15 @@ interface FaultCaseOptions {
   readonly first?: readonly FaultCase[];
   /** Processes that run the learner's code. Faults are injected at each of their injection points. */
   readonly processes: readonly string[];
-  /** Processes that call the learner's code. Faults affect only their calls, not the callers themselves. */
+  /** Processes that call the learner's code. Faults are injected into the calls, but not into the calling processes. */
   readonly callers?: readonly string[];
   /** Links that may lose a response. If a link leads to a database, that database may also become unavailable. */
   readonly answers: readonly string[];
   /** Links that may lose several consecutive responses, and the number of responses to drop. */
   readonly again?: { readonly links: readonly string[]; readonly replies: number };
-  /** Links that may stop delivering traffic for `most` ms, which should exceed the caller's timeout. */
+  /**
+   * Links that may stop delivering traffic for `most` milliseconds. `most` should be longer than the caller's timeout.
+   */
   readonly silent?: readonly string[];
   readonly most?: number;
   /** Freeze duration in milliseconds, for labs in which a shorter freeze than the default is enough. */
@@ -78,10 +83,11 @@ export function faultCasesFor({
   most = 0,
   still = long,
 }: FaultCaseOptions): FaultCasePlan {
-  // A transaction fails as a whole, so inject only at its commit, when the code has done the most work.
+  // A failure at any statement rolls back the whole transaction, so one fault per transaction is enough. Inject the
+  // fault at the commit, when the code has done the most work.
   const takesEffect = ({ process, operation, uncommitted }: InjectionPoint): boolean =>
     processes.includes(process) && isStatement(operation) && !uncommitted;
-  // The cases that find the most bugs come first, because a search may end before it has tested them all.
+  // A search may end before it has tested every fault case, so the cases that find the most bugs come first.
   const each: FaultCase[] = [
     { id: 'hold:discard-once', targets: answers, until: { replies: 1, most: 2 * down } },
     { id: 'kill', targets: processes, until: { most: down } },
@@ -173,7 +179,7 @@ export class ProcessTracker {
     };
     const start = (): Operation => {
       const first = begin();
-      // Supervision rejects when the run ends, which is expected.
+      // Ignore the rejection, because the restart loop is expected to throw when the run ends.
       run(first).catch(() => {});
       return first;
     };

@@ -1,4 +1,4 @@
-/** Waits for events of a run. Only events recorded after the call count. */
+/** Helpers that wait for events during a run. Each helper ignores events that were recorded before it was called. */
 
 import { isCompletion, type Stage } from '../../engine/stage/stage.ts';
 import type { Unrecorded } from '../../protocol/history.ts';
@@ -27,7 +27,9 @@ export function waitForCommands(
   return waitForEvent(stage, isCommand, count);
 }
 
-/** Resolves when the next operation of this name that a process starts has completed. */
+/**
+ * Waits for the process to start its next operation with the given name, and resolves when that operation completes.
+ */
 export function waitForCompletion(stage: Stage, process: string, operation: string): Promise<void> {
   let first: number | undefined;
   return waitForEvent(stage, (event) => {

@@ -116,7 +116,8 @@ describe('attaching to Redis', () => {
 
   it('scans a large database gradually, or completely with --once', async () => {
     await admin.call('DEBUG', 'POPULATE', 50_000);
-    // Without INFO the scan never speeds up, so a fast machine cannot finish it within one sample.
+    // Deny the INFO command to keep the scan throttled. Otherwise, a fast machine could finish the scan within one
+    // sample.
     await allow(...samplerAcl, '-info');
     assert.match(limitation(await inspectOnce(url, { once: false }), 'slow-scan'), /about \d+ s/);
     assert.match(limitation(await inspectOnce(url, { scanLimitMs: 0 }), 'incomplete-scan'), /did not finish/);

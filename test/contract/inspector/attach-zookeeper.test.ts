@@ -28,7 +28,10 @@ import { untilSnapshot } from '../../support/sandbox.ts';
 
 const [createSession, closeSession, create] = [-10, -11, 1];
 
-/** After the 16-byte file header, each record has a checksum (8), a length (4), a body whose type is at 28, and an end mark. */
+/**
+ * Returns the type of each record in ZooKeeper's transaction log. The file starts with a 16-byte header. Each record
+ * consists of an 8-byte checksum, a 4-byte length, a body and an end marker. The type is at offset 28 in the body.
+ */
 async function loggedTransactionTypes({ folder }: OwnServer): Promise<number[]> {
   const log = await readFile(join(folder, 'data', 'version-2', 'log.1'));
   const types: number[] = [];

@@ -1,4 +1,4 @@
-/** The sandbox proxy between real clients and real servers. */
+/** Tests the sandbox proxy with real clients and real servers. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,7 +17,7 @@ import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts
 const place = processesRuntime();
 let node: ServerNode;
 let via: Proxied;
-/** The proxy's clock, which moves only when a test moves it. */
+/** The current time on the proxy's fake clock. Tests advance the clock manually. */
 let now = 0;
 
 function serve(kind: InspectedKind): void {

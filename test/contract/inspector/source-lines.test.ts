@@ -1,4 +1,7 @@
-/** Unmodified Node programs in a real sandbox. A command that contains '@name' must point at the line with that marker. */
+/**
+ * Tests source line attribution by running unmodified Node programs in a real sandbox. If a command contains a marker
+ * such as '@name', the command must be attributed to the source line with the same marker.
+ */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -123,7 +126,8 @@ describe('source lines of Node programs', function () {
   it('locates the calls of lock libraries, including their retries', async () => {
     const file = fixture('lock-libraries.mjs');
     await run(file);
-    // After a failed attempt, redlock 4 runs its unlock script from a callback, which has no line.
+    // After a failed attempt, redlock 4 runs its unlock script from a callback, so that command cannot be traced to a
+    // line in the program.
     const isCleanup = (command: Command): boolean =>
       markerOf(command) === '@redlock-four' && !command.args.includes('600000');
     assertMarkedLines(

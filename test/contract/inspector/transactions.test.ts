@@ -1,4 +1,7 @@
-/** Transactions, advisory locks and their warnings, with two real programs on a real sandbox. */
+/**
+ * Tests how the Inspector reports transactions, advisory locks and related warnings. The tests run two real programs in
+ * a real sandbox.
+ */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';

@@ -1,4 +1,7 @@
-/** Tests API composition. Each case must pass with the pattern and fail with its mutants. */
+/**
+ * Tests API composition. Each test case must pass against the real implementation and fail against one or more mutants
+ * (copies with deliberate bugs).
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';

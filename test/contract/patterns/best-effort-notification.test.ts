@@ -1,4 +1,7 @@
-/** Tests best-effort notification over loopback HTTP. Each case must pass with the pattern and fail with its mutant. */
+/**
+ * Tests best-effort notification over loopback HTTP. Each test case must pass against the real implementation and fail
+ * against a mutant (a copy with a deliberate bug).
+ */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -424,7 +427,7 @@ async function senderAtEveryBoundary(pattern: Pattern): Promise<void> {
       commands.around('send', () => pattern.postTo(url)(notice, signal));
     await Promise.race([pattern.sendDue(crashable, { send, ...quick, limit: 2000 }), died]);
     const { passed } = commands;
-    // Skip the wait for the crashed sender's attempt to time out.
+    // Make the notification due immediately, instead of waiting for the crashed sender's attempt to time out.
     await payments.query("UPDATE notification SET next_try = now() WHERE state = 'pending'");
     await sendAll(pattern, { send: pattern.postTo(url), ...quick });
     assert.deepEqual(await states(), ['acknowledged'], `killed at boundary ${boundary}`);

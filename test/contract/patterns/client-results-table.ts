@@ -38,7 +38,7 @@ export class Table {
     return row;
   }
 
-  /** The patterns and combinations that have neither a row nor a reason for being untested. */
+  /** Lists the untested patterns and pattern-client combinations that have no explanation in `reasons`. */
   get gaps(): string[] {
     const files = globSync('*.ts', { cwd: join(import.meta.dirname, '../../../src/patterns') });
     return files

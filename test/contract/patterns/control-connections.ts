@@ -58,7 +58,7 @@ export class Beside<Client extends AnyRedis = AnyRedis> {
   }
 }
 
-/** Records an effect by inserting a row that describes it. */
+/** Records a side effect by inserting its description into the `effect` table. */
 export async function effect(session: Session, what: string): Promise<void> {
   await session.query('INSERT INTO effect (what) VALUES ($1)', [what]);
 }

@@ -131,8 +131,9 @@ export class Mortal {
   }
 
   /**
-   * Passes a boundary. Returns undefined if there is nothing to wait for, so that commands issued together are still
-   * sent together.
+   * Counts a command boundary, and crashes or pauses the process there if the test requires it. If the process can
+   * continue, this method returns undefined instead of a promise, so that commands issued together are still sent
+   * together.
    */
   #boundary(place: Place): Promise<unknown> | undefined {
     if (this.#dead) return never();

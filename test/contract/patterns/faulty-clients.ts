@@ -15,7 +15,7 @@ import type { RedisCluster } from '../support/redis-cluster.ts';
  */
 export type Fault = 'none' | 'lost' | 'silent';
 
-/** The network path from one caller to all of its servers. */
+/** Manages the links between one caller and its servers, and injects a fault at the caller's nth command. */
 export class Way {
   /** The number of commands sent so far. */
   sent = 0;

@@ -1,4 +1,7 @@
-/** Tests fenced writes. Each case must pass with the pattern and fail with its mutant. */
+/**
+ * Tests fenced writes. Each test case must pass against the real implementation and fail against a mutant (a copy with
+ * a deliberate bug).
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import pg from 'pg';

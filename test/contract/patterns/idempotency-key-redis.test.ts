@@ -1,6 +1,6 @@
 /**
- * Tests idempotency keys in Redis, including their known limits. Each case must pass with the pattern and fail with its
- * mutants.
+ * Tests idempotency keys in Redis, including their known limitations. Each test case must pass against the real
+ * implementation and fail against one or more mutants (copies with deliberate bugs).
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ const timeoutMs = 5000;
 
 let servers: { postgres: ServerNode; redis: ServerNode };
 let started: Mortal[] = [];
-/** The test's own process, which no fault affects. */
+/** A simulated process for test setup and assertions. No faults are injected into this process. */
 let own: Mortal;
 
 async function start(fate?: Fate): Promise<Mortal> {
@@ -89,7 +89,7 @@ async function killedAt(pattern: Pattern, where: string, options: RedisIdempoten
 
 interface Case {
   readonly name: string;
-  /** One list of bugs per mutant. */
+  /** The mutants that this test case must detect. Each inner array lists the source edits for one mutant. */
   readonly bugs: readonly (readonly Bug[])[];
   run(pattern: Pattern): Promise<void>;
 }

@@ -1,4 +1,7 @@
-/** Tests idempotency keys in Postgres. Each case must pass with the pattern and fail with its mutants. */
+/**
+ * Tests idempotency keys in Postgres. Each test case must pass against the real implementation and fail against one or
+ * more mutants (copies with deliberate bugs).
+ */
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -33,7 +36,7 @@ const timeoutMs = 5000;
 
 let servers: { postgres: ServerNode; redis: ServerNode };
 let started: Mortal[] = [];
-/** The test's own process, which no fault affects. */
+/** A simulated process for test setup and assertions. No faults are injected into this process. */
 let own: Mortal;
 
 async function start(fate?: Fate): Promise<Mortal> {
@@ -96,7 +99,7 @@ async function pausedAt(where: string): Promise<{ mortal: Mortal; there: Promise
 
 interface Case {
   readonly name: string;
-  /** One list of bugs per mutant. */
+  /** The mutants that this test case must detect. Each inner array lists the source edits for one mutant. */
   readonly bugs: readonly (readonly Bug[])[];
   run(pattern: Pattern): Promise<void>;
 }
@@ -201,7 +204,7 @@ const cases: readonly Case[] = [
     async run(pattern) {
       const decline = async (): Promise<Answer> => ({ status: 402, body: { error: 'not enough money' } });
       assert.equal((await keysOf(pattern, own, {}, decline).answer('k', payment)).status, 402);
-      // This payment would succeed if it ran.
+      // This retry uses a handler that would succeed, so a 402 proves that the stored response was replayed.
       assert.equal((await answered(keysOf(pattern, own).answer('k', payment)))?.status, 402);
       assert.equal(await charges(), 0);
     },

@@ -1,4 +1,7 @@
-/** Tests the keyed queue. Each case must pass with the pattern and fail with its mutant. */
+/**
+ * Tests the keyed queue. Each test case must pass against the real implementation and fail against a mutant (a copy
+ * with a deliberate bug).
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -21,7 +24,7 @@ const limit = 10_000;
 
 let servers: { postgres: ServerNode; redis: ServerNode };
 let started: Mortal[] = [];
-/** The test's own process, which no fault affects. */
+/** A simulated process for test setup and assertions. No faults are injected into this process. */
 let own: Mortal;
 
 interface Case {
@@ -76,7 +79,7 @@ async function worker(
 }
 
 /**
- * Calls the worker's `turn` until there are at least `count` effects.
+ * Calls the worker's `turn()` method repeatedly until at least `count` effects have been recorded.
  * @throws AssertionError if the time limit is reached first.
  */
 async function turns(turning: Turning, count: number, signal?: AbortSignal): Promise<void> {
@@ -89,7 +92,7 @@ async function turns(turning: Turning, count: number, signal?: AbortSignal): Pro
   }
 }
 
-/** Expires every partition's lease, as if its owner had stopped renewing it. */
+/** Expires all partition leases, as if the workers had stopped renewing them. */
 async function endLeases(): Promise<void> {
   await own.database.query("UPDATE queue_partition SET until = '-infinity'");
 }

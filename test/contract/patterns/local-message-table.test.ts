@@ -1,4 +1,7 @@
-/** Tests the transactional outbox and its relay. Each case must pass with the pattern and fail with its mutant. */
+/**
+ * Tests the transactional outbox and its relay. Each test case must pass against the real implementation and fail
+ * against a mutant (a copy with a deliberate bug).
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -14,13 +17,13 @@ type Pattern = typeof import('../../../src/patterns/local-message-table.ts');
 const file = join(import.meta.dirname, '../../../src/patterns/local-message-table.ts');
 const place = processesRuntime();
 const stream = 'messages';
-/** A polling interval so long that a relay fails the test if it waits for its next poll. */
+/** A very long polling interval in milliseconds. If a relay waits for its next poll, the test fails. */
 const never = 60_000;
 
 let servers: { postgres: ServerNode; redis: ServerNode };
 let started: Mortal[] = [];
 let ends = new AbortController();
-/** The test's own process, which no fault affects. */
+/** A simulated process for test setup and assertions. No faults are injected into this process. */
 let own: Mortal;
 
 async function start(fate?: Fate): Promise<Mortal> {
@@ -171,7 +174,8 @@ const cases: readonly Case[] = [
       await own.database.transaction(async (session) => {
         await pattern.enqueue(session, 'a', '');
         second = send(pattern, 'a').then(publish);
-        // The second transaction waits for this one. With the mutant, it does not wait and is published first.
+        // The second transaction should block until this transaction ends. In the mutant, the second transaction does
+        // not block, so its message is published first.
         await Promise.race([waiting(), second]);
       });
       await second;
@@ -370,7 +374,7 @@ const cases: readonly Case[] = [
       });
       const publishing = pattern.publishUnsent({ query: process.database.query }, process.redis, { stream, batch: 2 });
       await read.promise;
-      // A relay that did not wait would send the next batch during this round trip.
+      // This round trip gives a faulty relay time to send the second batch before the first batch has been published.
       await own.database.query('SELECT 1');
       assert.equal(sent, 1);
       resume.resolve();

@@ -1,6 +1,6 @@
 /**
- * A common interface to every version of the Redis locks. Without a signal, it makes only calls that release 70e1d91
- * supports.
+ * A common interface to every version of the Redis locks. Unless the caller passes an abort signal, the adapters use
+ * only the API that release 70e1d91 supports.
  */
 import type * as Fenced from '../../../src/patterns/redis-fenced-lock.ts';
 import type * as Simple from '../../../src/patterns/redis-lock.ts';
@@ -34,7 +34,9 @@ export interface HeldLock {
 
 export type Acquire = (key: string, options?: Partial<Fenced.FencedLockOptions>) => Promise<HeldLock>;
 
-/** Longer than any test may run, so that no test passes because a lease expired. */
+/**
+ * Lease duration in milliseconds. The lease outlasts every test, so a test cannot pass merely because a lease expired.
+ */
 const ttl = 600_000;
 
 /** @param sql required for `store-issued-fence` */

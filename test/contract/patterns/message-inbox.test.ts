@@ -1,6 +1,6 @@
 /**
- * Tests the inbox and the stream consumer that feeds it. Each case must pass with the patterns and fail with its
- * mutant.
+ * Tests the inbox and the stream consumer that feeds it. Each test case must pass against the real implementation and
+ * fail against a mutant (a copy with a deliberate bug).
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ const group = 'accounts';
 
 let servers: { postgres: ServerNode; redis: ServerNode };
 let started: Mortal[] = [];
-/** The test's own process, which no fault affects. */
+/** A simulated process for test setup and assertions. No faults are injected into this process. */
 let own: Mortal;
 /** The messages passed to the handler. This list is in memory, so it includes attempts that were rolled back. */
 let handled: string[] = [];
@@ -93,8 +93,8 @@ async function consumer({ Inbox, StreamConsumer }: Pattern, { database, redis }:
 }
 
 /**
- * Calls the consumer's `turn` until the given number of messages are done.
- * @throws AssertionError if that takes more than 3 seconds.
+ * Calls the consumer's `turn()` method repeatedly until the given number of messages have been processed.
+ * @throws AssertionError if processing takes more than 3 seconds.
  */
 async function turn({ turn }: { turn: (wait: number) => Promise<number> }, messages: number): Promise<void> {
   const until = performance.now() + 3000;
@@ -173,7 +173,8 @@ const cases: readonly Case[] = [
     ],
     async run({ handleOnce }) {
       const message = { key: 'a', number: 1, payload: '' };
-      // A handler continues once all ten have reached this point, or the other nine are waiting for a lock.
+      // Each handler waits until either all ten handlers have started or the other nine transactions are blocked on a
+      // lock.
       let here = 0;
       const together: typeof effect = async (session, what) => {
         here += 1;
@@ -355,7 +356,8 @@ const cases: readonly Case[] = [
         const handle: typeof effect = async (session, message) => {
           if (message.key === 'b') return effect(session, message);
           tried += 1;
-          // Wait for the other key's message to commit. If every crash interrupted it, it would be parked too.
+          // Let message b/1 commit before crashing. If every crash also interrupted b/1, that message would be parked
+          // too.
           while ((await effects()).length === 0);
           mortal.die();
         };
@@ -413,7 +415,8 @@ const cases: readonly Case[] = [
       await pattern.resumeParked(own.database, 'a', async (session, message) => {
         await effect(session, message);
         taking = turns(one, 1);
-        // The consumer waits for this transaction. The mutant does not wait, and parks the next message.
+        // The consumer should block until this transaction ends. In the mutant, the consumer continues and parks the
+        // next message.
         await Promise.race([waiting(), taking]);
       });
       await taking;
@@ -442,7 +445,8 @@ const cases: readonly Case[] = [
       const pool = new pg.Pool({ ...servers.postgres.endpoint, max: 1, connectionTimeoutMillis: 1000 });
       const only = await pool.connect();
       try {
-        // Only `transaction` uses the exhausted pool, so the inbox would still be able to record a failure.
+        // Only the `transaction` method uses the exhausted pool. Plain queries still work, so a faulty inbox could
+        // record a failed attempt.
         const { transaction } = databaseOfPool(pool);
         const { take } = new pattern.Inbox({ ...own.database, transaction }, effect, { tries: 1 });
         const delivery = { message: { key: 'a', number: 1, payload: '' }, tried: 'here' } as const;

@@ -40,7 +40,9 @@ const faults: Readonly<Record<Fault, string>> = {
 /** The number of commands per use case at which a fault is injected. The full test suite covers every command. */
 const maxCommands = isFullSuite ? Number.POSITIVE_INFINITY : 1;
 
-/** Timeout in milliseconds. A caller that is blocked by an earlier caller's leftover state would take longer. */
+/**
+ * Timeout in milliseconds. A caller exceeds this timeout if it is blocked by state that an earlier caller left behind.
+ */
 const timeoutMs = 10_000;
 
 /** Fails the test if `work` does not finish in time. */

@@ -1,6 +1,6 @@
 /**
- * Tests the single-server Redis lock with a default ioredis client. Each case must pass with the pattern and fail with
- * its mutant.
+ * Tests the single-server Redis lock with a default ioredis client. Each test case must pass against the real
+ * implementation and fail against a mutant (a copy with a deliberate bug).
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

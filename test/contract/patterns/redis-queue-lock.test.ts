@@ -1,4 +1,7 @@
-/** Tests the Redis queue lock. Each case must pass with the pattern and fail with its mutant. */
+/**
+ * Tests the Redis queue lock. Each test case must pass against the real implementation and fail against a mutant (a
+ * copy with a deliberate bug).
+ */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -128,7 +131,7 @@ const cases: readonly Case[] = [
       await pause(ttl / 2);
       await a.locks.release(first);
       const won = await within(second.lock, soon);
-      // This pause takes c past the end of the lease that was active when c joined the queue.
+      // Wait past the original deadline of the first lease, which was active when client `c` joined the queue.
       await pause((ttl * 3) / 4);
       const requests = [b.requests, c.requests];
       await b.locks.release(won);
@@ -170,7 +173,7 @@ const cases: readonly Case[] = [
       const first = await a.acquire();
       const [second, third] = [await b.queue(), await c.queue()];
       await a.locks.release(first);
-      // b acquires the lock and never releases it.
+      // Client `b` acquires the lock and never releases it.
       await within(second.lock, soon);
       await within(third.lock, ttl + soon);
     },

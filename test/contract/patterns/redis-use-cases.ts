@@ -105,7 +105,8 @@ export function onRedis(beside: Beside): readonly Use<AnyRedis>[] {
         };
         const keys = new RedisIdempotencyKeys<string>(redis, charge);
         let answer = await keys.answer('k', 'a charge', { signal });
-        // An earlier caller's claim is released or replaced by a response as soon as its pending commands reach Redis.
+        // An earlier caller may still have a claim on the key. Retry until that caller's pending commands reach Redis
+        // and either release the claim or store a response.
         while (answer.status === 409) answer = await keys.answer('k', 'a charge', { signal });
         assert.deepEqual(answer, { status: 201, body: 'charged' });
       },

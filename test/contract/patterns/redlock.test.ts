@@ -1,4 +1,7 @@
-/** Tests Redlock on five Redis masters. Each case must pass with the pattern and fail with its mutant. */
+/**
+ * Tests Redlock on five Redis masters. Each test case must pass against the real implementation and fail against a
+ * mutant (a copy with a deliberate bug).
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';

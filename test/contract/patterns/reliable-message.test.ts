@@ -1,4 +1,7 @@
-/** Tests reliable messaging. Each case must pass with the pattern and fail with its mutant. */
+/**
+ * Tests reliable messaging. Each test case must pass against the real implementation and fail against a mutant (a copy
+ * with a deliberate bug).
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
@@ -15,7 +18,10 @@ const topic = 'transfers';
 
 let servers: { postgres: ServerNode; redis: ServerNode };
 let started: Mortal[] = [];
-/** The test's own process, which no fault affects. It runs the broker and responds to transaction status checks. */
+/**
+ * A simulated process that runs the broker and responds to transaction status checks. No faults are injected into this
+ * process.
+ */
 let own: Mortal;
 
 async function start(fate?: Fate): Promise<Mortal> {
@@ -52,7 +58,7 @@ function send(pattern: Pattern, { database, redis }: Mortal, name: string, work 
   return pattern.sendInTransaction(database, new pattern.TransactionBroker(redis, topic), name, work, `id of ${name}`);
 }
 
-/** Broker options that make every half message due in every round of checks. */
+/** Options that make the broker check the status of every half message in every round, without any delay. */
 const atOnce = { name: 'broker', first: 0, interval: 0 };
 
 /** Runs one round of transaction status checks. */

@@ -24,7 +24,7 @@ function random(seed: number): () => number {
  */
 export async function storm(modules: Modules, world: World, seed: number, sagas: number): Promise<string[]> {
   const { orders, inventory, accounts } = world.databases;
-  // Half of the sagas can succeed, and the balance covers two thirds of those.
+  // Half of the sagas are designed to fail. The account has enough money for two thirds of the remaining sagas.
   const money = 30 * Math.floor(sagas / 3);
   await inventory.query('UPDATE stock SET quantity = $1', [sagas]);
   await accounts.query('UPDATE account SET balance = $1', [money]);

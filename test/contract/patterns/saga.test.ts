@@ -1,4 +1,7 @@
-/** Tests the saga orchestrator and its steps. Each case must pass with the patterns and fail with its mutant. */
+/**
+ * Tests the saga orchestrator and its steps. Each test case must pass against the real implementation and fail against
+ * a mutant (a copy with a deliberate bug).
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -61,8 +64,8 @@ function crashingAt(boundary: number) {
 }
 
 /**
- * Kills the orchestrator at each command boundary in turn. Each time, its successor is killed at the boundary with the
- * same number.
+ * Kills the orchestrator at each command boundary in turn. After a crash at the nth boundary, the replacement
+ * orchestrator is also killed when it reaches its own nth boundary.
  */
 async function atEveryBoundary(
   modules: Modules,
@@ -616,7 +619,7 @@ async function raceWithCompensation(modules: Modules, charge: (id: StepId) => Pr
   assert.deepEqual(rows, [{ state: 'compensated' }]);
 }
 
-/** Kills a service at each command boundary of an operation, and retries the operation on its successor. */
+/** Kills a service at each command boundary in an operation, and then retries the operation on another instance. */
 async function serviceAtEveryBoundary(modules: Modules, operation: 'charge' | 'refund', money: number): Promise<void> {
   const step = { saga: 'order-1', step: 2 };
   for (let boundary = 1; ; boundary += 1) {

@@ -1,4 +1,7 @@
-/** Servers that the tests of one `describe` block share. After each test, its clients are closed and the data is removed. */
+/**
+ * Provides servers that are shared by all tests in a `describe` block. After each test, the clients are closed and the
+ * servers' data is deleted.
+ */
 import { Cluster, Redis, type RedisOptions } from 'ioredis';
 import pg from 'pg';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
@@ -26,7 +29,7 @@ export function sharedRedis(): SharedServer<Redis, ClientOptions> {
   );
 }
 
-/** `connect` accepts the endpoint of a proxy. */
+/** Provides a shared Postgres server. To connect through a proxy, pass the proxy's endpoint to `connect`. */
 export function sharedPostgres(): SharedServer<pg.Pool, Endpoint> {
   return sharedServer<pg.Pool, Endpoint>(
     'postgres',

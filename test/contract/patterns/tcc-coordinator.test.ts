@@ -1,4 +1,7 @@
-/** Tests the TCC coordinator. Each case must pass with the pattern and fail with its mutants. */
+/**
+ * Tests the TCC coordinator. Each test case must pass against the real implementation and fail against one or more
+ * mutants (copies with deliberate bugs).
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -91,7 +94,7 @@ function silent(service: string, operation: string): Call {
 
 interface Case {
   readonly name: string;
-  /** One list of bugs per mutant. */
+  /** The mutants that this test case must detect. Each inner array lists the source edits for one mutant. */
   readonly bugs: readonly (readonly Bug[])[];
   run(pattern: Pattern): Promise<void>;
 }
@@ -141,7 +144,8 @@ const cases: readonly Case[] = [
         await world.assertBought(bought, when);
         for (const { sever } of [crashable, after]) sever();
       }
-      // The coordinator crashes before and after each command: two Try calls, the decision and two Confirm calls.
+      // The coordinator sends five commands: two Try calls, one write to the decision log and two Confirm calls. Check
+      // that the loop injected a crash before and after each command.
       assert.equal(boundary, 2 * (2 + 1 + 2) + 2);
       assert.equal((await world.decisions()).confirm, bought);
     },

@@ -1,4 +1,7 @@
-/** Tests the TCC participant. Each case must pass with the pattern and fail with its mutants. */
+/**
+ * Tests the TCC participant. Each test case must pass against the real implementation and fail against one or more
+ * mutants (copies with deliberate bugs).
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -65,7 +68,7 @@ function withJitter(seed: number): Around {
 
 interface Case {
   readonly name: string;
-  /** One list of bugs per mutant. */
+  /** The mutants that this test case must detect. Each inner array lists the source edits for one mutant. */
   readonly bugs: readonly (readonly Bug[])[];
   run(pattern: Participants): Promise<void>;
 }
@@ -414,7 +417,8 @@ const cases: readonly Case[] = [
     async run(pattern) {
       const [one, other] = [accounts(pattern, withJitter(4)), accounts(pattern, withJitter(5))];
       const next = random(6);
-      // Make another reservation, which the losing operation would wrongly consume if it also took effect.
+      // Reserve money for an unrelated branch. If Confirm and Cancel both took effect, the later operation would
+      // wrongly draw on this reservation.
       await one.try({ branch: 'else', request: { amount: 5000 } });
       let confirmed = 0;
       for (let i = 0; i < 200; i += 1) {

@@ -1,4 +1,7 @@
-/** Tests two-phase commit on three Postgres servers. Each case must pass with the pattern and fail with its mutants. */
+/**
+ * Tests two-phase commit on three Postgres servers. Each test case must pass against the real implementation and fail
+ * against one or more mutants (copies with deliberate bugs).
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -160,7 +163,7 @@ async function outcomeOf({ TransactionAborted }: Pattern, transaction: Promise<C
 
 interface Case {
   readonly name: string;
-  /** One list of bugs per mutant. */
+  /** The mutants that this test case must detect. Each inner array lists the source edits for one mutant. */
   readonly bugs: readonly (readonly Bug[])[];
   run(pattern: Pattern): Promise<void>;
 }
@@ -209,7 +212,8 @@ const cases: readonly Case[] = [
         const { orders } = await seen();
         committed = Math.max(orders, committed);
         await assertSeen(committed, when);
-        // A crash before the decision is sent to the log must abort. A crash after the log responds must commit.
+        // If the coordinator crashes before it sends the decision to the log, the transaction must abort. If the
+        // coordinator crashes after the log responds, the transaction must commit.
         const decided = 2 * (3 * names.length) + 1;
         if (boundary <= decided) assert.equal(orders, 1, when);
         if (boundary > decided) assert.equal(orders, 1 + boundary - decided, when);
@@ -508,8 +512,8 @@ const cases: readonly Case[] = [
       [[':`, olderThan],\n    );\n    // Several participants', '`, olderThan],\n    );\n    // Several participants']],
     ],
     async run(pattern) {
-      // These include coordinator names that start with 'shop', and a 'shop' branch for another database on this
-      // server.
+      // Recovery must ignore all of these prepared transactions. Two belong to other coordinators whose names start
+      // with 'shop'. The last one belongs to 'shop', but to a different database on this server.
       const others = ['by hand', 'other:1:accounts', 'shop-2:1:accounts', 'shop2:1:accounts', 'shop:1:savings'];
       for (const gid of others) await prepareAs(gid);
       const { commit } = coordinator(pattern);
@@ -587,7 +591,7 @@ const cases: readonly Case[] = [
       const { untold } = await commit.transact(purchase()).catch((error: Error) => assert.fail(error.message));
       assert.deepEqual(untold, ['accounts']);
       assert.deepEqual(await seen(), { orders: 1, inventory: 1, accounts: 0 });
-      // If recovery cannot reach the database either, it also reports the database instead of throwing.
+      // If the database is still unreachable during recovery, `recover` lists it in `untold` instead of throwing.
       const half = coordinator(pattern, {
         between: (name, _, send) => (name === 'accounts' ? Promise.reject(new Error('unreachable')) : send()),
       });
@@ -676,7 +680,7 @@ async function gone(application: string, sever: () => void): Promise<void> {
   for (const name of names) {
     const sessions = 'SELECT FROM pg_stat_activity WHERE application_name = $1';
     while ((await control[name].query(sessions, [application])).rowCount > 0) {
-      // A connection that was still opening during the crash has not been dropped yet.
+      // Drop the connections again, in case a connection was still being opened when the process crashed.
       sever();
       await pause(1);
     }

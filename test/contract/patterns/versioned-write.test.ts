@@ -1,4 +1,7 @@
-/** Tests versioned writes. Each case must pass with the pattern and fail with its mutant. */
+/**
+ * Tests versioned writes. Each test case must pass against the real implementation and fail against a mutant (a copy
+ * with a deliberate bug).
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { Write } from '../../../src/patterns/versioned-write.ts';
@@ -150,7 +153,8 @@ const cases: readonly Case[] = [
         if (waiting) await act(waiting);
       };
       await inFlight(delivered, act);
-      // Retry any write that was added to `early` just after its predecessor checked for it.
+      // A write can be added to `early` just after the preceding write has checked that map. Retry the writes that were
+      // missed in this way.
       for (let before = early.size + 1; early.size > 0 && early.size < before; ) {
         before = early.size;
         await inFlight([...early.values()], act);

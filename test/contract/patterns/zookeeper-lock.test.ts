@@ -1,4 +1,7 @@
-/** Tests the ZooKeeper lock. Each case must pass with both client libraries and fail with its mutant. */
+/**
+ * Tests the ZooKeeper lock with both client libraries. Each test case must pass against the real implementation and
+ * fail against a mutant (a copy with a deliberate bug).
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { ZooKeeper } from '../../../src/learner-api/api.ts';
@@ -16,7 +19,7 @@ const short = 2000;
 
 const ensemble = new Ensemble();
 let library: Library;
-/** The test's own client, which no fault affects. It sets no watches. */
+/** A client for test setup and assertions. This client is not affected by faults and sets no watches. */
 let control: ZooKeeper;
 
 const queue = (): Promise<string[]> => control.children(path).catch(() => []);
@@ -40,8 +43,8 @@ async function counting(): Promise<{ client: ZooKeeper; calls: Record<string, nu
 }
 
 /**
- * Starts holding back the server's responses. `heal` drops them by resetting the connection, and lets the client
- * reconnect.
+ * Starts blocking the server's responses. The returned `heal` function resets the connection, which discards the
+ * blocked responses. The client can then reconnect.
  */
 function loseReplies(link: Link): { heal(): void } {
   link.hold('replies');

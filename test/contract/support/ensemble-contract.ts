@@ -99,8 +99,8 @@ export function ensembleContract(kind: EnsembleKind): void {
     }
 
     /**
-     * Defines a test for the full suite only. These tests check the servers' own behavior, and the single-server tests
-     * already cover the project code involved.
+     * Defines a test that runs only in the full suite. Such tests check the behavior of the servers themselves. The
+     * Distributed Lab code that they exercise is already covered by the single-server tests.
      */
     const itOnRuntimesInFullSuite: typeof itOnRuntimes = (what, check) =>
       itInFullSuite(what, () => each(ensembles, check));
@@ -237,7 +237,8 @@ export function ensembleContract(kind: EnsembleKind): void {
         const restarted = first.restart();
         restarted.catch(() => {});
         await until([first], 'the server is running without a leader', ([role]) => role === 'undecided');
-        // The isolated server tries to reach its peers at least once a second. Meanwhile, they keep accepting writes.
+        // The isolated server tries to reach its peers at least once a second. Meanwhile, the peers keep accepting
+        // writes.
         for (const began = performance.now(); performance.now() - began < 1500; await writer.next()) {
           assert.match(await roleOf(first), /undecided|silent/);
         }

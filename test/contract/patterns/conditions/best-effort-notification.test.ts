@@ -93,7 +93,7 @@ describe('best-effort notification under production conditions', () => {
       return failures.get(key)?.() ?? Promise.resolve(200);
     };
     await sendDue(fixture.database, { send, limit: 20, intervals: [] });
-    // Mocha fails the test if a time limit that expires later causes an unhandled rejection.
+    // Wait for the remaining timeouts to fire. If a timeout causes an unhandled rejection, Mocha fails this test.
     await until('all time limits have expired', () => signals.every(({ aborted }) => aborted));
     assert.deepEqual(await states(), ['given up']);
     assert.ok((await fixture.column('SELECT problem FROM notification')).includes('before\\0after'));

@@ -87,7 +87,7 @@ describe('coordinators under failure conditions', () => {
             await assertAtomic(reported);
           });
 
-          /** Stops a coordinator between its two changes. */
+          /** Starts a transaction and aborts the coordinator before it requests the second change. */
           async function abandon(): Promise<void> {
             const stop = new AbortController();
             await run(databaseOfClient(client, stop.signal), async () => {
@@ -133,7 +133,8 @@ describe('coordinators under failure conditions', () => {
         let calls = 0;
         const call: Call = async (...request) => {
           calls += 1;
-          // Simulates a call that lasts five leases, during which another worker looks for expired sagas.
+          // Simulate a call that takes five times the lease duration. Meanwhile, another worker looks for sagas with
+          // expired leases.
           await log.query("UPDATE saga SET claimed_until = claimed_until - interval '5 minutes'");
           if (calls < 20) await resumeSagas(orchestrator);
           if (ending === 'is parked') throw new Error('unavailable');
@@ -218,7 +219,7 @@ describe('coordinators under failure conditions', () => {
     };
     for (const [name, b] of Object.entries(branches)) {
       it(`commits nothing when it ${name}`, async () => {
-        // This adapter has no guards of its own.
+        // `TestDatabase` does not guard against misuse of a session, so the pattern itself must prevent the commit.
         const database = new TestDatabase(sql.endpoint);
         try {
           await assert.rejects(twoPhaseCommit(database).transact({ a, b }), TransactionAborted);

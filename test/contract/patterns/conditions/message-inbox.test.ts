@@ -228,7 +228,7 @@ describe('inbox and stream consumer under production conditions', () => {
         next += 1;
         return 'done';
       });
-    // The last read leaves the consumer almost full of messages from the end of the backlog.
+    // After the last read, the consumer's buffer is almost full of messages from the end of the backlog.
     await publish(...numbered('a', 1, 99));
     const consumer = new StreamConsumer(fixture.redis, take, { ...defaults, most: 10, retry: 0 });
     await consumer.open();

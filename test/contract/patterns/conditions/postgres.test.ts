@@ -23,7 +23,7 @@ describe('the Postgres adapters', () => {
   for (const kind of ['pg.Client', 'pg.Pool', 'pg.Pool behind PgBouncer']) {
     describe(kind, () => {
       const newPool = () => sql.pool({ ...(kind === 'pg.Pool' ? {} : pgBouncer.endpoint), max: 1 });
-      /** Every database that this returns uses the same connection. */
+      /** Creates a database adapter. All adapters in a test share one connection. */
       let open: (signal?: AbortSignal) => Database;
       beforeEach(async () => {
         const [pool, client] = [newPool(), kind === 'pg.Client' && (await sql.client())];

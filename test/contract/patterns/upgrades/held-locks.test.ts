@@ -49,7 +49,7 @@ describe('upgrading a held ZooKeeper lock', () => {
   for (const [from, to] of handovers) {
     it(`passes from ${from} to ${to} with the same znode names`, async () => {
       const client = await ensemble.client(await (libraries['node-zookeeper-client'] ?? assert.fail())());
-      // Adapters written for 70e1d91 have neither `get` nor `sync`.
+      // Adapters written for release 70e1d91 do not implement `get` or `sync`.
       const adapter: ZooKeeperLock.LockClient = {
         get state() {
           return client.state;

@@ -1,4 +1,6 @@
-/** The current messaging patterns continue from the tables, streams and groups that released versions wrote. */
+/**
+ * Tests that the current messaging patterns work with tables, streams and consumer groups created by earlier releases.
+ */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { Cluster, type Redis } from 'ioredis';

@@ -1,4 +1,7 @@
-/** An earlier release creates the tables and leaves work unfinished. The current code continues without a schema change. */
+/**
+ * Tests upgrades of the Postgres patterns. An earlier release creates the tables and leaves work unfinished. The
+ * current code must finish that work without a schema change.
+ */
 import assert from 'node:assert/strict';
 import * as composition from '../../../../src/patterns/api-composition.ts';
 import * as idempotency from '../../../../src/patterns/idempotency-key.ts';
@@ -37,7 +40,10 @@ const pinnedTables = [
 
 describe('upgrading the Postgres patterns', () => {
   let database: TestDatabase;
-  /** Statements that match fail without being sent, which leaves work unfinished. */
+  /**
+   * Any statement that matches this expression fails without being sent. Tests use the failure to leave work
+   * unfinished.
+   */
   let failing: RegExp | undefined;
   afterEach(() => database.close());
   const postgres = sharedPostgres();
@@ -113,7 +119,7 @@ describe('upgrading the Postgres patterns', () => {
         assert.equal(await versioned.writeNewer(database, { key, version: 1, value: 'stale' }), false);
       }
       assert.equal(await versioned.readEntry(database, 'kept'), 'new');
-      // The documented migration: 70e1d91 did not mark the tombstones of writeNext as permanent.
+      // Apply the documented migration. In release 70e1d91, `writeNext` did not mark its tombstones as permanent.
       const migration = "UPDATE entry SET written_at = 'infinity' WHERE value IS NULL AND key = ANY($1)";
       if (release === '70e1d91') await database.query(migration, [['counter']]);
       assert.equal(await versioned.purgeTombstones(database, 0), 1);

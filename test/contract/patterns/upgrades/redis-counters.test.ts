@@ -1,4 +1,4 @@
-/** Fencing tokens and waiter queues continue across releases. */
+/** Tests that fencing counters and waiter queues are preserved when clients switch between releases. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { releases } from '../../../support/released-patterns.ts';
@@ -131,7 +131,8 @@ describe('upgrading fencing counters on Redis Cluster', () => {
     for (const [keyPrefix, key, writers] of [
       ['', 'order:42', releases],
       ['{app}:', tagged, releases],
-      // The scripts of 70e1d91 spanned two slots for these names, so that release stored nothing.
+      // Skip release 70e1d91 for these keys. Its scripts failed because they accessed two hash slots, so it never
+      // stored any data.
       ['', tagged, ['a46d6ca0']],
       ['app:', tagged, ['a46d6ca0']],
     ] as const) {

@@ -12,27 +12,28 @@ import type { PgClient, PgPool } from '../../../../../src/patterns/postgres.ts';
 
 const maxPoints = 600;
 
-/** Counts the steps of one run, and aborts its signal at one of them. */
+/** Counts the abort points that one run reaches, and aborts `signal` at the selected point. */
 export class AbortPoint {
   readonly reason: Error = new Error('The caller aborted.');
   /** Commands that were started after the abort. */
   readonly sentAfterAbort: string[] = [];
-  /** Where the signal was aborted, such as `after COMMIT`. Undefined until then. */
+  /** The point at which the signal was aborted, such as `after COMMIT`, or undefined if it has not been aborted yet. */
   position: string | undefined;
   readonly #controller = new AbortController();
   readonly signal: AbortSignal = this.#controller.signal;
   readonly #pending = new Set<Promise<unknown>>();
   #remaining: number;
 
-  /** @param index 0 aborts before the operation starts. */
+  /** @param index the abort point to use. Index 0 aborts the signal before the operation starts. */
   constructor(index: number) {
     this.#remaining = index;
     this.#pass('before the start');
   }
 
   /**
-   * Adds two points: while the command is in flight, and after its reply, which is also before the next command.
-   * Use it directly for handlers and service calls.
+   * Wraps a command with two abort points. The first point is reached while the command is in flight. The second point
+   * is reached between the response and the next command. Call this function directly to wrap handlers and service
+   * calls.
    */
   readonly around = <T>(command: string, send: () => Promise<T>): Promise<T> => {
     if (this.signal.aborted) this.sentAfterAbort.push(command);
@@ -86,7 +87,7 @@ export class AbortPoint {
 }
 
 /**
- * Calls `run` for each point in turn, until a run completes without an abort.
+ * Calls `run` once for each abort point, and stops when a run completes without being aborted.
  * @returns the number of aborted runs
  */
 export async function atEveryAbortPoint(run: (point: AbortPoint) => Promise<void>): Promise<number> {

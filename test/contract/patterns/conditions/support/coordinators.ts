@@ -1,4 +1,7 @@
-/** The saga, TCC and two-phase commit coordinators, each making the changes `a` and `b` together or not at all. */
+/**
+ * A common interface to the saga, TCC and two-phase commit coordinators. Each coordinator runs a transaction with two
+ * changes, `a` and `b`, and must apply either both changes or neither.
+ */
 import type { Database, Session } from '../../../../../src/patterns/postgres.ts';
 import { type Call, resumeSagas, runSaga, type SagaStep } from '../../../../../src/patterns/saga.ts';
 import { compensateStep, runStep, type StepId } from '../../../../../src/patterns/saga-step.ts';
@@ -9,9 +12,9 @@ import { effect } from '../../control-connections.ts';
 
 export interface Coordinator {
   readonly name: string;
-  /** The commits to interrupt. Each is identified as the nth transaction that changes a table. */
+  /** The commits to interrupt. An entry `[table, nth]` selects the nth transaction that changes `table`. */
   readonly commits: readonly (readonly [table: string, nth: number])[];
-  /** A query that returns a row for each piece of unfinished work. */
+  /** A SQL query that returns one row for each item that the coordinator has not finished. */
   readonly unfinished: string;
   /**
    * Runs a transaction that makes both changes.

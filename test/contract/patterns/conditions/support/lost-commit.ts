@@ -15,7 +15,10 @@ import { Link } from '../../../../../src/network/link.ts';
 import type { Endpoint } from '../../../../../src/servers/core/admin.ts';
 import { until } from './until.ts';
 
-/** The client cannot know which of these happened, so a pattern must handle both. */
+/**
+ * The possible outcomes of an interrupted commit. The client cannot determine the outcome, so a pattern must handle
+ * both.
+ */
 export const commitOutcomes = ['commit', 'rollback'] as const;
 export type CommitOutcome = (typeof commitOutcomes)[number];
 

@@ -1,4 +1,7 @@
-/** Servers, connections and workers for the tests of the messaging patterns. Everything that a test opens is closed after it. */
+/**
+ * Provides servers, connections and workers for the messaging pattern tests. Any resource that a test opens is closed
+ * when the test ends.
+ */
 import assert from 'node:assert/strict';
 import { Redis, type RedisOptions } from 'ioredis';
 import pg from 'pg';
@@ -30,7 +33,10 @@ export class MessagingFixture {
   /** The test's own connections, which no fault affects. */
   database!: Database;
   redis!: Redis;
-  /** Messages of the process warnings that error callbacks caused during this test. They are not printed. */
+  /**
+   * The text of each process warning caused by an error callback during this test. The warnings are captured instead of
+   * printed.
+   */
   warnings: string[] = [];
   #postgres!: Endpoint;
   #redis!: Endpoint;
@@ -131,8 +137,8 @@ export class MessagingFixture {
   }
 
   /**
-   * Aborts `operation` at each of its points, checks that no transaction stays open, and then calls `recover`.
-   * Each run gets a key of its own.
+   * Runs `operation` once for each abort point, with a new key each time. After each run, this method checks that no
+   * transaction is still open and then calls `recover`.
    */
   async abortEverywhere(
     operation: (point: AbortPoint, database: Database, key: string) => Promise<unknown>,

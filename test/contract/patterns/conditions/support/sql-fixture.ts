@@ -24,7 +24,7 @@ const schemas = {
   effect: 'CREATE TABLE effect (what text NOT NULL)',
 };
 
-/** Construct it inside `describe`, because it registers hooks. */
+/** The constructor registers Mocha hooks, so create this fixture inside a `describe` block. */
 export class SqlFixture {
   endpoint!: Endpoint;
   /** Direct connections without faults. */

@@ -11,10 +11,10 @@ import { keyed } from '../../keyed-effect.ts';
 /** The user's code. Given a session, it inserts one row into `effect`. */
 export type Handler = (session?: Session) => Promise<void>;
 
-/** An operation that takes effect once, however often it is retried. */
+/** An operation that takes effect only once, no matter how many times it is retried. */
 export interface Operation {
   readonly name: string;
-  /** True when the operation is one statement and calls no handler. */
+  /** Whether the operation is a single SQL statement, in which case the handler is never called. */
   readonly isStatement?: boolean;
   /** The table that the operation changes (default: `effect`). */
   readonly table?: string;
@@ -120,7 +120,7 @@ export const operations: readonly Operation[] = [
   },
 ];
 
-/** Fails if a pattern left a setting or an advisory lock on the server connection that `session` reaches. */
+/** Asserts that no session-level setting or advisory lock remains on the server connection used by `session`. */
 export async function assertNoSessionState(session: Session): Promise<void> {
   const { rows } = await session.query(`SELECT name FROM pg_settings WHERE setting <> reset_val AND source = 'session'
     UNION SELECT locktype FROM pg_locks WHERE locktype = 'advisory'`);

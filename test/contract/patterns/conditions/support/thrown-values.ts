@@ -3,7 +3,10 @@
 export interface Thrown {
   readonly name: string;
   readonly value: unknown;
-  /** A handler that fails with `value`. Return its result from a function that is not `async`, to keep a throw synchronous. */
+  /**
+   * A handler that fails with `value`. Do not wrap the handler in an `async` function, which would turn a synchronous
+   * throw into a rejection.
+   */
   readonly fail: () => Promise<never>;
 }
 
@@ -36,7 +39,7 @@ const values: Readonly<Record<string, unknown>> = {
   'a lone surrogate in the message': new Error('before\ud800after'),
 };
 
-/** Each value twice: as a rejection and as a synchronous throw. */
+/** Contains two entries for each value. One entry rejects with the value, and the other throws it synchronously. */
 export const thrownValues: readonly Thrown[] = Object.entries(values).flatMap(([name, value]) => [
   { name, value, fail: () => Promise.reject(value) },
   {

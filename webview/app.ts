@@ -129,7 +129,8 @@ export class App {
   }
 
   /**
-   * Schedules the next redraw of a live run. Waits longer while events are arriving, because they trigger redraws too.
+   * Schedules the next redraw of a live run. The delay is longer while events are arriving, because each batch of
+   * events already triggers a redraw.
    */
   #moveOn(): void {
     clearTimeout(this.#mover);
@@ -157,7 +158,10 @@ export class App {
     return picture !== undefined && this.#fit.tighten(picture.bottom + scrollY, innerHeight);
   }
 
-  /** Scrolls past the scene's text, once per verdict, if even the most compact timeline does not fit below it. */
+  /**
+   * Scrolls the timeline into view if it does not fit below the scene description even in the most compact layout.
+   * Scrolls at most once per verdict.
+   */
   #bringIntoSight({ model }: Frame): void {
     if (this.#fit.lanes !== 'cramped' || model?.verdict === this.#scrolledFor) return;
     this.#scrolledFor = model?.verdict;
@@ -226,7 +230,7 @@ export class App {
   }
 }
 
-/** Returns the target end of the axis in nanoseconds. In a comparison, the axis covers both runs. */
+/** Returns the time at which the axis should end, in nanoseconds. In a comparison, the axis covers both runs. */
 function goalOf({ now, live, beside }: Pick<Frame, 'now' | 'live' | 'beside'>): number {
   return fittingEnd(Math.max(now, beside?.end ?? 0), live);
 }

@@ -40,8 +40,8 @@ export function page(frame: Frame): TemplateResult {
 }
 
 /**
- * Renders a run so that its verdict and the scene's main diagram are visible without scrolling. Other cards collapse
- * when the run ends.
+ * Renders a run, arranged so that the verdict and the scene's main diagram are visible without scrolling. The remaining
+ * cards collapse when the run ends.
  * @param between content to show directly below the timeline
  */
 export function run(frame: Frame, model: RunModel, between: unknown): TemplateResult {

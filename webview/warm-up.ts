@@ -8,7 +8,10 @@ import { Folds } from './state/collapsed-cards.ts';
 
 let isWarm = false;
 
-/** Warms up once, before a lab's first run. All of the work happens in one task, so nothing is painted. */
+/**
+ * Warms up the rendering code once, before a lab's first run. The warm-up is synchronous, so the browser never paints
+ * its output.
+ */
 export function warmUp({ lab, run }: View): void {
   if (isWarm || !lab) return;
   isWarm = true;

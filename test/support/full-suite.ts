@@ -1,6 +1,7 @@
 /**
- * Whether the full suite (`npm run prove`) is running. It adds tests that only a change to the engine, checkers,
- * patterns or labs can break, such as sample solutions, both runtimes, mutants and many fault schedules.
+ * Whether the full suite (`npm run prove`) is running. The full suite also tests sample solutions, both runtimes,
+ * mutants and many fault schedules. Only a change to the engine, checkers, patterns or labs can break these extra
+ * tests.
  */
 export const isFullSuite: boolean = process.env.DISTRIBUTED_LAB_PROVE === '1';
 

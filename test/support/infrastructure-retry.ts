@@ -13,7 +13,10 @@ export function isInfrastructureFailure({ outcome, reason }: Outcome): boolean {
   return outcome === 'aborted' && (reason === 'starved' || reason === 'observer-disconnected');
 }
 
-/** Returns the first result that is not an infrastructure failure, or that of the last attempt. Every retry is reported. */
+/**
+ * Retries `run` after an infrastructure failure, and reports every retry. Makes at most `maxAttempts` attempts and
+ * returns the last result.
+ */
 export async function retryInfrastructureFailures<T extends { readonly verdict: Outcome; readonly file: string }>(
   run: () => Promise<T>,
   report: (line: string) => void = console.log,

@@ -1,4 +1,7 @@
-/** The tests that every built-in lab runs against real servers. Recorded runs cover its verdicts on learners' code. */
+/**
+ * Tests that run every built-in lab against real servers. Verdicts for learners' code are tested separately, using
+ * recorded runs.
+ */
 import assert from 'node:assert/strict';
 import { describeLab } from '../../src/course/catalogue.ts';
 import type { Lab } from '../../src/course/lab.ts';
@@ -16,8 +19,8 @@ import { historyFolder } from './with-labs.ts';
 
 const never = new AbortController().signal;
 /**
- * The number of seeded fault schedules that each reference must pass in the full suite. `npm run test:schedules` runs
- * more.
+ * The number of seeded fault schedules that each reference implementation must pass in the full suite. `npm run
+ * test:schedules` runs more schedules.
  */
 const schedules = 25;
 /** Timeout per test in milliseconds. Each test includes many runs. */
@@ -72,8 +75,8 @@ function withRetries(session: LabSession): Parameters<typeof verifyLab>[2] {
 }
 
 /**
- * Pairs each scene with the best client that fails it, which shows that the scene's fault takes effect. If no client
- * fails, uses the best client overall.
+ * Pairs each scene with the most robust client that is expected to fail it. The failure proves that the scene's fault
+ * takes effect. If no client is expected to fail, the scene is paired with the lab's most robust client.
  */
 function runsOf({ scenes, clients }: Lab): RunChoice[] {
   return scenes.map(({ id: scene, expect }) => ({
@@ -91,9 +94,11 @@ function faultsOf({ id, services }: Lab, { scene, client }: RunChoice): string[]
 }
 
 /**
- * Selects the runs that add a fault not yet covered by this lab or an earlier one. Adds a failing run if none was
- * selected, and runs the best client in the failing run's scene. Recordings and the full suite cover the other scene
- * and client pairs.
+ * Selects a representative subset of a lab's runs:
+ * - Each run that injects a fault not yet covered in this lab or an earlier lab.
+ * - One failing run, unless a failing run has already been selected.
+ * - A run of the most robust client in the same scene as the failing run.
+ * Recordings and the full suite cover the remaining combinations of scenes and clients.
  */
 function representativeRuns(lab: Lab): RunChoice[] {
   const earlier = all.slice(0, all.indexOf(lab));
@@ -111,7 +116,7 @@ function representativeRuns(lab: Lab): RunChoice[] {
   return breaks(shown) ? [...runs, { ...shown, client: best }] : runs;
 }
 
-/** Runs each choice, and fails with the verdicts of all runs that had an unexpected outcome. */
+/** Asserts that each run has its expected outcome. The failure message lists all unexpected verdicts. */
 export async function assertExpected(session: LabSession, lab: Lab, choices: readonly RunChoice[]): Promise<void> {
   await session.open(lab.id, never, () => {});
   const unexpected: string[] = [];

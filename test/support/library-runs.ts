@@ -19,7 +19,10 @@ export interface LibraryRuns {
   readonly search: SearchResult;
 }
 
-/** Runs each scene `times` times. The search tests every injection point, even if that takes longer than `seconds`. */
+/**
+ * Runs each scene the given number of times, and then runs the fault search. The search tests every injection point,
+ * even if it has to exceed the time limit in `seconds`.
+ */
 export function runLibrary(
   lab: Lab,
   library: Library,
@@ -68,7 +71,8 @@ export function unexpectedResults({ id }: Library, { scenes, search }: LibraryRu
   const { trials, unreached, unknown } = countOutcomes(places);
   if (trials === unreached || unknown > 0)
     unexpected.push(`search: ${unknown} of ${trials - unreached} injected faults were inconclusive.`);
-  // If a scenario finds the failure first, the search ends before it repeats a fault case that only hit a NOSCRIPT reply.
+  // Accept a subset of the published failures. A fault case that only affected a NOSCRIPT reply has to be repeated, but
+  // the search ends without repeating it if a scenario finds the failure first.
   const allPublished = failed.every((one) => published.failedFaultCases.some((known) => isDeepStrictEqual(one, known)));
   const violation = search.found ? (search.verdict.name ?? search.verdict.outcome) : undefined;
   if (!allPublished || violation !== published.searchViolation) {

@@ -10,7 +10,7 @@ export interface LockProgram {
   readonly pid: number | undefined;
   /** Resolves when the program holds the lock. ZooKeeper libraries ignore `ttl`. */
   acquire(key: string, ttl?: number): Promise<void>;
-  /** Resolves with false when the library reports that the lock was lost. */
+  /** Releases the lock. Resolves to false if the library reports that the lock had been lost. */
   release(key: string): Promise<boolean>;
   signal(signal: NodeJS.Signals): void;
   /** Kills the process and waits for it to exit. */

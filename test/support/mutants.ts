@@ -6,7 +6,7 @@ import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { itInFullSuite } from './full-suite.ts';
 
-/** A piece of the reference's source and its replacement in the mutant. */
+/** A code snippet from the reference implementation, and the code that replaces it in the mutant. */
 export type Bug = readonly [original: string, replacement: string];
 
 /**
@@ -30,8 +30,8 @@ export async function mutantOf<Module>(file: string, bugs: readonly Bug[]): Prom
 }
 
 /**
- * Defines a test that verifies that another test fails on a mutant. It checks the test rather than the pattern, so it
- * runs only in the full suite.
+ * Defines a mutation test, which verifies that a regular test fails on a mutant. Mutation tests run only in the full
+ * suite, because they check the quality of the tests rather than the patterns.
  */
 export function itOnMutant(title: string, run: () => Promise<void>): void {
   itInFullSuite(title, run);

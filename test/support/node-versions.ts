@@ -6,8 +6,8 @@ import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
 import { isFullSuite } from './full-suite.ts';
 
 /**
- * The project's Node version. The full suite adds the oldest that `dlab` supports, the one in VS Code 1.104, and the
- * newest.
+ * The Node versions to test. By default, only the project's version is tested. The full suite also tests the oldest
+ * version that `dlab` supports, the version bundled with VS Code 1.104, and the latest version.
  */
 export const nodeVersions: readonly string[] = [
   process.versions.node,

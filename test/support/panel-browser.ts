@@ -108,7 +108,7 @@ function page(origin: string): string {
   return panelHtml({ cspSource: origin, nonce: 'test', script, style, language: 'en', title: 'Distributed Lab' });
 }
 
-/** A panel page, with methods that send and receive messages as the host. */
+/** A panel open in the browser. Its methods let a test send and receive messages in place of the extension host. */
 export class PanelUnderTest {
   readonly page: Page;
   /** The page's console errors and warnings, exceptions and content security policy violations. */

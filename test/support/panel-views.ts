@@ -66,7 +66,7 @@ export const readyRedis: LabState['services'] = [
   { id: 'redis', kind: 'redis', state: 'ready', version: '8.4.0', runtime: 'containers', address: '127.0.0.1:41233' },
 ];
 
-/** Returns a view of the lab with a finished run. Set `phase` in `more` for a run in progress. */
+/** Returns a view of the lab with a finished run. To simulate a run in progress, set `more.phase`. */
 export function viewOf(history: History | undefined, more: Partial<View> = {}): View {
   return {
     lab: redisLockInfo,

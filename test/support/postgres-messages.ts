@@ -32,7 +32,8 @@ function exchange(...rounds: Round[]): (config: pg.ClientConfig) => Promise<void
   return async (config) => {
     const client = new pg.Client(config);
     await client.connect();
-    // The driver only authenticates and parses. It must not react to responses to requests that it did not send.
+    // Use the driver only to authenticate and to parse messages. The requests below bypass the driver, so remove its
+    // listeners to keep it from handling the responses.
     const connection = client.connection.removeAllListeners();
     try {
       for (const [messages, until = 'readyForQuery'] of rounds) {
@@ -62,7 +63,10 @@ const others = {
 };
 const selectOthers = `SELECT 'infinity'::date AS a, ${Object.entries(others).map(([type, value]) => `'${value}'::${type}`)}`;
 
-/** The lab relay and the sandbox proxy must both record `history`. */
+/**
+ * Test cases for prepared statements. In each case, `history` lists the events that both the lab relay and the sandbox
+ * proxy must record.
+ */
 export const preparationCases = [
   {
     title: 'records an error during a separate Parse',

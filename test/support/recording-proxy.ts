@@ -1,4 +1,4 @@
-/** A sandbox proxy that records what it reports. */
+/** A sandbox proxy that records the observed traffic so that tests can inspect it. */
 import { EventEmitter, once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { ClientFaults } from '../../src/inspector/proxy/client-faults.ts';

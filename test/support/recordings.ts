@@ -15,7 +15,7 @@ import { parseHistory } from '../../src/history/read.ts';
 import { labFixturesFolder, labsFolder } from '../../src/platform/package-paths.ts';
 import type { HistoryEvent, Verdict } from '../../src/protocol/history.ts';
 
-/** Code whose runs are recorded. */
+/** A client implementation to record runs for. */
 export interface Code {
   /** A built-in client ('naive') or a sample solution ('right/hash-holder', 'wrong/fixed-value'). */
   readonly id: string;

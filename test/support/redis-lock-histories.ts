@@ -11,8 +11,8 @@ const tokens = {
 };
 
 /**
- * Builds a run in which A freezes past its lease, B acquires the lock, and A releases it. With the naive client, C then
- * acquires the lock while B still holds it.
+ * Builds a run in which client A is frozen until after its lease expires. Client B acquires the lock, and then A calls
+ * release. With the naive client, that call deletes B's key, so C acquires the lock while B still holds it.
  */
 export function wrongRelease(client: 'naive' | 'reference'): History {
   const builder = new HistoryBuilder('wrong-release', client, ['A', 'B', 'C']);

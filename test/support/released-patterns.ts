@@ -33,8 +33,8 @@ export function releasedPatternsFolder(release: Release): string {
 }
 
 /**
- * Imports one pattern of a release: `await releasedPattern<typeof current>('70e1d91', 'redis-lock')`.
- * `Module` is not checked, so use only the parts of it that the release had.
+ * Imports a pattern from an earlier release: `await releasedPattern<typeof current>('70e1d91', 'redis-lock')`.
+ * The `Module` type is not verified, so use only the exports that existed in that release.
  */
 export function releasedPattern<Module>(release: Release, name: string): Promise<Module> {
   return import(pathToFileURL(join(releasedPatternsFolder(release), `${name}.ts`)).href);

@@ -11,7 +11,10 @@ export interface CheckerCase {
   readonly scene: Scene;
 }
 
-/** Pairs each recording of a lab's clients with its scene's checker, and with the checker that a search uses. */
+/**
+ * Returns test cases for the recorded runs of a lab's clients. Each recording is tested once with its scene's checker
+ * and once with the fault search's checker.
+ */
 export function checkerCases(lab: Lab): CheckerCase[] {
   const searched = lab.search ? [scheduledScene(lab.search, { seed: 0, faults: [] })] : [];
   return recordedNames()
@@ -26,12 +29,13 @@ export function checkerCases(lab: Lab): CheckerCase[] {
     });
 }
 
-/** Order and payment IDs. The lock labs' checkers look for order-42, so that one keeps its name. */
+/** Matches order and payment IDs. Excludes order-42, because the lock labs' checkers look for that exact ID. */
 const businessId = /\b(?:order|key|pay|payment)-(?!42\b)\d+\b/g;
 
 /**
- * Concatenates copies of a run. Each has its own times, operations and faults; only the last keeps its verdict.
- * @param newIds gives each copy its own orders too, so that a checker does not stop at the first duplicate
+ * Concatenates copies of a run. Each copy gets new timestamps, operation IDs and fault IDs. Only the last copy includes
+ * the verdict.
+ * @param newIds whether each copy also gets new order IDs, so that a checker does not stop at the first duplicate
  */
 export function repeated(events: readonly HistoryEvent[], copies: number, newIds = true): HistoryEvent[] {
   const duration = (events.at(-1)?.time ?? 0) + 1e9;

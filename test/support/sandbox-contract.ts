@@ -30,7 +30,7 @@ export async function withZooKeeper<T>(
   return use(session).finally(() => session.close());
 }
 
-/** Returns a target's recorded faults, such as 'cut begin'. */
+/** Returns the kind and phase of each fault event recorded for a target, such as 'cut begin'. */
 export function faultsOf({ inspector }: TestSandbox, target: string): string[] {
   inspector.flush();
   return inspector

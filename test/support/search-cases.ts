@@ -1,4 +1,4 @@
-/** The code that the fault search is tested on, and whether the search must detect a failure in it. */
+/** Test cases for the fault search. Each case specifies the code to test and whether the search must find a failure. */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import type { Lab } from '../../src/course/lab.ts';
@@ -6,13 +6,13 @@ import { type Answer, answersOf, searchedAnswersOf } from '../../src/course/veri
 import { labsFolder } from '../../src/platform/package-paths.ts';
 
 export interface SearchCase extends Pick<Answer, 'id' | 'kind'> {
-  /** An absolute path. Without it, `id` names one of the lab's clients. */
+  /** The absolute path of the code to test. If omitted, `id` identifies one of the lab's built-in clients. */
   readonly file?: string;
 }
 
 /**
- * Returns a lab's `searched` sample solutions, then its correct code: the solution, the reference and the `right`
- * samples.
+ * Returns a lab's test cases for the fault search. The sample solutions in `searched/` come first. They are followed by
+ * the correct implementations: the built-in solution, the reference implementation and the samples in `right/`.
  */
 export function searchCasesOf(lab: Lab): SearchCase[] {
   return [

@@ -1,4 +1,4 @@
-/** Runs the fault search for scripts and tests, and reports the inconclusive runs that its result does not list. */
+/** Runs the fault search for scripts and tests. Also reports inconclusive runs, which the search result omits. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SessionContext } from '../../src/cli/with-lab-session.ts';
@@ -22,7 +22,7 @@ interface SearchReport {
   readonly result: SearchResult;
   /** The verdicts of runs that neither passed nor failed. */
   readonly inconclusive: readonly Verdict[];
-  /** The summary, and the history path of the failure and of each inconclusive run. */
+  /** The report's lines: a summary, followed by the history file paths for failed and inconclusive runs. */
   readonly lines: readonly string[];
 }
 
@@ -68,8 +68,8 @@ function saveHistory({ header, events }: RunResult): string {
 }
 
 /**
- * Runs a lab's best client under `count` fault schedules. An abort that the client may have caused, such as a timeout,
- * counts as a failure.
+ * Runs a lab's most robust client under `count` fault schedules. An aborted run is treated as a failure if the client
+ * could have caused the abort, for example by timing out.
  */
 export async function runSchedules(
   open: OpenLab,

@@ -1,6 +1,7 @@
 /**
- * A search of the `redis-lock` lab that freezes the lock holder after a GET. The lab's own workload needs a third client to
- * arrive while the second works for a few hundred milliseconds. This one waits for events, so it also works on a loaded machine.
+ * A fault search for the `redis-lock` lab that freezes the lock holder after a GET. The lab's regular workload depends
+ * on timing: a third client must arrive during the few hundred milliseconds in which the second client is working. The
+ * workload in this file waits for events instead, so it is reliable even on a busy machine.
  */
 import assert from 'node:assert/strict';
 import type { Lab } from '../../src/course/lab.ts';
@@ -23,8 +24,8 @@ function nextSet(stage: Stage, process: string): Promise<unknown> {
 }
 
 /**
- * Returns a lab in which A holds the lock, B takes it over, and C tries to acquire it after A's release while B still
- * holds it.
+ * Returns a lab in which client A acquires the lock and client B takes it over. After A calls release, client C tries
+ * to acquire the lock while B still holds it.
  */
 export function staleHolderSearch({ renews }: { readonly renews: boolean }): Lab {
   const { search } = narrowSearch(redisLock, 'stands-still');

@@ -8,7 +8,10 @@ import { labs as builtIn } from '../../src/labs/index.ts';
 import { parseSettings } from '../../src/protocol/settings.ts';
 import { standInImages } from './images.ts';
 
-/** The default folder is pruned, which would delete the history of a failure during a long command. */
+/**
+ * The folder for history files. The default folder is not used because it is pruned automatically, so a failed run's
+ * history could be deleted before a long command finishes.
+ */
 export const historyFolder: string = join(root, 'out', 'histories');
 
 /**

@@ -10,7 +10,7 @@ import { findCycles, findFiles, type Import, importsOf } from '../support/import
 const base = ['protocol', 'redaction', 'platform'];
 const labRunner = [...base, 'runtimes', 'engine', 'course', 'labs', 'workspace-labs', 'libraries'];
 
-/** For each folder of src/, and for webview/, the folders of src/ that it may import. */
+/** Maps webview/ and each folder in src/ to the src/ folders that it may import from. */
 const mayImport: Record<string, readonly string[]> = {
   protocol: [],
   patterns: [],
@@ -123,7 +123,7 @@ describe('architecture', () => {
   });
 
   it('defines the published fault case names in only one file', () => {
-    // Single words such as 'outage' have other uses.
+    // Skip single-word names such as 'outage', because they also appear in unrelated code.
     const names = publishedCaseNames.filter((name) => name.includes('-') && !faultKinds.some((kind) => kind === name));
     const pattern = new RegExp(`'(${names.join('|')})'`);
     const users = files.filter((file) => !file.endsWith('/lab.ts') && pattern.test(codeOf(file)));

@@ -11,9 +11,9 @@ import { labsFolder } from '../../src/platform/package-paths.ts';
 const [punctuation, space] = [/[\p{P}\p{S}]/u, /\s/];
 
 /**
- * Finds each `**` that would render as literal asterisks. A delimiter needs a letter on its inner side, or else
- * punctuation there and a space or punctuation on its outer side (CommonMark 0.31, section 6.2). Chinese has no spaces,
- * so `**好。**再` is not bold.
+ * Finds each `**` that would render as literal asterisks. Bold text cannot start or end with a space. If it starts or
+ * ends with punctuation, the character just outside the `**` must be a space or punctuation (CommonMark 0.31, section
+ * 6.2). Chinese text easily breaks this rule because it has no spaces. For example, `**好。**再` is not bold.
  */
 function plainAsterisks(markdown: string): string[] {
   const text = markdown.replace(/```.*?```/gs, '').replace(/`[^`\n]*`/g, (code) => '`'.padEnd(code.length, 'x'));

@@ -10,13 +10,16 @@ import { violationText } from './violation-label.ts';
 
 export interface TooltipContent {
   readonly title: string;
-  /** The process whose color the tooltip uses. */
+  /** The process that determines the tooltip's color. */
   readonly process: string | undefined;
   readonly rows: readonly (readonly [name: string, value: string])[];
   readonly line: SourceLine | undefined;
 }
 
-/** Builders for the short references that timeline elements carry and {@link tooltipContent} resolves. */
+/**
+ * Functions that build the short reference strings that identify timeline elements. {@link tooltipContent} uses these
+ * strings to look up tooltips.
+ */
 export const refs = {
   operation: (op: number): string => `op|${op}`,
   hold: (process: string, index: number): string => `hold|${process}|${index}`,
@@ -27,7 +30,7 @@ export const refs = {
   violation: 'violation',
 } as const;
 
-/** Returns the tooltip for a reference, or undefined if the run does not contain that element. */
+/** Returns the tooltip for the timeline element identified by `ref`, or undefined if the run has no such element. */
 export function tooltipContent(model: RunModel, t: Strings, ref: string): TooltipContent | undefined {
   const [kind, first = '', second = '', third = ''] = ref.split('|');
   switch (kind) {

@@ -16,7 +16,7 @@ export function isInViolation({ operations, verdict }: RunModel, process: string
 export function violationText({ operations, verdict }: RunModel, t: Strings): string {
   const { from, to } = verdict?.interval ?? { from: 0, to: 0 };
   const found = t.findings[verdict?.name ?? ''] ?? t.violation;
-  // An instant has no duration to show.
+  // Omit the duration if the violation is instantaneous.
   if (from === to) return found;
   const length = formatDuration(to - from);
   const proof = (verdict?.operations ?? []).flatMap((op) => operations.get(op) ?? []);

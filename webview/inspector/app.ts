@@ -10,11 +10,16 @@ import { StableRows } from './model/stable-rows.ts';
 import { Preferences } from './preferences.ts';
 import { SteadyLayout, settleTime } from './steady-layout.ts';
 
-/** Time between frames while events arrive, shortly after an event, and when only clocks change, ms. */
+/**
+ * Time between frames in milliseconds:
+ * - busy: while events are arriving
+ * - recent: shortly after an event
+ * - quiet: when only the displayed times are changing
+ */
 const intervals = { busy: 12, recent: 200, quiet: 1000 } as const;
-/** Durations show tenths of a second for this long, ms. */
+/** Durations below this many milliseconds are shown to a tenth of a second. */
 const recentTime = 10_000;
-/** The horizontal padding and borders of the page and a card, px. */
+/** Combined horizontal padding and border width of the page and a card, in pixels. */
 const insets = 50;
 
 export type Page = (view: View, session: SessionView | undefined) => unknown;
@@ -29,7 +34,7 @@ export class InspectorApp {
   #status: InspectorStatus | undefined;
   #playback: Playback | undefined;
   #preferences = new Preferences();
-  /** The inspection's time in the last message, ns, and when that message arrived, ms. */
+  /** The inspection time reported in the last message (nanoseconds), and that message's arrival time (milliseconds). */
   #clock = { now: 0, receivedAt: 0 };
   #nextFrameAt = 0;
   #lastDrawCost = 0;
@@ -50,7 +55,7 @@ export class InspectorApp {
     if (message.type === 'events') {
       this.#clock = { now: message.now, receivedAt: performance.now() };
       this.#playback?.source.add(message.events);
-      // A paused view shows nothing new except the state of the servers.
+      // While the view is paused, only a change in server status requires a redraw.
       const changesServer = message.events.some((event) => event.type === 'state' && event.key.startsWith('server/'));
       if (!this.#playback?.isPaused || changesServer) this.#schedule();
       return;
@@ -93,8 +98,9 @@ export class InspectorApp {
         this.#isScheduled = false;
         const began = performance.now();
         if (this.#status) this.#draw(this.#status);
-        // A slow machine draws less often. Otherwise drawing would starve the messages, and the view would fall behind.
-        // One slow frame is usually a garbage collection, so it takes two in a row.
+        // Lower the frame rate on a slow machine. Otherwise there would be no time to process messages, and the view
+        // would fall behind. A single slow frame is usually caused by garbage collection, so the rate drops only after
+        // two slow frames in a row.
         const cost = performance.now() - began;
         const rest = 2 * Math.min(cost, this.#lastDrawCost);
         this.#lastDrawCost = cost;
@@ -117,7 +123,8 @@ export class InspectorApp {
     this.#layout.update(() => render(this.#page(view, session), root), this.#changedByUser || !session?.isLive);
     this.#changedByUser = false;
     clearTimeout(this.#tick);
-    // Ended rows disappear after one settle time, and their space after another.
+    // Keep redrawing until the layout has settled. A finished item's row is removed after `settleTime`, and the empty
+    // space collapses after another `settleTime`.
     if (session?.isLive && (playback?.isMoving || silence < 2.5 * settleTime)) {
       const isExpiring = session.moment.locks.some(
         ({ lease }) =>

@@ -10,7 +10,7 @@ export interface View {
   readonly language: Language;
   readonly status: InspectorStatus;
   say(text: Text): string;
-  /** Undefined on a shared page, which has no editor. */
+  /** Sends a message to the extension host. Undefined on a shared page, which runs outside the editor. */
   readonly post: ((message: FromInspectorPanel) => void) | undefined;
 }
 
@@ -19,14 +19,14 @@ export interface SessionView extends View {
   readonly preferences: Preferences;
   /** The records at the playhead. */
   readonly moment: Moment;
-  /** The session is running and the view is not paused. */
+  /** Whether the session is running and the view is not paused. */
   readonly isLive: boolean;
   /** The `data-row` values of the live elements that have the pointer or the keyboard focus. */
   readonly inUse: ReadonlySet<string>;
-  /** The width inside a card, px. */
+  /** Width of a card's content in pixels. */
   readonly width: number;
   /** Applies a change that the user asked for, and redraws. */
   change(apply: () => void): void;
-  /** Returns the rows of a list. `items` are ordered by importance. */
+  /** Assigns items to rows in the named list. Pass the most important items first. */
   rows<T extends { readonly id: string }>(list: string, items: readonly T[]): readonly (Row<T> | undefined)[];
 }

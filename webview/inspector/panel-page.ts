@@ -72,7 +72,7 @@ function invitation(view: View, hasTimeline: boolean): TemplateResult {
     ${hasTimeline || phase === 'failed' ? nothing : html`<p class="note">${say(strings.choices)}</p>`}`;
 }
 
-/** Replaces the tables until the first program has connected to the sandbox. */
+/** Renders connection instructions, which are shown instead of the tables until a program connects to the sandbox. */
 function connectHelp({ say, status, playback }: SessionView): TemplateResult | undefined {
   const { latest, commands, spans } = playback.recording;
   const isUnused = latest.clients.length + commands.size + spans.all.length === 0;

@@ -1,18 +1,18 @@
-/** How the user has arranged the view of one session. */
+/** The user's view settings for one session. */
 import { type Filter, filterFor } from './model/filter.ts';
 import { LaneCache } from './timeline/lane-cache.ts';
 
-/** No list grows beyond this; the filter finds the remaining rows. */
+/** Maximum number of rows shown in a list. Users can find the remaining rows with the filter. */
 export const maximumRows = 200;
 
 export class Preferences {
   readonly collapsed = new Set<string>();
   /** Rows whose details are open. */
   readonly expanded = new Set<string>();
-  /** Each dismissed warning's count at the time. The warning returns when it occurs again. */
+  /** Each warning's occurrence count at the time it was dismissed. A dismissed warning reappears if it occurs again. */
   readonly dismissed = new Map<string, number>();
   readonly lanes = new LaneCache();
-  /** The time of the command list, which stops scrolling while the user points at one of its links. */
+  /** The point in time shown in the command list. The value is frozen while the user hovers over a link in the list. */
   commandsAt = 0;
   query = '';
   matches: Filter = filterFor('');

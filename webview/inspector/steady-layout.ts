@@ -1,6 +1,6 @@
-/** Keeps what the user is pointing at in place while live content above it grows and shrinks. */
+/** Keeps the element under the pointer from moving when live content above it grows or shrinks. */
 
-/** A section keeps its height this long after its content has shrunk, ms. */
+/** How long a section keeps its height after its content shrinks, in milliseconds. */
 export const settleTime = 1500;
 
 const controls = 'button, select, .timeline';
@@ -11,7 +11,7 @@ export class SteadyLayout {
   #pointed: Element | undefined;
   #spaceAbove = 0;
 
-  /** @param redraw called when rows or space that were kept for the user can be released */
+  /** @param redraw called when the pointer or focus leaves, so that outdated rows and extra space can be removed */
   constructor(root: HTMLElement, redraw: () => void) {
     this.#root = root;
     let resting: ReturnType<typeof setTimeout> | undefined;
@@ -25,7 +25,8 @@ export class SteadyLayout {
       const row = this.#pointed?.closest('[data-row]');
       this.#pointed = (target as Element).closest(`${controls}, [data-row], section`) ?? undefined;
       if (row && !row.contains(target as Element)) redraw();
-      // A pointer that merely rests on the page must not scroll new warnings out of view.
+      // Stop tracking an idle pointer unless it is over a control. Otherwise, keeping the hovered element in place
+      // could scroll new warnings out of view.
       clearTimeout(resting);
       if (!this.#pointed?.matches(controls)) resting = setTimeout(release, settleTime);
     };
@@ -42,7 +43,7 @@ export class SteadyLayout {
     return new Set(elements.flatMap((element) => element?.closest('[data-row]')?.getAttribute('data-row') ?? []));
   }
 
-  /** @param settle lets sections shrink at once, as they should after the user's own action */
+  /** @param settle whether sections may shrink immediately, for example after a user action */
   update(render: () => void, settle: boolean): void {
     const anchors = [this.#pointed, this.#pointed?.closest('[data-row]'), this.#pointed?.closest('section')]
       .filter((element): element is Element => Boolean(element?.isConnected))
@@ -74,7 +75,7 @@ export class SteadyLayout {
     }
   }
 
-  /** Adds space at either end of the page if it cannot scroll far enough. */
+  /** Scrolls the page. Adds space at the top or bottom if the page is too short to scroll the full distance. */
   #scrollBy(distance: number): void {
     if (Math.abs(distance) < 1) return;
     const target = scrollY - this.#spaceAbove + distance;

@@ -1,4 +1,4 @@
-/** Text that only the Inspector panel and its shared page use. */
+/** UI strings specific to the Inspector panel and its shared page. */
 import type { FaultKind } from '../../src/protocol/faults.ts';
 import { type Text, text } from '../../src/protocol/text.ts';
 import { counted } from '../strings/counted.ts';

@@ -47,7 +47,10 @@ const stateNames: readonly string[] = ['state', 'status', 'groups', 'checks', 'o
 /** A wall-clock timestamp in Postgres's JSON format. */
 const timestamp = /^\d{4}-\d\d-\d\dT(\d\d:\d\d:\d\d(?:\.\d{1,3})?)\d*(?:[+-]\d\d:\d\d|Z)?$/;
 
-/** Returns whether a field is worth showing. Empty values are not, and the time axis makes timestamps redundant. */
+/**
+ * Returns whether to display a field. Empty values are hidden. Timestamps are also hidden, because the axis already
+ * shows the time.
+ */
 function isShown(field: unknown): boolean {
   if (typeof field === 'string') return !timestamp.test(field);
   return field !== null && !(Array.isArray(field) && field.length === 0);

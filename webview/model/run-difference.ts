@@ -23,7 +23,7 @@ export function firstDifference(here: RunModel, there: RunModel): Difference | u
   return difference;
 }
 
-/** Cached results. Every frame needs the difference, and it cannot change because both runs have ended. */
+/** Caches comparison results, which are needed in every frame. A result never changes, because both runs have ended. */
 const known = new WeakMap<RunModel, { readonly there: RunModel; readonly difference: Difference | undefined }>();
 
 function compare(here: RunModel, there: RunModel): Difference | undefined {

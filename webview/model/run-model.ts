@@ -199,7 +199,10 @@ export class RunModel {
     }
   }
 
-  /** Marks a lock that the client still believes it holds as lost through session expiration. */
+  /**
+   * Records that a client lost its lock because its session expired. Does nothing if the client had already stopped
+   * acting as the holder.
+   */
   #sessionEnded(process: string | null, key: string, time: number): void {
     const hold = this.client(process ?? '')?.holds.findLast((h) => h.key === key);
     if (!hold || hold.from > time || (hold.until !== undefined && hold.until <= time)) return;
@@ -209,8 +212,8 @@ export class RunModel {
 
   #state(event: ServerState): void {
     const lane = this.service(event.service);
-    // Queued znodes get no lanes. The whole queue is one key, owned by the first client in the queue. A server's role
-    // in its cluster is not a key either, and is shown in a separate diagram.
+    // Znodes in a queue do not get their own lanes. The whole queue is drawn as one key, owned by the first client in
+    // the queue. Cluster roles do not get lanes either, because a separate diagram shows them.
     if (!lane || event.queue !== undefined || event.key === 'replication' || event.key === 'standing') return;
     let row = lane.keys.find((k) => k.key === event.key);
     if (!row) {

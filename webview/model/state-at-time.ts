@@ -28,8 +28,8 @@ export interface ClientState {
   /** Active faults on the client's links. */
   readonly links: readonly FaultSpan[];
   /**
-   * Set when the client believes that it holds a lock, but a majority of the servers report a different `owner`. `of`
-   * is the number of servers of that kind, and `service` is the first of them.
+   * Present when the client believes that it holds a lock, but a majority of the servers report another owner. The `of`
+   * field is the total number of servers of that kind, and the `service` field names the first such server.
    */
   readonly contradicted: { readonly service: string; readonly of: number; readonly owner: string } | undefined;
 }
@@ -84,7 +84,10 @@ export function keyAt(lane: KeyLane, t: number): KeyState | undefined {
   };
 }
 
-/** Counts unsuccessful and pending commands. Reading or joining a queue does not count as an attempt. */
+/**
+ * Counts a client's unsuccessful and pending lock attempts. Commands that successfully read or join a queue are
+ * excluded.
+ */
 function attemptsBetween({ commands }: ClientLane, since: number, t: number): number {
   const sent = commands.slice(lastIndex(commands, since - 1, startTime) + 1, lastIndex(commands, t, startTime) + 1);
   return sent.filter(({ outcome, reply }) => outcome !== 'ok' || reply === null || reply === 0).length;

@@ -13,8 +13,8 @@ export interface Card {
   /** Content shown next to the title instead of the time. */
   readonly aside?: unknown;
   /**
-   * Marks the scene's main diagram, which appears above the timeline and stays open after the run. If the scene lists
-   * lanes to watch, this applies only while the run is live.
+   * Marks the card as the scene's main diagram, which appears above the timeline and stays expanded after the run. If
+   * the scene lists lanes to watch, the card becomes an ordinary card when the run ends.
    */
   readonly isAsked?: true;
   readonly body: () => unknown;

@@ -51,7 +51,10 @@ function dot(frame: Frame, lab: LabInfo, scene: SceneInfo, index: number): Templ
   </li>`;
 }
 
-/** Returns whether the learner's code gets a result marker, which it does once it is selected or has run. */
+/**
+ * Returns whether to show a result marker for the learner's code. The marker appears once the code is selected or has
+ * been run.
+ */
 function shownAtAll({ client, results }: View, id: string): boolean {
   return client === id || results.some((result) => result.client === id);
 }

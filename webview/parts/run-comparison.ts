@@ -9,7 +9,9 @@ import { clientTitle, type Frame } from '../state/frame.ts';
 import { timeline } from '../timeline/timeline.ts';
 import type { Card } from './card.ts';
 
-/** The key that stores whether the card is expanded. It is also the prefix of the keys for the selected run. */
+/**
+ * The storage key for the card's expanded state. The keys that record which run is selected use this key as a prefix.
+ */
 export const comparisonFold = 'beside';
 const foldOf = ({ header }: RunModel): string => `${comparisonFold} ${header.client}`;
 

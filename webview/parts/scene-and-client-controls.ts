@@ -7,7 +7,7 @@ import { type Frame, say } from '../state/frame.ts';
 import { icons } from './icons.ts';
 import { inline, richText } from './markdown.ts';
 
-/** @param hasRun see {@link prose} */
+/** @param hasRun whether the scene has been run, in which case {@link prose} shortens its description */
 export function sceneCard(frame: Frame, lab: LabInfo, scene: SceneInfo, hasRun: boolean): TemplateResult {
   const { t, act, view } = frame;
   const number = lab.scenes.indexOf(scene) + 1;

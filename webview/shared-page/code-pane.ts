@@ -17,8 +17,8 @@ export class CodePane {
   readonly #files: readonly SharedFile[];
   readonly #reveal: (line: SourceLine) => void;
   /**
-   * The line in view and the playhead time when it was chosen. The pane follows the playhead again once it moves. `at`
-   * is undefined for a line that was just requested.
+   * The displayed line, and the playhead time at which the line was selected. When the playhead moves, the pane resumes
+   * following it. `at` is undefined until a newly requested line has been rendered.
    */
   #shown: { readonly line: SourceLine; readonly at: number | undefined } | undefined;
   #scrolledTo = '';
@@ -72,8 +72,9 @@ export class CodePane {
   }
 
   /**
-   * Returns the line that the reader requested or, after the playhead moves, the line at the playhead. Starts with the
-   * blamed line, or the decisive line of a passing run.
+   * Returns the line to display. The initial line is the line blamed by the verdict, or the decisive line in a passing
+   * run. After that, the pane follows the playhead. A line requested by the reader is displayed until the playhead
+   * moves.
    */
   #lineIn({ at }: Frame, model: RunModel, first: SharedFile): SourceLine {
     const decisive = model.verdict?.line ?? storyOf(model).findLast(({ did }) => did && this.#has(did))?.did;

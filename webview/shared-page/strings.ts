@@ -1,4 +1,4 @@
-/** Text that only a shared run's page uses. */
+/** UI strings specific to the page for a shared run. */
 import { text } from '../../src/protocol/text.ts';
 
 export const strings = {

@@ -52,7 +52,10 @@ export class Playback {
   }
 }
 
-/** Returns whether stepping stops at an event. It skips logs, the verdict, sampled state and unsuccessful attempts. */
+/**
+ * Returns whether the playhead stops at an event when the user steps through a run. The playhead skips logs, the
+ * verdict, sampled state and unsuccessful attempts.
+ */
 export function isStep(model: RunModel, event: HistoryEvent): boolean {
   if (event.type === 'log' || event.type === 'verdict') return false;
   if (event.type === 'state') return event.cause !== 'seen';
@@ -62,7 +65,10 @@ export function isStep(model: RunModel, event: HistoryEvent): boolean {
   return !(operation.outcome === 'ok' && operation.reply === null);
 }
 
-/** Returns whether an event is a fault, an exit, or a change of lock ownership or server state. Far steps stop here. */
+/**
+ * Returns whether an event is a fault, an exit, or a change in lock ownership or server state. When `far` is set,
+ * {@link stepFrom} stops only at these events.
+ */
 export function isMajorEvent(model: RunModel, event: HistoryEvent): boolean {
   if (event.type === 'fault') return true;
   if (event.type === 'life') return event.phase === 'exit';
@@ -72,7 +78,10 @@ export function isMajorEvent(model: RunModel, event: HistoryEvent): boolean {
   );
 }
 
-/** Returns the time of the next stop in nanoseconds, or the run's start or end if there is none. */
+/**
+ * Returns the playhead time after one step, in nanoseconds. If no event remains in that direction, returns the run's
+ * start or end time.
+ */
 export function stepFrom(model: RunModel, at: number, direction: -1 | 1, far: boolean): number {
   const stops = far ? isMajorEvent : isStep;
   const here = lastIndex(model.events, at, time);
@@ -83,7 +92,7 @@ export function stepFrom(model: RunModel, at: number, direction: -1 | 1, far: bo
   return direction > 0 ? model.end : 0;
 }
 
-/** Returns the event that the readout shows at `at`: the latest event at which stepping would stop. */
+/** Returns the event to describe below the timeline: the last event up to time `at` that satisfies {@link isStep}. */
 export function eventAt(model: RunModel, at: number): HistoryEvent | undefined {
   for (let i = lastIndex(model.events, at, time); i >= 0; i--) {
     const event = model.events[i] as HistoryEvent;

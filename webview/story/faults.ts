@@ -48,8 +48,10 @@ function rejoinBeats({ faults, operations }: RunModel): StoryEvent[] {
 const succession = 5e9;
 
 /**
- * Returns whether a fault only sets up another fault: stopping a process to kill or freeze it there, holding responses
- * to drop them, or killing a leader to promote another server.
+ * Returns whether a fault only prepares for another fault, as in these cases:
+ * - A process is stopped at a crash point so that it can be killed or frozen.
+ * - Responses are buffered so that they can be dropped.
+ * - A leader is killed so that another server can be promoted.
  */
 function isPrelude({ kind, target, from, to }: FaultSpan, faults: readonly FaultSpan[]): boolean {
   if (kind === 'kill') {
@@ -63,7 +65,7 @@ function isPrelude({ kind, target, from, to }: FaultSpan, faults: readonly Fault
   );
 }
 
-/** Maximum length of a stop that does not count as a pause, in nanoseconds. */
+/** How long a process can wait at a crash point before the wait is considered a pause, in nanoseconds. */
 const briefStop = 100e6;
 
 /** Returns whether a process was stopped at a crash point just long enough to inject a fault into its link. */
@@ -91,7 +93,10 @@ function isAlike(model: RunModel, a: FaultSpan, b: FaultSpan): boolean {
 /** Maximum delay before polling a database reveals a prepared transaction, in nanoseconds. */
 const pollDelay = 100e6;
 
-/** Returns when the transactions prepared before `time` were observed. Only then does the panel show them in doubt. */
+/**
+ * Returns the observation time of each transaction prepared before `time`. The panel does not show a transaction as in
+ * doubt until it has been observed.
+ */
 export function preparedBefore({ events }: RunModel, time: number): number[] {
   const isPrepared = (service: string): boolean =>
     events.some(

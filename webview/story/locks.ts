@@ -14,7 +14,10 @@ export function lockEvents(model: RunModel): StoryEvent[] {
   return crowd ? [crowd, ...beats.filter(({ time }) => time > crowd.time)] : beats;
 }
 
-/** Returns a queue's opening step, when all waiters have joined and just before the first release or fault. */
+/**
+ * Returns the first step for a run with a lock queue. The step shows all waiting clients just before the first release
+ * or fault.
+ */
 function crowdBeat({ clients, faults, verdict }: RunModel): StoryEvent | undefined {
   const time =
     Math.min(...clients.flatMap(({ releases }) => releases[0]?.from ?? []), ...faults.map(({ from }) => from)) - 1;
@@ -55,7 +58,7 @@ function clientBeats(model: RunModel, lane: ClientLane): StoryEvent[] {
       });
   }
   for (const hold of lane.holds) beats.push(holdBeat(model, hold));
-  // The outcome of a late write is more informative than how the client discovered that it had lost the lock.
+  // If a late write was rejected, describe that write and omit how the client discovered that it had lost the lock.
   const isLate = lane.commands.some((command) => command.name === 'write' && command.reply === false);
   for (const { op, from, to, reply, outcome } of lane.releases) {
     if (outcome !== 'ok' || to === undefined) continue;
@@ -89,7 +92,7 @@ function holdBeat(model: RunModel, hold: Hold): StoryEvent {
   );
   const beside = others.map((other) => other.process).join(', ');
   const tries = guilty === op ? triesOf(model, op) : 1;
-  // A verdict that cites only this acquisition means that the client wrongly believed it had succeeded.
+  // If the verdict cites only this acquire operation, the client wrongly believed that it had acquired the lock.
   const isBelief = isProof && operations.length === 1 && model.operations.get(guilty ?? -1)?.parent === op;
   return {
     ...{ time: from, seen: grantReportedAt(model, hold), weight: weights.follows, who: [process], ops: [op] },
@@ -130,7 +133,10 @@ function writeBeat(model: RunModel, { op, process, to, outcome, reply }: Operati
   return [{ ...common, describe: (t) => (sent ? t.storeRefuses(process) : t.isWithheld(process)) }];
 }
 
-/** Returns when the store reported accepting one of the two writes in a stale-write verdict, in nanoseconds. */
+/**
+ * Returns the time at which the store reported accepting the write `op`, in nanoseconds. Returns undefined unless `op`
+ * is one of the two writes cited by a stale-write verdict.
+ */
 function takenAt({ verdict }: RunModel, op: number): number | undefined {
   if (verdict?.name !== 'stale-write' || !verdict.interval) return undefined;
   const { operations, interval } = verdict;
@@ -138,7 +144,7 @@ function takenAt({ verdict }: RunModel, op: number): number | undefined {
 }
 
 /**
- * Returns steps for locks that ended without a release by their holder. Returns none if several independent servers
+ * Returns a step for each lock that a client lost without releasing it. Returns no steps if several independent servers
  * vote on the lock, because no single server determines the owner.
  */
 function endBeats(model: RunModel): StoryEvent[] {

@@ -12,11 +12,14 @@ export interface LaneSelection {
   readonly servers: ReadonlySet<ServiceLane>;
 }
 
-/** A lock run with at most this many clients shows all of them. */
+/** If a lock run has at most this many clients, the timeline shows every client. */
 const fewClients = 5;
 /** Maximum number of rows shown in total, per server, and per entry in a scene's `look` list. */
 const most = { rows: 5, each: 2, asked: 4 } as const;
-/** Maximum number of participants shown per step. More would add nothing, for example when many waiters wake up. */
+/**
+ * Maximum number of participants shown per step. For example, when many waiters wake up at once, showing all of their
+ * lanes would add no information.
+ */
 const mostAlike = 2;
 
 /** Returns the lanes involved in the steps, or undefined if there are no steps or they involve every lane. */
@@ -45,7 +48,12 @@ export function sceneLanes(model: RunModel, look: readonly string[]): LaneSelect
   };
 }
 
-/** Selects rows that show the violation, then rows for the steps' requests, then rows that changed during the steps. */
+/**
+ * Selects the database rows to show, in this order of priority:
+ * 1. Rows that show the violation.
+ * 2. Rows related to a request mentioned in the steps.
+ * 3. Rows that changed between the first and last steps.
+ */
 function rowsOf(model: RunModel): KeyLane[] {
   const moments = storyOf(model);
   const [from, to] = [moments[0]?.time ?? 0, moments.at(-1)?.seen ?? 0];

@@ -55,12 +55,12 @@ function callBeat(model: RunModel, calls: readonly Operation[]): StoryEvent {
     return { ...common, weight: weights.fault, describe: (t) => t.refuses(service, task, about, reason) };
   }
   if (isOld(reply)) return { ...common, weight: weights.follows, describe: (t) => t.ignores(service, task, about) };
-  // A call to another instance of the same service got no response.
+  // Whether this call is a fallback because another instance of the same service did not respond.
   const isInstead = issuedBy(model, call.parent ?? -1).some(
     ({ service: other = '', outcome: came }) =>
       came === 'info' && other !== service && kindOf(other) === kindOf(service),
   );
-  // A success after a rejection or a lost response is usually the point of the scene.
+  // A scene usually aims to show that a call succeeds after a rejection or a lost response, so rank such calls higher.
   const isAfterTrouble = issuedBy(model, call.parent ?? -1).some(
     (other) =>
       other.service === service && other.from < call.from && (other.outcome !== 'ok' || stateOf(other) === 'refused'),
@@ -171,7 +171,7 @@ function changeBeats(model: RunModel): StoryEvent[] {
     const row = `\`${key}\`${key.includes(order) ? '' : ` (${order})`}`;
     if (by && isGivenUp(value))
       return [{ ...common, weight: weights.follows, describe: (t) => t.stopsTrying(by, row) }];
-    // Frequently rewritten rows are the services' bookkeeping, not their results.
+    // Skip frequently updated rows, which contain a service's internal bookkeeping rather than its results.
     if (by && !isProof && (changes.get(key) ?? 0) > maxChanges) return [];
     if (value === null) return by ? [{ ...common, describe: (t) => t.deletes(by, row, service) }] : [];
     if (by) return [{ ...common, describe: (t) => t.changes(by, row, service, stateIn(value)) }];

@@ -12,7 +12,7 @@ export interface StoryEvent {
   readonly weight: number;
   /** The processes and servers involved. */
   readonly who: readonly string[];
-  /** The operation described, or all of them if similar operations were merged. */
+  /** IDs of the operations that this event describes. There are several IDs if similar operations were merged. */
   readonly ops?: readonly number[];
   /** Whether the event only marks an operation's start. An event that describes the result takes priority. */
   readonly isBeginning?: boolean;

@@ -1,7 +1,7 @@
 /**
- * Selects the two to five steps that explain a run's outcome, in chronological order. For a failed run, the steps are
- * the verdict's evidence and the events that led to it. For a passing run, they are the faults and their consequences.
- * A run with fewer than two suitable events has no steps.
+ * Selects two to five steps that explain a run's outcome, in chronological order. For a failed run, the steps show the
+ * evidence cited by the verdict and the events leading up to the failure. For a passing run, the steps show the faults
+ * and their consequences. A run with fewer than two suitable events has no steps.
  */
 import { verbOf } from '../../src/protocol/command-classification.ts';
 import type { SourceLine, Verdict } from '../../src/protocol/history.ts';
@@ -33,7 +33,10 @@ export interface StoryStep {
   readonly describe: (t: StoryStrings) => string;
 }
 
-/** Returns the number of steps at which the list is too full for an event of this weight. */
+/**
+ * Returns the step limit for an event of the given weight. The event is added only if the list is still below this
+ * limit.
+ */
 function roomFor(weight: number): number {
   if (weight > weights.helps + 1) return 5;
   if (weight >= weights.helps) return 4;
@@ -45,7 +48,10 @@ export function stepAt(moments: readonly StoryStep[], at: number): number {
   return moments.findLastIndex(({ seen }) => seen <= at);
 }
 
-/** A broken connection and the caller's resulting error form one step if they are within this many nanoseconds. */
+/**
+ * A broken connection and the resulting client error are merged into one step if they occur within this many
+ * nanoseconds of each other.
+ */
 const mergeWindow = 300e6;
 
 export const storyOf = memoizeByRun((model: RunModel): readonly StoryStep[] => {
@@ -94,18 +100,24 @@ function lineOf(model: RunModel, ops: readonly number[]): SourceLine | undefined
   return ops.flatMap((op) => issuedBy(model, op)).findLast(({ line }) => line)?.line;
 }
 
-/** Returns whether a benchmark run only has processes repeating one operation. Such a run gets no steps. */
+/**
+ * Returns whether the run is a benchmark in which the processes merely repeat one operation. No steps are shown for
+ * such a run.
+ */
 function isRoutine(model: RunModel, beats: readonly StoryEvent[]): boolean {
   const { outcome, figures } = model.verdict ?? {};
   if (outcome !== 'holds' || !figures) return false;
   const tasks = beats.flatMap(({ ops = [] }) => model.operations.get(ops[0] ?? -1) ?? []);
-  // Server commands with the same name can contain different statements, so they do not count as repeats.
+  // Server commands are not treated as repetitions, because commands with the same name can run different statements.
   const isTask = ({ name, service }: Operation): boolean => service === undefined || name.startsWith('call ');
   const isSame = tasks.every((task) => isTask(task) && task.name === tasks[0]?.name);
   return isSame && tasks.length === beats.length && new Set(tasks.map(({ process }) => process)).size < tasks.length;
 }
 
-/** Returns whether an event describes the effect of a broken connection, which makes the fault's own step redundant. */
+/**
+ * Returns whether an event already describes the effect of a broken connection. If so, the fault does not need a
+ * separate step.
+ */
 function isNoticed(fault: StoryEvent, { who, weight, time }: StoryEvent): boolean {
   const isSame = weight === weights.follows && fault.who.join() === who.join();
   return isSame && fault.fault?.startsWith('sever') === true && Math.abs(time - fault.time) < mergeWindow;
@@ -144,7 +156,10 @@ function ofViolation(model: RunModel, verdict: Verdict, beats: readonly StoryEve
   return guilty && !blamed ? [...weighed, commandBeat(model, guilty)] : weighed;
 }
 
-/** Keeps one occurrence of each repeated fault: the first at or after `from` or, if there is none, the last. */
+/**
+ * Keeps only one occurrence of each repeated fault. Prefers the first occurrence at or after `from`, and falls back to
+ * the last occurrence.
+ */
 function once(beats: readonly StoryEvent[], from: number): StoryEvent[] {
   return beats.filter(({ fault, time }) => {
     const alike = beats.filter((other) => fault !== undefined && other.fault === fault).map((other) => other.time);
@@ -177,7 +192,7 @@ function blamedBeat(
     ({ seen, time, who }) =>
       who[0] === process && seen !== undefined && [time, seen].includes(verdict?.interval?.to ?? -1),
   );
-  // If the effect appeared well after the call returned, the call is where things went wrong.
+  // Blame the call if its effect appeared long after the call returned.
   const caller = operations.get(parent)?.parent ?? -1;
   const call = beats.find(({ ops }) => ops?.includes(caller));
   if (call && effect && effect.time > call.time + reportDelay) return call;
@@ -205,8 +220,8 @@ function shortOf(statement: string): string {
 }
 
 /**
- * Returns a passing run's faults and the later events of the affected request. Without faults, returns all events,
- * earliest first.
+ * Returns the candidate steps for a passing run: the faults, and the subsequent events for the affected request. If the
+ * run has no faults, returns all events in chronological order.
  */
 function ofHold({ sentence }: Verdict, all: readonly StoryEvent[]): StoryEvent[] {
   const beats = all.filter(({ isBeginning }) => !isBeginning).sort((a, b) => a.time - b.time);
@@ -214,7 +229,8 @@ function ofHold({ sentence }: Verdict, all: readonly StoryEvent[]): StoryEvent[]
   if (!first) return beats;
   const begin = first.time - mergeWindow;
   const affected = beats.findLast(({ about, time }) => about && time <= first.time + mergeWindow);
-  // A passing verdict stores request IDs only in its sentence. IDs are not translated, so any language can supply them.
+  // A passing verdict mentions request IDs only in its message, so search the message text. IDs are the same in every
+  // language.
   const isNamed = (id: string): boolean => /\d/.test(id) && Object.values(sentence).some((one) => one.includes(id));
   const named = new Set(beats.flatMap(({ about = '', time }) => (time >= begin && isNamed(about) ? about : [])));
   // If the verdict names exactly one request, the steps follow that request.

@@ -5,7 +5,10 @@ import { counted } from './counted.ts';
 import { storyEn } from './story-en.ts';
 import { findingsIn } from './violation-badges.ts';
 
-/** Types a table of labels whose keys come from a server or history, so a lookup may find nothing. */
+/**
+ * Widens a label table's type to accept any string key. The keys come from a server or a history, so a lookup may
+ * return undefined.
+ */
 const byName = (labels: Record<string, string>): Readonly<Record<string, string>> => labels;
 
 export const en = {
@@ -348,7 +351,7 @@ export const en = {
   expectedHold: 'passed as expected',
   unexpectedViolation: 'this client should have passed',
   unexpectedHold: 'this client was expected to fail',
-  /** Remarks for the learner's code. */
+  /** Remarks shown with a verdict on the learner's code. */
   ownViolation: 'your code does not pass yet',
   ownHold: 'passed',
   abortReasons: byName({

@@ -51,11 +51,11 @@ export const storyEn = {
   /** The receiver already has this version or a newer one. */
   ignores: (who: string, task: string, id: string) =>
     `${who} ignores the ${task} request${about(id)} as duplicate or stale`,
-  /** A lookup returned an address. */
+  /** Used when a lookup returns an address. */
   isTold: (who: string, answer: string) => `${who}’s lookup returns ${answer}`,
-  /** A lookup got no reliable result, and the client did not guess. */
+  /** Used when a lookup gets no reliable result and the client does not guess an address. */
   knowsNot: (who: string) => `${who} reports that the address is unknown`,
-  /** A compensation is missing. */
+  /** Used when a step is never compensated. */
   isLeft: (who: string, task: string, id: string) => `${who} is never asked to undo the ${task} step${about(id)}`,
   stopsTrying: (who: string, row: string) => `${who} stops retrying ${row}`,
   answers: (who: string, answer: string, id: string) => `${who} returns ${answer}${about(id)}`,
@@ -69,6 +69,6 @@ export const storyEn = {
   changes: (who: string, row: string, server: string, state: string) =>
     state ? `${who} sets ${row} to ${state}` : `${who} writes ${row} to ${server}`,
   deletes: (who: string, row: string, server: string) => `${who} deletes ${row} from ${server}`,
-  /** Another transaction has locked the row. */
+  /** Used when another transaction has locked the row. */
   waits: (who: string, row: string) => `${who} waits for a lock on ${row}`,
 };

@@ -1,4 +1,4 @@
-/** The panel's own text in both languages. Labs and runs supply the rest. */
+/** The panel's UI strings in English and Chinese. All other displayed text comes from labs and runs. */
 import type { CommandBoundary } from '../../src/protocol/history.ts';
 import type { Language } from '../../src/protocol/text.ts';
 import { truncate } from '../model/format.ts';

@@ -3,7 +3,7 @@ import { nothing, type SVGTemplateResult, svg } from 'lit';
 import type { Scale, Tick } from './scale.ts';
 import { pageFonts, textWidth } from './text-width.ts';
 
-/** Vertical positions, px. */
+/** Vertical positions in pixels. */
 export interface AxisLayout {
   /** The baseline of the tick labels. */
   readonly axis: number;
@@ -33,7 +33,7 @@ export function timeAxis(
 
 /** Returns the part of the axis that the playhead's label covers, in pixels. */
 export function playheadBox(scale: Scale, at: number, label: string): { left: number; width: number } {
-  // Digits are equally wide, so one cached measurement serves all times.
+  // All digits have the same width. Replacing them with zeros lets labels share a cached measurement.
   const width = textWidth(label.replace(/\d/g, '0'), pageFonts().mono) + 12;
   return { left: Math.min(Math.max(scale.x(at) - width / 2, scale.left), scale.right - width), width };
 }

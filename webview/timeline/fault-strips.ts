@@ -41,7 +41,8 @@ export function strips({ scale, frame, model }: Picture, row: ClientRow): SVGTem
 /** Returns the strips' labels, each centered below its strip. */
 export function stripLabels({ scale, frame, font, model }: Picture, row: ClientRow): Candidate<Label>[] {
   const all = stripsOf(frame.t, model, row);
-  // A stop that only sets up a freeze lasts as long as the freeze, so it needs no label of its own.
+  // If a client is stopped at a crash point only to be frozen, both faults cover the same interval. Label only the
+  // freeze.
   const isPrelude = ({ kind, from, to = frame.now }: FaultSpan): boolean =>
     kind === 'stop' &&
     all.some(({ stretch }) => stretch.kind === 'freeze' && stretch.from >= from && stretch.from <= to);

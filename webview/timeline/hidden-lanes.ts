@@ -12,7 +12,10 @@ export function lookOf({ view }: Frame, { header }: RunModel): readonly string[]
   return view.lab?.scenes.find(({ id }) => id === header.scene)?.look;
 }
 
-/** Selects the scene's lanes and as many of the steps' lanes as fit. Returns undefined to show all lanes. */
+/**
+ * Selects the lanes listed by the scene. Adds the lanes involved in the steps if there is room. Returns undefined if
+ * all lanes should be shown.
+ */
 export function shownLanes(frame: Frame, model: RunModel): LaneSelection | undefined {
   const { folds, lanes } = frame;
   const relevant = storyLanes(model);

@@ -5,7 +5,7 @@ import type { RunModel } from '../model/run-model.ts';
 import type { LaneSelection } from '../story/relevant-lanes.ts';
 import { axisHeight, type ClientRow, edges, type KeyRow, type Layout, type ServiceGroup } from './layout.ts';
 
-/** Width of the name column: the maximum in pixels, and the fraction of a narrow timeline. */
+/** Limits on the name column's width. `most` is in pixels, and `share` is a fraction of the timeline's width. */
 const names = { most: 124, share: 0.28 } as const;
 const clientRow = { height: 33, above: 3, bar: 11 } as const;
 /** Extra space that keeps the violation label clear of the text above it. */

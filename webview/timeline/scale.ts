@@ -1,10 +1,10 @@
 /** Converts between times and screen positions, and chooses the axis ticks. */
 
 export interface Scale {
-  /** Times at the left and right edges, ns. */
+  /** Times at the left and right edges, in nanoseconds. */
   readonly start: number;
   readonly end: number;
-  /** Left and right edges, px. */
+  /** Positions of the left and right edges, in pixels. */
   readonly left: number;
   readonly right: number;
   /** Returns a time's position in pixels, clamped to the edges. */

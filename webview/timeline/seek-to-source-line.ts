@@ -4,9 +4,9 @@ import type { RunModel } from '../model/run-model.ts';
 import { blamedOps } from './drawing-context.ts';
 
 /**
- * Returns the playhead time for a source line in nanoseconds: the line's blamed operation if it has one, otherwise its
- * first operation. If the playhead is already at one of the line's operations, cycles to the next. Returns undefined if
- * the line has no operations in this run.
+ * Returns the start time of an operation issued by a source line, in nanoseconds. Prefers the operation blamed by the
+ * verdict, and falls back to the line's first operation. If the playhead is already at one of the line's operations,
+ * cycles to the next operation. Returns undefined if the line issued no operations in this run.
  * @param at the current playhead time in nanoseconds
  */
 export function timeOfSourceLine(model: RunModel, line: SourceLine, at: number): number | undefined {

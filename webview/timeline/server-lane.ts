@@ -174,7 +174,8 @@ function outages(
     const from = scale.x(stretch.from);
     const to = Math.max(from + 2, scale.x(stretch.to ?? frame.now));
     const words = stretch.kind === 'pause' ? '' : frame.t.serverFaults[stretch.kind];
-    // A server can be frozen and partitioned at once, and its bar may have text, so shift this label past the others.
+    // Move the label to the right of any text that it would overlap. The bar may already contain text, and a server
+    // that is both frozen and partitioned has two fault labels.
     const width = textWidth(words, font);
     let x = Math.max(from, written) + 6;
     for (const other of inBars) if (x < other.end + 6 && x + width > other.x) x = other.end + 8;

@@ -19,7 +19,10 @@ export function box(x: number, y: number, width: number, height: number): string
   return `M${px(x)} ${px(y)}h${px(width)}v${px(height)}h${px(-width)}z`;
 }
 
-/** Returns a box with rounded corners, if it is wide enough. With `open`, the right corners stay square. */
+/**
+ * Returns the path for a box with rounded corners. A very narrow box has square corners instead. If `open` is true,
+ * only the left corners are rounded.
+ */
 export function bar(x: number, y: number, width: number, height: number, open: boolean): string {
   const r = 2.5;
   if (width < 2 * r) return box(x, y, width, height);
@@ -75,7 +78,10 @@ export class Paths {
     return [...(this.#paths.get(style)?.values() ?? [])];
   }
 
-  /** Renders each path as an element whose classes are its style and `more`. */
+  /**
+   * Renders each path as an SVG element, using the path's style as its CSS class.
+   * @param more additional CSS classes
+   */
   draw(more = ''): SVGTemplateResult[] {
     return this.styles().flatMap((style) =>
       this.of(style).map((d) => svg`<path class="${more} ${style}" d=${d}></path>`),

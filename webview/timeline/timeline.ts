@@ -25,9 +25,9 @@ import { pageFonts } from './text-width.ts';
 const reach = 6;
 
 /**
- * Renders a run's timeline. Dragging on it or its track moves the playhead, and clicking an element opens its source
- * line.
- * @param parts when the run diverges from the compared run, in nanoseconds
+ * Renders a run's timeline. Dragging on the timeline or the scrubber moves the playhead. Clicking an element opens the
+ * corresponding source line.
+ * @param parts the time at which this run diverges from the run it is compared with, in nanoseconds
  */
 export function timeline(frame: Frame, model: RunModel, parts?: number): TemplateResult {
   const picture = pictureOf(frame, model);
@@ -121,7 +121,10 @@ function pointerDown(e: PointerEvent, picture: Picture): void {
   drag(e, (x) => frame.act.seek(Math.min(picture.scale.time(x), model.end)));
 }
 
-/** Returns the reference of the element under the pointer, from its `data-ref` or else from the lane and time. */
+/**
+ * Returns the reference string that identifies the element under the pointer. Uses the `data-ref` attribute if present.
+ * Otherwise, looks up the element by lane and time.
+ */
 function refUnder(e: PointerEvent, picture: Picture): string | undefined {
   const { layout, scale } = picture;
   const drawn = (e.target as Element).closest('[data-ref]')?.getAttribute('data-ref') ?? undefined;

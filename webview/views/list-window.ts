@@ -1,7 +1,10 @@
 /** Selects the part of a long chronological list that surrounds the playhead. */
 import type { Lanes } from '../state/fit-to-window.ts';
 
-/** Maximum number of items shown in each layout. Compact layouts show fewer so that the run fits in the window. */
+/**
+ * Maximum number of items shown in each layout. Compact layouts show fewer items so that the timeline fits in the
+ * window.
+ */
 const most: Readonly<Record<Lanes, number>> = { story: 14, clients: 5, none: 5, cramped: 3 };
 
 /** @param at the playhead time in nanoseconds */

@@ -10,7 +10,10 @@ import type { Figure } from '../strings/strings.ts';
 /** A charted metric and its number format. */
 interface Chart {
   readonly name: Figure;
-  /** The figure that sets the bar's length. `beyond` adds a longer, lighter bar, such as p99 behind p50. */
+  /**
+   * The metric that determines the bar's length. `beyond` names an optional second metric, drawn as a longer, lighter
+   * bar. For example, p99 is drawn behind p50.
+   */
   readonly figure: string;
   readonly beyond?: string;
   /** The axis maximum. Defaults to the longest bar. */

@@ -35,7 +35,9 @@ export function registryReadsView(frame: Frame, model: RunModel): Card[] {
   return [{ id: 'answers', isAsked: true, title: labels.title, now, body }];
 }
 
-/** Returns whether the run has servers of several kinds, in which case only the queried servers fit in the list. */
+/**
+ * Returns whether the run uses several kinds of servers. If so, the list shows only the queried servers to save space.
+ */
 const isMixed = ({ services }: RunModel): boolean => services.some(({ kind }) => kind !== services[0]?.kind);
 
 function member({ t }: Frame, { service, role, value, faults }: Member): TemplateResult {

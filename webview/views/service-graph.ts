@@ -124,7 +124,10 @@ function about(scene: Scene, node: FlowNode): Status {
   return outcome(frame, operation, operationState);
 }
 
-/** Describes a server's pending half messages, outbox rows or notifications, or else its latest transaction branch. */
+/**
+ * Describes a server's pending half messages, outbox rows or notifications. If nothing is pending, describes the
+ * server's latest transaction branch.
+ */
 function keptAt({ frame, branches, messages }: Scene, server: string): Status | undefined {
   const { t } = frame;
   const halves =

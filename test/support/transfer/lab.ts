@@ -25,7 +25,7 @@ const content = `
 
 const bankOperations = ['change', 'balance', 'wait', 'chatter'];
 
-/** The bank processes. The `mover` below stands in for the learner's code. */
+/** The bank processes. The `mover` process, defined below, stands in for the learner's code. */
 export const banks = [
   part('north', { part: 'bank', file, operations: bankOperations, reaches: ['north-db'] }),
   part('south', { part: 'bank', file, operations: bankOperations, reaches: ['south-db'] }),

@@ -1,4 +1,7 @@
-/** Counts how often checkers read events, which does not depend on the machine. `bench:checker` measures time. */
+/**
+ * Tests how checkers scale by counting their event reads. Unlike running time, the count is the same on every machine.
+ * Use `bench:checker` to measure running time.
+ */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { IntervalIndex } from '../../../src/checkers/core/interval-index.ts';

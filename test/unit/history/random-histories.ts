@@ -108,7 +108,10 @@ const completed = fc.record(
   { requiredKeys: ['type'] },
 );
 
-/** A pause followed by an invocation, the completion of the oldest or newest pending operation, or another event. */
+/**
+ * Generates a delay and the event that follows it. The event may start an operation, complete the oldest or newest
+ * pending operation, or be unrelated to any operation.
+ */
 const step = fc.tuple(
   fc.nat({ max: 3 }),
   fc.oneof(

@@ -219,7 +219,7 @@ describe('RedisTracker', () => {
     const property = fc.property(schedules, fc.boolean(), (schedule, scripted) => {
       redis = new TrackerHarness('redis', RedisTracker);
       let holder: string | undefined;
-      /** Yields true when no command is in flight. */
+      /** Simulates a client one step at a time. Yields true whenever the client has no command in flight. */
       function* run(name: string): Generator<boolean> {
         for (let round = 0; round < 300; round++) {
           const token = `${name} ${round}`;

@@ -1,4 +1,4 @@
-/** Tests that crash points count only matching command boundaries, and never pause at any other. */
+/** Tests that a crash point ignores command boundaries that do not match: it neither counts them nor pauses at them. */
 import assert from 'node:assert/strict';
 import { CrashPoints, commandText } from '../../../src/instrumentation/crash-points.ts';
 import type { CommandBoundary } from '../../../src/protocol/history.ts';

@@ -206,7 +206,7 @@ describe('the idempotency search', () => {
 describe('the Consul search', () => {
   const twoLeaders = scenarioOf(capConsul, 'two-leaders');
 
-  /** Returns the verdict name for a lookup by consul-1's client. consul-1 is partitioned from 20 to 50 ms. */
+  /** Returns the verdict name for a lookup sent to consul-1, which is partitioned from 20 to 50 ms. */
   function lookupVerdict(span: [number, number], reply: object): string | undefined {
     const script = new ServicesScript();
     script.fault(20, 'cut', 'consul-1');

@@ -5,8 +5,8 @@ import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import { recorded, recordedNames } from '../../support/read-recording.ts';
 
 /**
- * Returns a reference run, modified so that its report omits the customers and `target` freezes for the given time
- * after all services have responded.
+ * Returns a recorded run of the reference implementation with two changes. The report omits the customers, and `target`
+ * freezes for the given duration after all services have responded.
  */
 function withoutCustomers(target: string, seconds: number): HistoryEvent[] {
   const runs = recordedNames().filter((name) => name.startsWith('split-system/reference/'));

@@ -122,7 +122,7 @@ describe('a link', () => {
     });
     link.cut();
     client.resetAndDestroy();
-    // Traffic on a second connection proves that the link has had time to process the first one's reset.
+    // Once traffic arrives on a second connection, the link has had time to process the first connection's reset.
     const second = connect(link.port, '127.0.0.1');
     await once(second, 'connect');
     second.write('y');

@@ -11,7 +11,7 @@ function run(): RunModel {
   return new RunModel(header, events);
 }
 
-/** Returns the times, in milliseconds, that repeated steps in one direction stop at. */
+/** Steps repeatedly in one direction, and returns the playhead time after each step, in milliseconds. */
 function stops(model: RunModel, from: number, direction: -1 | 1, far: boolean, count: number): number[] {
   const times: number[] = [];
   for (let at = from * ms; times.length < count; times.push(at / ms)) at = stepFrom(model, at, direction, far);
@@ -21,7 +21,7 @@ function stops(model: RunModel, from: number, direction: -1 | 1, far: boolean, c
 describe('stepping through a run', () => {
   it('skips unsuccessful attempts', () => {
     const model = run();
-    // B starts polling unsuccessfully at 126.2 ms. The next significant event is the expiration of A's lease.
+    // Client B's failed attempts start at 126.2 ms. The next significant event is the expiration of A's lease.
     assert.deepEqual(stops(model, 126, 1, false, 2), [1584, 1638]);
   });
 

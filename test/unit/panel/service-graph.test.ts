@@ -123,7 +123,7 @@ describe('in-doubt transactions', () => {
     assert.deepEqual([waiter?.process, waiter?.target, others.length], ['stock-service', 'stock/book', 0]);
     assert.equal(waiter?.blockers[0]?.kind, 'prepared');
     assert.equal(waiter?.blockers[0]?.name, doubt?.prepared[1]?.gid);
-    // The wait began before it was observed.
+    // The lock wait started before the observer reported it.
     assert.ok(waiter && waiter.since < waiter.from);
   });
 

@@ -19,7 +19,9 @@ function stepsOf({ header, events }: History, language: 'en' | 'zh-cn' = 'en'): 
   );
 }
 
-/** The server that a scene partitions depends on which one won the election. */
+/**
+ * Returns the server that was partitioned in a recorded run. The server varies with the result of the leader election.
+ */
 function partitionedServer(name: string): string {
   const [server] = recorded(name).events.flatMap((e) => (e.type === 'fault' && e.fault === 'cut' ? e.target : []));
   assert.ok(server);
@@ -180,7 +182,7 @@ describe('the list of steps for a run', () => {
         assert.equal(stepAt(steps, seen), i, `${name}: each step must have its own playhead position`);
       }
     }
-    // A few runs have no steps that would add anything to the verdict.
+    // A few runs have no steps, because the verdict already says everything that the steps would say.
     assert.ok(withoutSteps.length < names.length / 20, withoutSteps.join('\n'));
   });
 

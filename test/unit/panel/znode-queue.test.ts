@@ -42,7 +42,7 @@ describe('the znode queue view', () => {
       queue.nodes.map(({ owner }) => owner),
       ['A', 'B', 'C', 'D'],
     );
-    // D has just joined the queue and has not set its watch yet.
+    // Client D has just joined the queue and has not set its watch yet.
     assert.deepEqual(arrows(queue), ['B>A', 'C>B']);
   });
 
@@ -94,7 +94,7 @@ describe('the znode queue view', () => {
 
   it("ends a holder's lease when its session expires, even if the holder does not notice", () => {
     const { header, events } = herd();
-    // A's node is deleted when its session expires. A is not notified and never releases the lock.
+    // Client A's znode is deleted when its session expires. The client is not notified and never releases the lock.
     const expired = events
       .filter((event) => !('operation' in event && event.operation === 'release'))
       .map((event) => (event.type === 'state' && event.value === null ? { ...event, cause: 'closeSession' } : event));

@@ -24,7 +24,8 @@ describe('the event loop lag monitor', () => {
   });
 
   it("can exclude the thread's own CPU time", async () => {
-    // Another process may take the CPU in the meantime. That wait counts as lag, but the thread's own work does not.
+    // Another process may preempt this thread. Time spent waiting for the CPU is reported as lag, but time spent
+    // running is not.
     const began = performance.now();
     const lags = await lagsDuring(() => work(200), threadCpuTime);
     const waited = performance.now() - began - 200;
@@ -40,7 +41,7 @@ describe('the event loop lag monitor', () => {
       monitor.reset();
       resetAt = performance.now();
     }, threadCpuTime);
-    // A busy machine can add lag after the reset, which is still reported.
+    // On a busy machine, new lag can occur after the reset, and the monitor reports that lag.
     const since = performance.now() - resetAt;
     assert.ok(Math.max(0, ...lags) <= since, `reported ${lags} ms of lag in the ${since} ms since the reset`);
   });

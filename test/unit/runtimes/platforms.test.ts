@@ -1,4 +1,4 @@
-/** Tests the exact values used on other platforms. Their sources are cited in the implementation. */
+/** Tests the platform-specific values for other operating systems. The implementation cites a source for each value. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -91,7 +91,7 @@ describe('a process whose start time cannot be determined', () => {
       await isDead(owner),
     ]);
     assert.deepEqual(results, [false, false]);
-    // With `ps` available, the start time turns out to differ, so the PID belongs to another process.
+    // When `ps` is available, it reports a different start time, which means that the PID belongs to another process.
     assert.deepEqual([await isAlive(owner), await isDead(owner)], [false, true]);
   });
 });

@@ -9,7 +9,10 @@ import { root } from '../../../scripts/setup/project-paths.ts';
 type Packages = Record<string, { version: string; optional?: boolean }>;
 
 describe('installing the dependencies', () => {
-  /** Runs the bootstrap with a stub npm script. Returns whether each call had --prefer-offline, and the exit code. */
+  /**
+   * Runs the bootstrap script with a stub in place of npm. Returns a list of booleans and the exit code. Each boolean
+   * indicates whether an npm call used --prefer-offline.
+   */
   function calls(npm: string): [boolean[], number | null] {
     const folder = mkdtempSync(join(tmpdir(), 'distributed-lab-'));
     try {

@@ -5,7 +5,7 @@ import { retryInfrastructureFailures } from '../../support/infrastructure-retry.
 const passed = { outcome: 'holds', expected: true } as const;
 const aborted = (reason: string) => ({ outcome: 'aborted', reason }) as const;
 
-/** Supplies the verdicts one per attempt, and a passing verdict after them. */
+/** Retries a stub run that returns the next of the given verdicts on each attempt. Any further attempt passes. */
 async function attempt(...verdicts: Pick<Verdict, 'outcome' | 'reason'>[]) {
   const reports: string[] = [];
   let attempts = 0;

@@ -1,4 +1,7 @@
-/** The decoders must give the same results wherever chunks end and whichever commands are skipped. */
+/**
+ * Tests that the decoders' results do not depend on how the input is split into chunks or on which commands are
+ * skipped.
+ */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { MariaDbDecoder } from '../../../src/inspector/proxy/mariadb-decoder.ts';

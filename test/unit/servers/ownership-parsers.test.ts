@@ -1,4 +1,4 @@
-/** The parsers that decide what a lab owns on an external server. */
+/** Tests the parsers that determine which data on an external server belongs to a lab. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { RunTraffic } from '../../../src/servers/postgres/external/run-traffic.ts';

@@ -12,13 +12,13 @@ describe('the lookup checker', () => {
   it('reports a stale read and names the server involved', () => {
     const { name, cause } = checkLookups(recordedEvents);
     assert.equal(name, 'stale-read');
-    // The sync was handled by the old leader, not the current leader.
+    // The `sync` request was handled by the old leader rather than the current leader.
     assert.match(cause?.en ?? '', /zookeeper-\d/);
   });
 
   it('treats an address as stale only after a newer address was observed on a server', () => {
     const withoutUpdate = recordedEvents.filter((event) => event.type !== 'state' || event.value !== '10.0.0.2:8080');
-    // Without those states, a lookup that returns the second address counts as fabricated.
+    // If no server ever reported the second address, the checker treats a response with that address as fabricated.
     const first = withoutUpdate.filter((event) => !JSON.stringify(event).includes('10.0.0.2:8080'));
     assert.equal(checkLookups(first).outcome, 'holds');
     assert.equal(checkLookups(withoutUpdate).name, 'made-up-answer');

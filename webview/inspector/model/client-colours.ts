@@ -8,7 +8,7 @@ const rememberedClients = 2000;
 export class ClientColours {
   readonly #classes = new Map<string, string>();
   readonly #connected = new Set<string>();
-  /** Least recently assigned first. */
+  /** The color classes, ordered from least to most recently assigned. */
   #palette = Array.from({ length: colours }, (_, i) => `c${i}`);
 
   classOf(client: string | undefined): string {

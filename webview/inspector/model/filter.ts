@@ -1,6 +1,6 @@
-/** The text filter. Every word must occur in an item, in any letter case. */
+/** The case-insensitive text filter. An item matches if it contains every word in the query. */
 
-/** Fields that identify an item to the user. Times and internal IDs would produce accidental matches. */
+/** The fields to search. Timestamps and internal IDs are excluded because they would produce accidental matches. */
 const searched: ReadonlySet<string> = new Set([
   ...['name', 'server', 'client', 'session', 'token', 'state', 'gid', 'sql', 'tables', 'subject', 'en', 'zh-cn'],
   ...['process', 'operation', 'service', 'key', 'value', 'fault', 'target'],
@@ -18,7 +18,9 @@ function textOf(value: unknown, field = ''): string {
   return searched.has(field) ? String(value ?? '') : '';
 }
 
-/** Tests a record or event. Its text is cached, so it must not be mutated. */
+/**
+ * Returns whether a record or event matches. Do not mutate an item afterward, because its searchable text is cached.
+ */
 export type Filter = (item: object) => boolean;
 
 export function filterFor(query: string): Filter {

@@ -5,7 +5,7 @@ import type { Filter } from './filter.ts';
 import { Recording } from './recording.ts';
 import type { Span } from './spans.ts';
 
-/** Lengths of the visible range, ns. */
+/** Initial and minimum length of the visible time range, in nanoseconds. */
 const lengths = { initial: 30e9, shortest: 10e6 } as const;
 
 interface Pause {
@@ -43,13 +43,16 @@ export class Playback {
     return this.#pause?.selected;
   }
 
-  /** The end of the timeline. It stops when nothing is open, so the last activity stays in view. */
+  /**
+   * The timeline's end time. The timeline stops advancing when no span is open, so that the latest activity stays in
+   * view.
+   */
   get end(): number {
     const { lastTime, spans } = this.source;
     return this.#pause?.end ?? clamp(this.#now, lastTime, spans.hasOpen ? Infinity : lastTime + this.#length / 30);
   }
 
-  /** Whether the view changes with time alone. */
+  /** Whether the timeline keeps advancing even if no events arrive. */
   get isMoving(): boolean {
     return !this.#pause && this.end >= this.#now;
   }
@@ -89,7 +92,9 @@ export class Playback {
     if (pause.at < pause.start || pause.at > pause.start + pause.length) this.#scrollTo(pause.at - pause.length / 2);
   }
 
-  /** Moves to the time nearest to `near` at which the tables show the span. */
+  /**
+   * Selects a span, and moves the playhead as close to `near` as possible while the span still appears in the tables.
+   */
   select(span: Span, near: number): void {
     this.seek(clamp(near, span.seenAt, span.to - 1), span);
   }
@@ -100,7 +105,7 @@ export class Playback {
     this.seek(mark?.from ?? time, mark);
   }
 
-  /** Moves to the next or previous beginning or end of a matching span. */
+  /** Moves the playhead in the given direction to the nearest time at which a matching span starts or ends. */
   step(direction: 1 | -1, matches: Filter): void {
     const { recording, at } = this.pause();
     let nearest = direction * Infinity;
@@ -114,7 +119,10 @@ export class Playback {
     this.seek(nearest, selected);
   }
 
-  /** A factor below 1 zooms in. The time `around` keeps its position. */
+  /**
+   * Zooms the timeline. A factor below 1 zooms in.
+   * @param around the time that stays at the same position on screen
+   */
   zoom(factor: number, around = this.at): void {
     const { start, length } = this.range;
     const zoomed = clamp(length * factor, lengths.shortest, Math.max(lengths.initial, this.end - this.recording.from));

@@ -18,18 +18,21 @@ export type Group = Subject['group'];
 
 export interface Span {
   readonly kind: 'hold' | 'wait' | 'transaction' | 'fault' | 'renewal' | 'warning';
-  /** The lock or transaction session. All faults share a lane, and so do all warnings. */
+  /**
+   * The lane ID. Each lock and each database session has its own lane. Faults share one lane, and warnings share
+   * another.
+   */
   readonly lane: string;
-  /** The latest record during the span. */
+  /** The most recent record received while the span was open. */
   subject: Subject;
   readonly client: string | undefined;
   line: SourceLine | undefined;
   readonly from: number;
-  /** When the records first show the span. It is later than `from` if a sample revealed it. */
+  /** When the span was first observed. This time is later than `from` if the span was discovered by sampling. */
   readonly seenAt: number;
-  /** Infinity while the span is open. */
+  /** The end time, or Infinity while the span is open. */
   to: number;
-  /** Why it ended. */
+  /** The reason the span ended. */
   cause: string;
 }
 

@@ -2,7 +2,7 @@
 
 export interface Row<T> {
   readonly item: T;
-  /** The item has ended, and its row is about to be removed. */
+  /** Whether the item has left the list, in which case its row is about to be removed. */
   readonly gone: boolean;
 }
 
@@ -10,7 +10,7 @@ export interface RowPolicy {
   readonly limit: number;
   /** Current time in milliseconds. */
   readonly now: number;
-  /** How long the row of an ended item remains, ms. */
+  /** How long a row stays visible after its item has left the list, in milliseconds. */
   readonly linger: number;
   /** Items under the pointer or with the focus. Their rows are never removed or reused. */
   readonly inUse: ReadonlySet<string>;

@@ -1,4 +1,7 @@
-/** The commands around the playhead. Attached servers are only sampled, so they have none. */
+/**
+ * Lists the commands sent just before and after the playhead time. The list is hidden in attach mode, where the
+ * Inspector only samples server state and cannot see commands.
+ */
 import { html, nothing, type TemplateResult } from 'lit';
 import { verbOf } from '../../../src/protocol/command-classification.ts';
 import { formatDuration } from '../../../src/protocol/duration.ts';

@@ -17,7 +17,7 @@ export type Content = TemplateResult | typeof nothing;
 interface Button {
   readonly action: string;
   readonly label: Text;
-  /** Shown instead of the label. */
+  /** An icon to show instead of the label. */
   readonly icon?: TemplateResult;
   readonly hint?: Text | undefined;
   readonly isLink?: boolean;
@@ -42,7 +42,10 @@ export function offersFaults({ status }: View): boolean {
   return status.mode === 'sandbox' && status.phase === 'live';
 }
 
-/** Disabled in a paused view, where the fault would affect a different state from the one shown. */
+/**
+ * Renders a button that injects a fault. The button is disabled while the view is paused, because the fault would
+ * affect the live state rather than the state on screen.
+ */
 export function faultButton(view: SessionView, fault: SandboxFault, options: Omit<Button, 'run' | 'action'>): Content {
   if (!offersFaults(view)) return nothing;
   return button(view, {
@@ -84,7 +87,9 @@ export function staleTag(view: SessionView, server: string): Content {
   return isStale ? tag(view, strings.stale, 'warn stale', strings.staleHint) : nothing;
 }
 
-/** Names a client or, if the server does not reveal it, its token or session. */
+/**
+ * Renders a client's name. If the server does not identify the client, renders the lock token or session ID instead.
+ */
 export function actorName(
   { say, playback }: SessionView,
   { client, task, token, session }: Partial<Holder>,

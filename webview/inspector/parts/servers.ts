@@ -26,7 +26,9 @@ export function serverList(view: SessionView): TemplateResult {
   })}</ul>`;
 }
 
-/** Limitations that the user would not expect from the mode alone. */
+/**
+ * Returns whether a limitation needs the user's attention because it is not normal for the Inspector's current mode.
+ */
 const isUrgent = ({ code }: ServerRecord['limitations'][number]): boolean =>
   /overload|detail|unreadable|privilege|tls-unverified/.test(code);
 

@@ -21,7 +21,9 @@ export function transactionsSection(view: SessionView): TemplateResult {
   });
 }
 
-/** A prepared transaction outlives its client, and is known by its global ID. */
+/**
+ * Renders a transaction's owner. A prepared transaction can outlive its client, so it is identified by its global ID.
+ */
 export function transactionOwner(view: SessionView, transaction: TransactionRecord): TemplateResult {
   const { gid, client } = transaction;
   return html`${gid === undefined || client ? actorName(view, transaction) : nothing} ${gid === undefined ? nothing : html`<code>${gid}</code>`}`;

@@ -27,7 +27,7 @@ const recordOf = (party: Party): object => (party.role === 'transaction' ? party
 
 export function waitsSection(view: SessionView): TemplateResult {
   const { preferences, moment } = view;
-  // A match shows its whole tree, because the root explains the wait.
+  // If any node matches the filter, show the whole tree so that the root blocker is visible.
   const entries = moment.trees
     .map(flatten)
     .filter((tree) => tree.some(({ node }) => preferences.matches(recordOf(node.party))))

@@ -60,7 +60,7 @@ function showOnTimeline({ change, playback, preferences }: SessionView, warning:
     preferences.collapsed.delete('timeline');
     playback.showWarning(warning);
   });
-  // This runs after the redraw that the change has scheduled.
+  // The callback runs after the redraw scheduled by `change`.
   requestAnimationFrame(() => {
     document.querySelector('[data-section=timeline]')?.scrollIntoView({ block: 'nearest' });
     document.querySelector<SVGElement>('.scrubber')?.focus({ preventScroll: true });

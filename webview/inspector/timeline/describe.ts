@@ -23,7 +23,7 @@ export function laneText({ say }: SessionView, { group, members, spans }: Lane):
 export function barText({ say }: SessionView, { subject, client }: Span): string {
   if (subject.group !== 'fault') return client ?? '';
   const { fault, target } = subject.record;
-  // The target of a forced expiry is a lock ID, which begins with the server and the database.
+  // When a lock is forced to expire, the fault's target is the lock ID. Strip the ID's server and database prefix.
   const name = fault === 'kill' ? target.split('/').slice(2).join('/') : target;
   return `${say(faultNames[fault] ?? strings.fault)} · ${name}`;
 }
@@ -43,7 +43,8 @@ export function spanText(view: SessionView, span: Span): string {
   if (kind === 'renewal') return say(strings.renewedBy(client, name));
   if (kind === 'wait') return say(strings.waitedBy(client, name, length));
   const summary = say(kind === 'hold' ? strings.heldBy(client, name, length) : strings.transactionOf(client, length));
-  // A hold that ends when the next client acquires the lock has no known cause of its own.
+  // The cause 'acquired' only means that the next client got the lock. It does not explain how this client lost the
+  // lock.
   const isKnown = Object.hasOwn(changeCauses, cause) && cause !== 'seen' && cause !== 'acquired';
   return isKnown ? `${summary} · ${say(changeCauses[cause as ChangeCause])}` : summary;
 }

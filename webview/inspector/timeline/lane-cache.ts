@@ -1,10 +1,13 @@
-/** Keeps the lanes between live frames, so that the cost of a frame depends on the width and not on the number of spans. */
+/**
+ * Caches lanes between frames in the live view, so that rendering time depends on the timeline's width rather than the
+ * number of spans.
+ */
 import type { Scale } from '../../timeline/scale.ts';
 import type { Filter } from '../model/filter.ts';
 import type { Span } from '../model/spans.ts';
 import { type Lane, lanesOf, minimumWidth, sharedLaneId } from './lanes.ts';
 
-/** The lanes are rebuilt after the timeline has advanced by this fraction of its length. */
+/** The lanes are rebuilt each time the timeline advances by this fraction of the visible range. */
 const rebuildAfter = 1 / 30;
 
 export class LaneCache {
@@ -17,7 +20,7 @@ export class LaneCache {
     return this.#lanes;
   }
 
-  /** Returns the lanes with every visible span, which selection requires. */
+  /** Returns lanes that include every matching span in the visible range, so that the user can select any span. */
   exact(spans: readonly Span[], { start, end }: Scale, matches: Filter): readonly Lane[] {
     const visible = spans.filter((span) => span.to >= start && span.from <= end && matches(span.subject.record));
     this.#lanes = lanesOf(
@@ -28,7 +31,10 @@ export class LaneCache {
     return this.#lanes;
   }
 
-  /** Returns the lanes without spans that other spans would cover. `spans` may only be appended to or replaced. */
+  /**
+   * Returns lanes for the live view, omitting spans that would be hidden behind other spans. Between calls, the caller
+   * may append to `spans` or pass a new array, but must not modify the array in any other way.
+   */
   live(spans: readonly Span[], scale: Scale, matches: Filter, now: number): readonly Lane[] {
     const length = Math.round(scale.end - scale.start);
     const inputs = [spans, matches, length, scale.right];
@@ -43,7 +49,7 @@ export class LaneCache {
     return this.#lanes;
   }
 
-  /** Returns false if a span needs a new lane. */
+  /** Adds spans to the cached lanes. Returns false if a span needs a lane that does not exist yet. */
   #append(spans: readonly Span[]): boolean {
     for (const span of spans) {
       const shared = sharedLaneId(span.subject.group);
@@ -55,7 +61,10 @@ export class LaneCache {
   }
 }
 
-/** Keeps one short span of each kind and cause per `cell` nanoseconds. */
+/**
+ * Thins out short spans. In each interval of `cell` nanoseconds, keeps only one short span for each combination of kind
+ * and cause.
+ */
 function thinned(spans: readonly Span[], cell: number): Span[] {
   const cells = new Map<number, Span[]>();
   return spans.filter((span) => {

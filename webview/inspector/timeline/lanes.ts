@@ -10,7 +10,7 @@ export interface Lane {
   readonly spans: Span[];
 }
 
-/** Each group has one more lane, for everything beyond its limit. */
+/** Maximum number of dedicated lanes per group. The group's remaining spans share one additional lane. */
 const limits: readonly (readonly [Group, number])[] = [
   ['lock', 7],
   ['transaction', 3],
@@ -23,7 +23,10 @@ export const sharedLaneId = (group: Group): string => `${group}-others`;
 /** Minimum width of a span in pixels. */
 export const minimumWidth = 3;
 
-/** @param previous the lanes drawn last, which keep their order while they have visible spans */
+/**
+ * @param previous the lane IDs from the previous frame. These lanes keep their order as long as they have visible
+ * spans.
+ */
 export function lanesOf(visible: readonly Span[], previous: readonly string[]): Lane[] {
   const groups = Map.groupBy(visible, ({ subject }) => subject.group);
   return limits.flatMap(([group, limit]) => {
@@ -32,7 +35,7 @@ export function lanesOf(visible: readonly Span[], previous: readonly string[]): 
     const own = new Set(previous.filter((id) => byLane.has(id)));
     if (own.size < Math.min(limit, byLane.size)) {
       const ids = [...byLane.keys()];
-      // Lanes with open spans, and then the newest lanes, stay in view the longest.
+      // Prefer lanes with open spans, followed by the newest lanes, because they will stay in view the longest.
       const open = all.filter(({ to }) => to === Infinity).map(({ lane }) => lane);
       for (const id of ids.length > limit ? [...open, ...ids.slice(-limit)] : ids) {
         if (own.size < limit) own.add(id);
@@ -54,7 +57,7 @@ export interface Bar {
 
 export function barOf(span: Span, scale: Scale, end: number): Bar {
   const left = Math.min(Math.floor(scale.x(span.from)), scale.right - minimumWidth);
-  // The missing pixel separates consecutive spans.
+  // Subtract one pixel to leave a gap between consecutive spans.
   return { span, left, right: Math.max(Math.floor(scale.x(Math.min(span.to, end))) - 1, left + minimumWidth) };
 }
 

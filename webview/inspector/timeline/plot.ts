@@ -42,7 +42,7 @@ export function plot(view: SessionView): TemplateResult {
       ? 'middle'
       : undefined;
   };
-  // A screen reader would announce every change of a live value.
+  // Keep the slider's value constant in the live view, because a screen reader would announce every change.
   const spoken = selected ? `${time}, ${spanText(view, selected)}` : label;
   const position = isLive ? 100 : (100 * (at - recording.from)) / Math.max(1, playback.end - recording.from);
   return html`<svg class="timeline" width=${width} height=${layout.track + 10} role="group" aria-label=${say(strings.timeline)}

@@ -23,7 +23,7 @@ export interface Candidate {
   readonly process: string;
   readonly votes: number;
   readonly belief: Belief;
-  /** Remaining and total duration of the client's majority in nanoseconds, or undefined if it has no majority. */
+  /** The lock's remaining and total validity time in nanoseconds. Undefined if the client does not have a majority. */
   readonly validity: { readonly left: number; readonly length: number } | undefined;
 }
 

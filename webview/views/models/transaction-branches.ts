@@ -12,7 +12,7 @@ export interface Branch {
   readonly state: TransactionState;
   /** When the branch entered this state, in nanoseconds. */
   readonly since: number;
-  /** How many times the effect was applied, counted from rows whose existence indicates the state. */
+  /** The number of times the effect was applied. Only rows with `isEffect` set are counted. */
   readonly times: number;
 }
 
@@ -54,7 +54,7 @@ export function isOpen({ state }: Branch): boolean {
   return open.has(state);
 }
 
-/** The transaction state that a row indicates from a given time. */
+/** A change in a transaction's state, as recorded in a database row. */
 interface StateChange {
   readonly from: number;
   /** The state, or null if the row was deleted or indicates no state. */
@@ -154,7 +154,7 @@ function rowHistory({ service, key, spans }: KeyLane, meaning: BranchRows): RowH
     transaction ||= fieldOf(row, meaning.transaction);
     const state = stateIn(row, meaning);
     if (changes.at(-1)?.state !== state) changes.push({ from: span.from, state });
-    // A span that is immediately followed by another ended with an update, not a delete.
+    // An update also ends a span, so clear the state only if the row was deleted.
     if (span.to !== undefined && span.end?.value === null) changes.push({ from: span.to, state: null });
   }
   if (transaction === '') return undefined;

@@ -18,7 +18,7 @@ export interface Node extends Lasting {
 export interface Watch extends Lasting {
   readonly process: string;
   readonly path: string;
-  /** Whether the watch fired, rather than ending with its client. */
+  /** Whether the client received a notification for this watch. */
   told: boolean;
 }
 
@@ -96,7 +96,9 @@ function place(queue: Queue, { key: path, value, owner, time }: Extract<HistoryE
   }
 }
 
-/** Adds the watches on a queue and its znodes. Each lasts until it fires or its client stops waiting. */
+/**
+ * Adds the watches that clients set on a queue and its znodes. A watch ends when it fires or its client stops waiting.
+ */
 function addWatches(model: RunModel, queue: Queue): void {
   const told = new Map<number, number>();
   for (const event of model.events) if (event.type === 'watch') told.set(event.setBy, event.time);
@@ -139,7 +141,7 @@ export function sessionsAt(model: RunModel, service: string, t: number): Session
   });
 }
 
-/** Returns the clients whose latest session that owned a znode had ended by `t`. */
+/** Returns the clients whose most recent session had ended by time `t`. Considers only sessions that owned a znode. */
 function sessionEnds(model: RunModel, t: number): ReadonlySet<string> {
   const processes = new Map<string, string>();
   const ended = new Set<string>();

@@ -6,7 +6,8 @@ import { labs } from '../../../../src/labs/index.ts';
 import { recorded, recordedNames } from '../../../support/read-recording.ts';
 
 /**
- * Splits a recording into `parts` equal parts, and yields the result for each prefix along with that of the full run.
+ * Truncates a recording at evenly spaced points. Yields the checker's result for each truncated history, along with its
+ * result for the complete history.
  */
 function* prefixResults(
   name: string,

@@ -11,7 +11,7 @@ type Unfinished = typeof import('../../../../src/checkers/transactions/unfinishe
 
 const runs = { numRuns: 1_500, seed: 42 };
 
-/** A row state reported by a server, or 'asked' for the start of an operation. */
+/** Generates either a row state reported by a server or the string 'asked', which marks the start of an operation. */
 const entry = fc.oneof(
   { weight: 1, arbitrary: fc.constant('asked' as const) },
   {
@@ -67,7 +67,10 @@ const agrees = (checker: Pick<Changes, 'changesOf' | 'lastStates'>, entries: rea
   return changed.join() === changedIn(entries).join() && remaining.join() === remainingIn(entries).join();
 };
 
-/** Returns, for each row that is still open (has the value x) at the end, the index of the entry that opened it. */
+/**
+ * Finds the rows whose final value is 'x', which represents unfinished work. Returns the indexes of the entries that
+ * set this value.
+ */
 function openIn(entries: readonly Entry[]): number[] {
   return remainingIn(entries)
     .filter((i) => (entries[i] as RowState).value === 'x')

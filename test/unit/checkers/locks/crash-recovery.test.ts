@@ -6,7 +6,10 @@ import { key, Script } from '../support/lock-history-builder.ts';
 const options = { dead: 'A', slack: 100 };
 
 describe('checkCrashRecovery', () => {
-  /** A acquires the lock at 0 ms, with a 1,500 ms lease or none, and crashes at 200 ms. B starts waiting at 100 ms. */
+  /**
+   * Client A acquires the lock at 0 ms and crashes at 200 ms. Client B starts waiting at 100 ms. If `leased` is true,
+   * the lock has a 1,500 ms lease.
+   */
   function crash(leased = true): { script: Script; waiting: number } {
     const script = new Script();
     script.acquire(0, 'A', leased ? 1500 : undefined);

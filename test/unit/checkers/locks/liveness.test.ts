@@ -4,8 +4,8 @@ import { HistoryBuilder, lockKey } from '../../../support/history-builder.ts';
 
 describe('checkLiveness', () => {
   /**
-   * Returns the reported cause when A requested a 600 ms lease and its key has a TTL of `left` ms four seconds into the
-   * run.
+   * Checks a run and returns the reported cause. Client A requests a 600 ms lease, but four seconds into the run its
+   * key still has a TTL of `left` ms.
    */
   function causeWith(left: number): string {
     const builder = new HistoryBuilder('search', 'mine', ['A', 'B']);

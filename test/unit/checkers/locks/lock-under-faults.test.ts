@@ -11,8 +11,8 @@ const check = (builder: HistoryBuilder): CheckResult =>
 const builderFor = (...processes: string[]): HistoryBuilder => new HistoryBuilder('break', 'mine', processes);
 
 /**
- * A's SET at 110 ms succeeds, but the response is lost. A gets the error at `failsAt`, and acquires the lock with a
- * retry only after its own lease has expired.
+ * Client A's SET succeeds at 110 ms, but the response is lost. The client gets an error at `failsAt`. Its retry
+ * succeeds only after the lease from the first SET has expired.
  */
 function lostReply({ failsAt = 120, ends = 800 }: { failsAt?: number; ends?: number } = {}): HistoryBuilder {
   const builder = builderFor('A');
@@ -152,7 +152,7 @@ describe('checkLockUnderFaults', () => {
   });
 
   describe('with a key that outlives its release', () => {
-    /** A's release completes at 310 ms, but the key remains until its lease expires at 711 ms. */
+    /** Client A's release completes at 310 ms, but the key remains until the lease expires at 711 ms. */
     function kept(more: { reply: boolean; answered: boolean; commands: boolean }): HistoryBuilder {
       const builder = builderFor('A');
       builder.acquire('A', 100, 110, 'a', 600);
@@ -176,7 +176,7 @@ describe('checkLockUnderFaults', () => {
   });
 
   describe('with a client that is still waiting at the end', () => {
-    /** A crashes while holding the lock. B keeps retrying until `end`. */
+    /** Client A crashes while holding the lock. Client B keeps retrying until `end`. */
     function waiting({
       left,
       end,

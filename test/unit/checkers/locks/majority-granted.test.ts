@@ -9,7 +9,10 @@ import { verdictName } from '../support/golden-messages.ts';
 
 const masters = ['redis-1', 'redis-2', 'redis-3', 'redis-4', 'redis-5'];
 
-/** Records that the given masters grant the lock to a process at the same time. Without `left`, they delete the key. */
+/**
+ * Records that the given masters all grant the lock to a process at the same time. If `left` is omitted, records that
+ * the masters delete the key instead.
+ */
 function votes(builder: HistoryBuilder, process: string, numbers: readonly number[], at: number, left?: number): void {
   for (const n of numbers) {
     if (left === undefined) builder.state(null, null, undefined, 'del', at, `redis-${n}`);
@@ -147,7 +150,10 @@ describe('the quorum checker with five masters', () => {
     assert.equal(verdictName(result), 'delayed-restart');
   });
 
-  /** A releases the lock on three masters. Two more masters granted it, but A never received their responses. */
+  /**
+   * Client A releases the lock on three masters. The other two masters also granted the lock, but the client never
+   * received their responses.
+   */
   function withVotesLeft(more: (builder: HistoryBuilder) => void = () => {}): HistoryBuilder {
     const builder = new HistoryBuilder('votes-left', 'mine', ['A']);
     builder.operation('A', 'acquire', [100, 110], { args: 1500 });
@@ -173,7 +179,11 @@ describe('the quorum checker with five masters', () => {
     assert.equal(check(withFaults).outcome, 'holds');
   });
 
-  /** Checks a run in which A gives up after `took` ms. Two masters granted the lock, and they delete it at `gone`. */
+  /**
+   * Checks a run in which only two masters grant the lock, so client A gives up.
+   * @param took how long the client tries to acquire the lock, in milliseconds
+   * @param gone the time at which the two masters delete the key, in milliseconds
+   */
   function refused(took: number, gone: number): CheckResult {
     const builder = new HistoryBuilder('no-majority', 'mine', ['A']);
     builder.operation('A', 'acquire', [100, 100 + took], { args: 1500, type: 'fail', error: 'no' });

@@ -49,10 +49,10 @@ describe('asOneServer', () => {
         const merged = asOneServer(states, key, servers) as ServerState[];
         const third = leases.toSorted((a, b) => b - a)[quorumOf(servers.length) - 1] ?? 0;
         const left = merged.at(-1)?.left ?? 0;
-        // A small change in the lease does not produce a new state.
+        // Allow a 20 ms tolerance, because small lease changes do not produce a new state event.
         assert.ok(left <= third * 1e6 && left >= third * 1e6 - 20e6, `${left} ns of ${third} ms`);
       }),
-      // Two changes that are each within the tolerance, but exceed it together.
+      // In this example, each of two lease changes is within the tolerance, but their sum exceeds it.
       { examples: [[[1, 2, 22, 22, 22]]] },
     );
   });

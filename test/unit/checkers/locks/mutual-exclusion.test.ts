@@ -26,7 +26,10 @@ describe('checkExclusion', () => {
     assert.equal(verdictName(result), 'never-held');
   });
 
-  /** A freezes until its lease expires, and B acquires the lock. A then deletes B's key, so C acquires the lock too. */
+  /**
+   * Client A is frozen until its lease expires, and client B acquires the lock. Client A then deletes B's key, which
+   * lets client C acquire the lock too.
+   */
   function wrongRelease(withServer: boolean): { script: Script; del: number } {
     const script = new Script();
     const state: Script['state'] = (...args) => withServer && script.state(...args);
@@ -66,7 +69,10 @@ describe('checkExclusion', () => {
     });
   }
 
-  /** B holds the lock until 900 ms and reports no lease. `between` adds the events before C acquires the lock. */
+  /**
+   * Client B holds the lock until 900 ms and does not report a lease. The `between` callback adds the events that occur
+   * before client C acquires the lock.
+   */
   function lostUnderB(between: (script: Script) => void): ReturnType<typeof checkExclusion> {
     const script = new Script();
     script.acquire(0, 'B');

@@ -4,7 +4,8 @@ import { verdictName } from '../support/golden-messages.ts';
 import { key, Script } from '../support/lock-history-builder.ts';
 
 /**
- * A holds the lock while B polls `tries` times, and then B acquires it. A's commands before B arrives must not count.
+ * Client A holds the lock while client B polls `tries` times. Client B then acquires the lock. The checker must ignore
+ * the commands that A sends before B arrives.
  */
 function handedOver(tries: number, order: readonly string[] = ['A', 'B']): Script {
   const script = new Script();
@@ -34,7 +35,7 @@ describe('the lock cost checker', () => {
   it('starts counting when a second process arrives', () => {
     const { acquisitions, commands, handovers, dearest } = lockCost(handedOver(9).events, key, 2);
     assert.equal(acquisitions, 2);
-    // Two releases, one successful attempt and nine failed attempts, divided by two acquisitions.
+    // Two acquisitions take 12 commands in total: two releases, one successful attempt and nine failed attempts.
     assert.equal(commands, 6);
     assert.deepEqual(handovers, [40e6]);
     assert.deepEqual([dearest?.acquire.invoke.process, dearest?.commands], ['B', 9]);

@@ -21,7 +21,7 @@ interface Late {
   readonly sends?: boolean;
 }
 
-/** A's lease expires while A is frozen. B acquires the lock and writes, and then A writes. */
+/** Client A's lease expires while it is frozen. Client B acquires the lock and writes, and then client A writes. */
 function lateWriter({ fences, leaves, sends = true }: Late): HistoryBuilder {
   const builder = new HistoryBuilder('frozen-writer', 'mine', ['A', 'B']);
   const fence = (i: 0 | 1): { fence?: string } => (fences ? { fence: `${fences[i]}` } : {});
@@ -98,7 +98,7 @@ describe('checkWrites', () => {
     builder.acquire('A', 100, 120, 'a', 1500);
     builder.operation('A', 'write', [200, 210], { args: 'packed by A', reply: false });
     assert.equal(verdictName(check(builder)), 'held-and-wrote-nothing');
-    // A releases the lock right away, so it held the lock for as long as it needed.
+    // Client A releases the lock right away, which shows that it did not lose the lock before it was done.
     builder.release('A', 220, 'redis.eval', 1, 'a');
   });
 
@@ -127,7 +127,7 @@ describe('checkWrites', () => {
     builder.acquire('A', 100, 120, 'a', 500);
     builder.state(null, null, undefined, 'expired', 622);
     builder.acquire('B', 110, 650, 'b', 500);
-    // A writes late, but no other client has written yet, so no update is lost.
+    // Client A writes after its lease expires. No update is lost, because no other client has written yet.
     builder.operation('A', 'write', [700, 710], { args: 'packed by A', reply: true });
     builder.row('packed by A', 0, 705);
     builder.operation('B', 'write', [800, 810], { args: 'shipped by B', reply: true });

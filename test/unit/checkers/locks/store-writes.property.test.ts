@@ -12,13 +12,16 @@ const runs = { numRuns: 2_500, seed: 42 };
 const key = 'order-42';
 const store = { row: 'row', read: (value: string) => ({ value, fence: undefined }) };
 
-/** A state event with the value of one write. It is either an update, which may repeat the value, or just a sample. */
+/**
+ * A state event that reports a write's value. The event comes from either an update or a sample. Consecutive updates
+ * may report the same value.
+ */
 type Change = { readonly write: number; readonly cause: 'update' | 'seen' };
 
 interface Plan {
   /**
-   * The turns in lock order. Each has a process, the number of writes during the turn, and the number of late writes
-   * after all turns have been granted.
+   * The lock acquisitions, in order. `writes` is the number of writes that the process makes while holding the lock.
+   * `late` is the number of writes that it makes after the run's final acquisition.
    */
   readonly turns: readonly { readonly process: string; readonly writes: number; readonly late: number }[];
   readonly changes: readonly Change[];
@@ -38,7 +41,7 @@ const plan: fc.Arbitrary<Plan> = fc.record({
 interface Written {
   readonly events: readonly HistoryEvent[];
   readonly turns: readonly Turn[];
-  /** For each write, the position of its turn in lock order. */
+  /** For each write, the index of the lock acquisition that the write belongs to. */
   readonly ranks: readonly number[];
 }
 
@@ -61,7 +64,7 @@ function written({ turns, changes }: Plan): Written {
     write(process, writes, rank);
     return { op: won, process, from: events.length, to: Number.POSITIVE_INFINITY };
   });
-  // A process may have had more turns since, so its late writes belong to its last turn.
+  // A process may acquire the lock several times. Its late writes belong to its most recent acquisition.
   for (const { process, late } of turns)
     write(
       process,
@@ -81,7 +84,10 @@ function acceptedIn({ changes }: Plan, ranks: readonly number[]): number[] {
   return updates.filter((write, i) => updates[i - 1] !== write && write < ranks.length);
 }
 
-/** Applies the definition of a stale write directly: the store accepted it after a write from a later turn. */
+/**
+ * Returns whether any write is stale. By definition, a write is stale if the store accepted it after a write from a
+ * later lock acquisition.
+ */
 function hasStaleWrite(accepted: readonly number[], ranks: readonly number[]): boolean {
   const order = accepted.map((write) => ranks[write] as number);
   return order.some((late, j) => order.slice(0, j).some((earlier) => earlier > late));

@@ -4,7 +4,7 @@ import { verdictName, withoutMessages } from '../support/golden-messages.ts';
 import { key, Script } from '../support/lock-history-builder.ts';
 
 describe('checkSelfWait', () => {
-  /** A's SET takes effect at 10 ms, but the connection closes at 40 ms without a response. */
+  /** Client A's SET takes effect at 10 ms, but the connection closes at 40 ms, before a response arrives. */
   function lostReply(): { script: Script; acquire: number; set: number } {
     const script = new Script();
     const acquire = script.invoke(0, 'A', 'acquire');

@@ -45,8 +45,8 @@ describe('the znode queue model', () => {
   });
 
   /**
-   * A holds the lock while B and C wait. B crashes. C proceeds after A's release or, if `early`, when B's node
-   * disappears.
+   * Client A holds the lock while clients B and C wait, and then B crashes. Client C normally proceeds after A releases
+   * the lock. If `early` is true, C proceeds as soon as B's znode disappears.
    */
   function deadWaiter(early: boolean): Script {
     const script = new Script();
@@ -93,7 +93,7 @@ describe('the znode queue model', () => {
     const b = enqueue(script, 10, 'B', 'A');
     script.fault(100, 'freeze', 'A');
     script.znode(1700, 'A-node', null, 'B', 'closeSession');
-    // B is notified before the observer.
+    // Client B is notified of the deletion before the observer records it.
     script.end(1690, b, 'ok');
     leave(script, 2500, 'B', null);
     const ordered = script.events.toSorted((a, b) => a.time - b.time);
@@ -164,7 +164,7 @@ describe('checkFifoOrder', () => {
 });
 
 describe('checkThunderingHerd', () => {
-  /** A releases the lock while B, C and D wait. Each client in `woken` then sends a request. */
+  /** Client A releases the lock while B, C and D are waiting. Each client in `woken` then sends a request. */
   function release(woken: readonly string[]): Script {
     const script = new Script();
     script.end(5, enqueue(script, 0, 'A', 'A'), 'ok');
@@ -297,7 +297,10 @@ describe('checkSessionExpiry', () => {
 });
 
 describe('checkStoppedBeforeExpiry', () => {
-  /** A works from 100 ms until `stops`, and returns `false` if it was interrupted. B acquires the lock at 2,000 ms. */
+  /**
+   * Client A works from 100 ms until the time given by `stops`. The work operation returns `false` if it was
+   * interrupted. Client B acquires the lock at 2,000 ms.
+   */
   function cut(stops: number, value?: boolean): Script {
     const script = new Script();
     script.end(5, enqueue(script, 0, 'A', 'A'), 'ok');

@@ -41,7 +41,7 @@ function foundIn(one: Plan): ObservedEffect[] {
   });
 }
 
-/** Lists every duplicate, unwanted or missing effect, directly from the definition. */
+/** Lists every duplicate, unwanted or missing effect by counting the effects in the plan, without using the checker. */
 function miscountsIn({ effects, wanted }: Plan): string[] {
   const times = (id: string): number => effects.filter((one) => one.id === id).length;
   return ['m-1', 'm-2', 'm-3'].flatMap((id) => {

@@ -14,8 +14,8 @@ interface Grant {
 }
 
 /**
- * Whether a grant is held at each moment of the run. Moments are half a time unit apart, so they cover both the event
- * times and the gaps between them.
+ * Records whether a process holds the lock at each sampled moment. Samples are half a time unit apart, so they cover
+ * both the event times and the gaps between events.
  */
 interface Held {
   readonly process: string;
@@ -23,7 +23,7 @@ interface Held {
 }
 
 export interface OracleVerdict {
-  /** Whether some moment has two holders, regardless of which unknown acquires succeeded. */
+  /** Whether two processes hold the lock at the same time, no matter how the acquires with unknown outcomes ended. */
   readonly violated: boolean;
   /** Start time of the earliest overlap, and the duration of the shortest overlap that starts at that time. */
   readonly first: { readonly from: number; readonly shortest: number } | undefined;

@@ -25,7 +25,10 @@ export async function loadMutant<M>(url: string, original: string, bug: string):
   }
 }
 
-/** Asserts that a property failed on a mutant. A crash caused by an outdated identifier does not count. */
+/**
+ * Asserts that a property test failed on a mutant. Rethrows a TypeError or ReferenceError, because such an error
+ * suggests that the mutant uses an outdated identifier rather than that the test detected the bug.
+ */
 export function assertDetected({ failed, errorInstance }: { failed: boolean; errorInstance: unknown }): void {
   assert.ok(failed, 'no input distinguished the mutant from the original');
   if (errorInstance instanceof TypeError || errorInstance instanceof ReferenceError) throw errorInstance;

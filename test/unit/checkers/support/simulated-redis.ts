@@ -11,7 +11,9 @@ export const key = 'lock:order-42';
 export interface Change {
   readonly what: 'set' | 'del' | 'expired';
   readonly process: string;
-  /** The command and its parent operation. For 'expired', they refer to the SET that created the key. */
+  /**
+   * The IDs of the command and its parent operation. For an expiration, the command is the SET that created the key.
+   */
   readonly command: number;
   readonly operation: number;
 }
@@ -21,13 +23,16 @@ export interface Simulation {
   readonly truth: readonly Change[];
 }
 
-/** Maximum observation delay. A client also waits at least this long before it starts another acquire. */
+/** Maximum delay before a change is observed. Each client also waits at least this long between acquires. */
 const maxObservationDelay = 12;
 const session = fc.record({
   process: fc.constantFrom('A', 'B', 'C', 'D'),
   before: fc.integer({ min: maxObservationDelay, max: 30 }),
   work: fc.nat({ max: 60 }),
-  /** Whether the client reports its lease. If not, it assumes that it holds the lock until it releases it. */
+  /**
+   * Whether the client reports its lease. A client that reports no lease considers itself the holder until it releases
+   * the lock.
+   */
   knowsLease: fc.boolean(),
   /** Whether the client checks if it already owns the lock when its SET is rejected. */
   checksOwner: fc.boolean(),

@@ -23,7 +23,8 @@ const transactions: Transactions = {
 };
 
 /**
- * Either a service writes or deletes its row for a transaction, or a client requests a transaction with outcome `end`.
+ * Generates one of two actions: a service writes or deletes a transaction's row, or a client requests a transaction.
+ * For a request, `end` is the outcome.
  */
 const move = fc.oneof(
   {
@@ -71,7 +72,10 @@ interface Truth {
   readonly said: 'done' | 'refused' | undefined;
 }
 
-/** Computes a transaction's outcome directly from the plan. Returns undefined if it has no request and no row. */
+/**
+ * Computes a transaction's outcome directly from the generated actions. Returns undefined if the transaction was never
+ * requested and has no rows.
+ */
 function truthOf(moves: readonly Move[], transaction: string): Truth | undefined {
   const of = moves.flatMap((one, i) => (one.transaction === transaction ? [{ one, i }] : []));
   const rows = (branch: string) =>

@@ -19,8 +19,8 @@ const transfers: Transactions = {
 const check = (script: ServicesScript) => checkAtomicity(script.events, transfers);
 
 /**
- * The coordinator prepares every branch and commits those in `commits`. It then returns `reply`, or crashes if there is
- * none.
+ * The coordinator prepares every branch, commits the branches listed in `commits`, and returns `reply`. If `reply` is
+ * omitted, the coordinator crashes instead of returning.
  */
 function transfer(commits: readonly string[], reply?: unknown): ServicesScript {
   const script = new ServicesScript();

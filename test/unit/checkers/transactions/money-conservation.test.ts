@@ -10,8 +10,8 @@ const money: Money = {
 };
 
 /**
- * Alice starts with 100.00 at one bank and Bob with 50.00 at another. Each of `balances` is then written in its own
- * transaction.
+ * Alice starts with 100.00 at one bank, and Bob starts with 50.00 at another. Each entry in `balances` is then written
+ * in a separate transaction.
  */
 function script(...balances: readonly [service: string, id: string, balance: number][]): ServicesScript {
   const written = new ServicesScript();

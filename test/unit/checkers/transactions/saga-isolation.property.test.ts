@@ -19,7 +19,10 @@ const isolation: Isolation = {
       : undefined,
 };
 
-/** Each write adds `change` to a value that is `behind` versions old. A read may follow the write. */
+/**
+ * Generates a sequence of writes, each optionally followed by a read. Each write adds `change` to a base value.
+ * `behind` specifies how many versions out of date the base value is.
+ */
 const plan = fc.array(
   fc.record({
     by: fc.constantFrom('nobody', 's-1', 's-2'),
@@ -57,8 +60,8 @@ function write(writes: Plan): ServicesScript {
 }
 
 /**
- * Computes the anomalies directly from the plan: writes based on a stale value, and reads that included a change that
- * was later compensated.
+ * Computes the anomalies directly from the plan. A lost update is a write based on a stale value. A dirty read observes
+ * a change that is later compensated.
  */
 function anomaliesIn(writes: Plan): string[] {
   const values = valuesOf(writes);

@@ -117,7 +117,8 @@ describe('injection points', () => {
     const of = (id: string): string[] => attempts.flatMap((one) => (one.caseId === id ? [label(one.point)] : []));
     assert.equal(of('kill').length, 7);
     assert.deepEqual(of('freeze:long'), of('kill'));
-    // There is no response to drop before the first command, and B's link is not a listed target.
+    // The point before the first command is skipped because there is no response to drop yet. Client B is skipped
+    // because its link is not among the fault case's targets.
     assert.deepEqual(of('hold:discard-once'), [
       ...['A acquire after SET', 'A release after GET', 'A release after DEL'],
     ]);
@@ -320,7 +321,7 @@ describe('injection points', () => {
       map.record(crashes[i] as Schedule, { verdict: verdict(outcome), events: [crashEvent] });
     }
     map.record(crashes[3] as Schedule, { verdict: verdict('holds'), events: run });
-    // Points are listed in code order, regardless of which was tested first.
+    // Injection points are listed in the order they appear in the code, not the order they were tested.
     const points = map.result.places ?? [];
     assert.deepEqual(points.map(label), findPoints(run, casePlan.visited).map(label));
     const crashResults = points.map((point) => point.trials.find(({ name }) => name === 'dies'));

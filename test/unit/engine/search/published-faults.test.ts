@@ -1,4 +1,4 @@
-/** The literal names and shapes in this file have been released, and must not change. */
+/** The fault names and object structures in this file are part of a released format and must not change. */
 import assert from 'node:assert/strict';
 import { injectionsAt } from '../../../../src/engine/search/fault-case-plan.ts';
 import type { InjectionPoint } from '../../../../src/engine/search/injection-points.ts';

@@ -82,8 +82,8 @@ describe('the search loop', () => {
     const [first, second] = [round('A', 'B', 'C'), round('D', 'E')];
 
     /**
-     * Returns each run's fault target in completion order, then whether a failure was found. '|' marks the request for
-     * the second round.
+     * Runs a search and returns a log. The log lists the fault targets in the order the runs finished, and ends with
+     * whether a failure was found. A '|' marks the point at which the search requested the second round.
      */
     async function runRounds(more: Partial<SearchOptions>, breaks = ''): Promise<string> {
       const log: string[] = [];
@@ -155,7 +155,7 @@ describe('the search loop', () => {
         attempts.set(name, (attempts.get(name) ?? 0) + 1);
         if (!freezes(schedule)) return verdict('holds');
         shrinks ||= schedule.faults.length > 2;
-        // The full schedule fails immediately, but a smaller one passes until its last attempt.
+        // The full schedule fails on the first attempt, but a smaller schedule fails only on the last attempt.
         const again = shrinks && (attempts.get(name) ?? 0) >= reproduceAttempts;
         return verdict(schedule.faults.length > 2 || again ? 'violated' : 'holds');
       }),

@@ -4,7 +4,10 @@ import { shrink } from '../../../../src/engine/search/shrink.ts';
 
 const runs = { numRuns: 1_000, seed: 42 };
 
-/** Sets of parts that cause a failure. A candidate fails if it contains a whole set, so an empty one never fails. */
+/**
+ * Generates nonempty sets of elements that together cause a failure. A candidate fails if it contains every element of
+ * at least one set. An empty candidate therefore never fails.
+ */
 const culprits = fc.integer({ min: 1, max: 9 }).chain((size) =>
   fc.record({
     size: fc.constant(size),

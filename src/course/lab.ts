@@ -22,7 +22,7 @@ export interface Scene extends Pick<TestPlan, 'watch' | 'sharing' | 'allowBlocki
   readonly faults?: false;
   /** Whether the scene shows a problem that client code cannot fix. Such scenes are not part of the exercise. */
   readonly beyond?: boolean;
-  /** Whether some of the clients that fail this scene would also fail without its faults. */
+  /** Whether some clients fail this scene even when no faults are injected. */
   readonly brokenAnyway?: boolean;
   /** Fault injectors that run concurrently with {@link run}. */
   readonly injectors?: readonly FaultInjector[];
@@ -62,9 +62,9 @@ export interface Lab {
 }
 
 /**
- * Returns whether a run had the outcome that the lab expects. A client with no declared outcome is expected to pass,
- * unless no client can. A run with faults disabled is expected to have no violation, unless the scene fails without
- * faults too.
+ * Returns whether a run had the outcome that the lab expects. If the scene declares no outcome for a client, the client
+ * is expected to pass, unless the scene is impossible to pass. When faults are disabled, no violation is expected,
+ * except in scenes that can fail without faults.
  */
 export function isExpected(
   scene: Scene,
@@ -77,7 +77,7 @@ export function isExpected(
 }
 
 /**
- * Returns the exercise's scenes. Those that one of the lab's clients fails come first, because they catch most
+ * Returns the exercise's scenes. Scenes with an expected failure come first, because they are the most likely to catch
  * incorrect code.
  */
 export function hardestFirst({ scenes }: Lab): Scene[] {

@@ -1,16 +1,18 @@
 /**
  * The channel through which a driver hook, in any language, reports each command's origin to the sandbox.
  *
- * It consists of files in a folder that only the user can access. A hook appends a record synchronously before it sends
- * the command, so the record is readable when the proxy sees the command, even if the program then exits or is paused.
+ * The channel consists of files in a folder that only the user can access. A hook appends a record synchronously before
+ * each command is sent. The record is therefore available when the command reaches the proxy, even if the program has
+ * exited or paused by then.
  *
  * 1. The sandbox creates `$DISTRIBUTED_LAB_SOURCE_LINES/<proxy port>/` for each proxy. Hooks never create folders.
  * 2. Before a connection's first command, the hook creates the segment `<client port>.0` in that folder.
  * 3. A segment holds one UTF-8 JSON object per line: `{"version":1,"pid":123}`, then records in stream order, such as
  *    `{"from":0,"to":31,"file":"/app/shop.mjs","line":7,"task":"request:1"}`. `from` (inclusive) and `to` (exclusive)
  *    count the bytes sent on the connection. Commands may be left out, and records contain no application data.
- * 4. The sandbox deletes a segment when it opens it. Once a segment is full and deleted, the hook creates the next one
- *    and ends the full one with `{"continued":true}`. Until then it drops records, which bounds the disk space.
+ * 4. The sandbox deletes each segment as soon as it has opened the file. Once a full segment has been deleted, the hook
+ *    creates the next segment and appends `{"continued":true}` to the full one. To limit disk usage, the hook drops
+ *    records while a full segment is waiting to be deleted.
  */
 export const channelVariable = 'DISTRIBUTED_LAB_SOURCE_LINES';
 export const channelVersion = 1;

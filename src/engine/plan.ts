@@ -16,7 +16,10 @@ export interface TestPlan extends ProcessLayout {
   readonly checkers: readonly [Checker, ...Checker<CheckResult | undefined>[]];
 }
 
-/** Starts before the workload and is stopped after it, even if the workload throws. The run then heals all remaining faults. */
+/**
+ * A fault injector is started before the workload and stopped afterward, even if the workload throws. The engine then
+ * heals any remaining faults.
+ */
 export type FaultInjector = (stage: Stage) => Promise<{ stop(): Promise<void> }>;
 
 /** A pure function of a history whose events are sorted by time. */

@@ -26,7 +26,8 @@ export class DamagedHistory extends HumanError {
 }
 
 /**
- * Runs a checker on a history from a file. The format allows any arguments and row values, but each lab expects its own.
+ * Runs a checker on a history that was read from a file. The file format allows arbitrary arguments and row values, so
+ * even a valid file may contain values that the lab's checker does not expect.
  * @throws HumanError 'damaged-history' if the checker cannot interpret a value
  */
 export function checkStored<T>(file: string, check: () => T): T {

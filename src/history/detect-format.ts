@@ -9,7 +9,10 @@ import {
 } from '../platform/files/size-limits.ts';
 import { decodeSource, encodingOf } from '../platform/files/text-encoding.ts';
 
-/** Enough for the comments and headers that browsers and mail programs put before a page. */
+/**
+ * The number of bytes used to detect the format. It allows for the comments and headers that browsers and mail programs
+ * insert before the HTML.
+ */
 const headBytes = 4096;
 
 /**
@@ -28,7 +31,8 @@ export async function* streamHistoryOrPage(path: string): AsyncGenerator<Buffer 
       const fileSize = (await stat(path)).size;
       page = isPage(head);
       if (page && fileSize > maxBytes.page) throw fileTooLarge(path, maxBytes.page);
-      // A pipe never reports a size this large, so it is never read twice.
+      // Counting lines reads the file a second time, which would not work for a pipe. However, a pipe never reports a
+      // size this large.
       if (fileSize > maxHistoryLines && encodingOf(head) === 'utf-8') await checkLineCount(path);
     }
     if (page === false) yield Buffer.concat(held.splice(0));

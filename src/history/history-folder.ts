@@ -24,7 +24,7 @@ export async function newHistoryFile(folder: string, id: string): Promise<string
   return join(dir, `${stamp}-${id}.jsonl`);
 }
 
-/** Keeps the newest histories that fit, leaving room for one more of the largest size. */
+/** Deletes old histories to keep the cache within its limits. Leaves room for one new history of the maximum size. */
 async function prune(folder: string): Promise<void> {
   const names = await readdir(folder).catch(() => []);
   const newestFirst = names

@@ -23,7 +23,7 @@ export function jsonInPage(value: unknown): string {
 
 export interface DataElement {
   readonly content: string;
-  /** Where the content begins in the page. */
+  /** The content's offset within the page. */
   readonly offset: number;
   /** False if the page ends inside the element, for example after an interrupted download. */
   readonly closed: boolean;

@@ -19,7 +19,10 @@ export function offsetOf(json: string, path: JsonPath): number {
 class ScanError extends Error {}
 
 class JsonScanner {
-  /** Offset of the last value found on the path to the target. As in JSON.parse, the last duplicate key wins. */
+  /**
+   * The offset of the most recently scanned value on the target path. If a key is duplicated, its last occurrence is
+   * used, as in JSON.parse.
+   */
   nearest = 0;
   readonly #target: JsonPath;
   readonly #json: string;
@@ -77,7 +80,10 @@ class JsonScanner {
     while (!this.#ends(']', ','));
   }
 
-  /** Consumes the closing bracket and returns true if it is next. Otherwise requires the separator, if given. */
+  /**
+   * If the next character is the closing bracket, consumes it and returns true. Otherwise, consumes the required
+   * separator (if one is specified) and returns false.
+   */
   #ends(bracket: string, separator?: string): boolean {
     this.#blank();
     if (this.#json[this.#at] === bracket) {

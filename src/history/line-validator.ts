@@ -26,10 +26,10 @@ export class LineValidator {
   #number: number;
   /** All operations invoked so far, and whether each is still pending. */
   readonly #operations = new Map<number, { process: string; operation: string; open: boolean }>();
-  /** The latest operation time in ns, per process and timestamp source. */
+  /** The latest timestamp for each process, in nanoseconds. Operations and commands are tracked separately. */
   readonly #times = new Map<string, number>();
 
-  /** @param linesBefore the lines of a page that precede its history */
+  /** @param linesBefore the number of lines before the history, if it is embedded in an HTML page */
   constructor(file: string, linesBefore = 0) {
     this.#number = linesBefore;
     this.#file = file;
@@ -61,7 +61,10 @@ export class LineValidator {
     return true;
   }
 
-  /** Creates an error for a problem in the next line that `take` cannot detect, such as invalid UTF-8. */
+  /**
+   * Creates an error that refers to the next line. Use it for problems that `take` cannot detect, such as invalid
+   * UTF-8.
+   */
   damaged(offset: number, expected: Text): DamagedHistory {
     this.#number++;
     return this.#damaged(offset, expected);
@@ -105,8 +108,8 @@ export class LineValidator {
 
   #addOperation(event: Extract<HistoryEvent, { op: number }>, reject: (path: JsonPath, expected: Text) => never): void {
     const { type, op, process, operation, time, key } = event;
-    // The lab process timestamps a scene's operations, and the client timestamps its own commands. They are tracked
-    // separately because the client's events can arrive late on a busy machine.
+    // The lab process timestamps a scene's operations, whereas the client timestamps its own commands. Check the two
+    // sequences separately, because the client's events can arrive late on a busy machine.
     const clock = event.parent === undefined && event.service === undefined ? process : `${process}, by itself`;
     const before = this.#times.get(clock) ?? 0;
     if (time < before) {

@@ -16,7 +16,10 @@ export class HistoryBudget {
   #omittedFrom = Number.POSITIVE_INFINITY;
   #reason: Text | undefined;
 
-  /** Returns the line to store, if any. Only the verdict follows an omitted event, so no completion lacks its invoke. */
+  /**
+   * Returns the line to store, or undefined if the event is omitted. Once an event has been omitted, all later events
+   * except the verdict are omitted too. As a result, every stored completion has a matching invocation.
+   */
   lineFor(event: HistoryEvent): string | undefined {
     if (event.type === 'verdict') return JSON.stringify(this.annotate(event));
     if (!this.#reason) {

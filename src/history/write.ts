@@ -103,8 +103,8 @@ export class HistoryWriter {
   }
 
   /**
-   * Flushes synchronously when the disk cannot keep up. This includes the in-flight batch, because writing the same
-   * bytes at the same offset twice is harmless.
+   * Flushes the buffer synchronously when asynchronous writes cannot keep up. The in-flight batch is written again as
+   * well. Rewriting it is harmless, because the same bytes go to the same offset.
    */
   #writeNow(): void {
     const batch = Buffer.concat([this.#batch, this.#take()]);

@@ -9,7 +9,7 @@ export interface Guide {
   readonly title: string;
   /** The first paragraph under the title. */
   readonly summary: string;
-  /** The explanation of why the reference passes, from the block quote before the first scene. */
+  /** The block quote before the first scene, which explains why the reference implementation passes. */
   readonly why?: string;
   /** Scenes by ID, from headings such as `## Lock holder crash {#crash look=A,redis}`. */
   readonly scenes: ReadonlyMap<string, GuideScene>;
@@ -46,7 +46,7 @@ export interface FollowUp {
   /** Defaults to the guide's own lab. */
   readonly lab?: string;
   readonly scene: string;
-  /** Defaults to the lab's first client, or to 'naive' for a scene in another lab. */
+  /** The client to run. Defaults to the lab's first client. If the scene is in another lab, defaults to 'naive'. */
   readonly client?: string;
 }
 

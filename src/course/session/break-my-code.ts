@@ -27,9 +27,9 @@ interface Options extends SearchLimits, Pick<RunSearchOptions, 'signal' | 'progr
   readonly lab: Lab;
   readonly search: LabSearch;
   readonly code: Code;
-  /** Receives the map of fault cases before the search fills it. */
+  /** Called with the empty coverage map before the search starts. */
   onStart(map: InjectionCoverage): void;
-  /** Receives the scene that reproduces the failure, before it is replayed. */
+  /** Called with the scene that reproduces the failure, just before that scene is replayed. */
   onFound(scene: Scene, info: SceneInfo): void;
 }
 
@@ -57,7 +57,10 @@ export async function breakMyCode(
   }
 }
 
-/** Stops at the first replay that fails. If none does, shows and saves the search's own failing run. */
+/**
+ * Replays the failing schedule until the failure recurs. If no replay fails, shows and saves the failing run that was
+ * recorded during the search.
+ */
 async function replay(
   presenter: RunPresenter,
   options: Options,

@@ -34,7 +34,10 @@ export class LabServers {
     this.#servers = this.runner.servers;
   }
 
-  /** Whether the external servers in use no longer match the settings. Such servers must not be touched. */
+  /**
+   * Whether the settings have changed since the session connected to its external servers. If so, the session must stop
+   * using those servers.
+   */
   get outdated(): boolean {
     return this.#servers.runtime?.kind === 'external' && !sameServers(this.#applied, this.settings);
   }

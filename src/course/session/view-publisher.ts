@@ -74,8 +74,8 @@ export class ViewPublisher {
   #change(change: Change): void {
     this.#view = applyChange(this.#view, change);
     this.#changes.push(change);
-    // After an idle period, the batch is sent without delay. Changes made in the same event loop turn are sent
-    // together.
+    // If no batch was sent recently, the delay is zero. The timer still groups all changes from the same event loop
+    // iteration into one batch.
     this.#timer ??= setTimeout(() => this.flush(), Math.max(0, this.#lastSent + batchInterval - performance.now()));
   }
 }

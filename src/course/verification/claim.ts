@@ -31,7 +31,7 @@ export interface Claim {
   readonly scene?: string;
   readonly client?: string;
   readonly proven: boolean;
-  /** For a search: whether it reached a conclusion, and its seed. */
+  /** Whether the fault search reached a conclusion. This field and `seed` are set only for claims about a search. */
   readonly complete?: boolean;
   readonly seed?: number;
   readonly sentence: Text;
@@ -40,7 +40,8 @@ export interface Claim {
 }
 
 /**
- * Awaits a claim about a sample solution, and marks it as refuted if the sample's patch does not apply to the solution.
+ * Waits for the result of verifying a sample solution. If the sample's patch cannot be applied, returns a refuted claim
+ * instead of throwing.
  */
 export async function refuteIfPatchFails(
   about: Pick<Claim, 'claim' | 'client'>,

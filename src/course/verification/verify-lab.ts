@@ -16,7 +16,7 @@ import { verifySearch } from './verify-search.ts';
 
 /** Verdict reasons that indicate incomplete code. Like a violation, they count as a failure. */
 const unfinished = ['threw', 'hung', 'operation-failed', 'scene-stuck'];
-/** Verdict reasons for a scene that waits for an event that only its fault would cause. */
+/** Verdict reasons that can occur when faults are disabled, because the scene waits for an event that never happens. */
 const stuck = ['scene-stuck', 'hung', 'operation-failed', 'timeout'];
 
 interface VerifyOptions extends Partial<Pick<SearchLimits, 'seed' | 'onAborted'>> {
@@ -24,11 +24,12 @@ interface VerifyOptions extends Partial<Pick<SearchLimits, 'seed' | 'onAborted'>
 }
 
 /**
- * Runs the lab's scenes in parallel with its clients, starter code, solution and sample solutions, and yields the
- * result of each claim.
+ * Verifies a lab and yields the result for each claim. Runs the scenes against the lab's clients, starter code,
+ * solution and sample solutions. The scenes run in parallel.
  * @param session a session that includes the lab; this function opens the lab and leaves it open
  * @param seconds time limit for each fault search, or 0 to skip the searches
- * @throws HumanError if the lab cannot be opened, or the signal's reason if aborted.
+ * @throws HumanError if the lab cannot be opened.
+ * @throws The signal's reason if aborted.
  */
 export async function* verifyLab(
   lab: Lab,
@@ -58,7 +59,8 @@ export async function* verifyLab(
       if (!claim.proven) refuted.add(claim.client);
       yield claim;
     }
-    // Run one scene alone, so that it uses the fingerprinted servers and leaves data for the reset to remove.
+    // Leave some data on the servers for the reset to remove. With no other run in progress, this scene uses the same
+    // servers that were fingerprinted above.
     const [scene, client] = [lab.scenes.at(-1), lab.clients.at(-1)];
     if (scene && client) await run(scene, { client: client.id });
   } finally {
@@ -190,8 +192,8 @@ function outcome(scene: Scene, client: string, expected: 'holds' | 'violated', {
 }
 
 /**
- * Checks a run with faults disabled. A scene that cannot finish without its faults counts as having no violation, but a
- * run that was aborted for another reason proves nothing.
+ * Checks that a scene has no violation when its faults are disabled. The check also passes if the scene gets stuck
+ * without its faults. A run that was aborted for any other reason does not prove the claim.
  */
 function cause(scene: Scene, client: string, { verdict, file }: SavedRun): Claim {
   const { outcome: actual, reason = '' } = verdict;

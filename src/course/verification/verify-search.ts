@@ -9,8 +9,8 @@ import { type Claim, refuteIfPatchFails } from './claim.ts';
 import { answersOf, searchedAnswersOf, withAnswerFile } from './sample-answers.ts';
 
 /**
- * Runs the searches one at a time, so that they do not compete for the machine. Skips `answers/wrong`, which the scenes
- * must catch.
+ * Runs the fault searches one at a time, so that they do not compete for resources. Skips the sample solutions in
+ * `answers/wrong`, because they are already required to fail a scene.
  * @param refuted IDs of the sample solutions that have already failed verification
  */
 export async function* verifySearch(

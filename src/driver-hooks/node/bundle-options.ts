@@ -1,6 +1,9 @@
 import type { BuildOptions } from 'esbuild';
 
-/** Every Node process in a sandbox terminal loads the preload, so unsupported versions must be able to parse and skip it. */
+/**
+ * Bundler options for the preload script. Every Node process in a sandbox terminal loads this script, so even an
+ * unsupported Node version must be able to parse it. A version check then skips the script's body.
+ */
 export const preloadBundle = {
   bundle: true,
   format: 'cjs',

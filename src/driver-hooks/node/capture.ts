@@ -36,7 +36,8 @@ function callerPosition(): Position | undefined {
     const name = frame.getFileName();
     if (!name || name === __filename || !(name.startsWith('file:') || isAbsolute(name))) continue;
     if (isLibrary(name)) {
-      // Frames beyond pg-pool's handoff belong to the code that released the connection.
+      // In `_pulseQueue`, pg-pool passes a released connection to the next waiting caller. The remaining frames belong
+      // to the code that released the connection, so stop here.
       if (frame.getFunctionName() === '_pulseQueue') return undefined;
       continue;
     }

@@ -6,7 +6,10 @@ import { type Chunk, expectCommand } from './sockets.ts';
 
 const origins = new WeakMap<object, Origin>();
 
-/** The program may send one array from several lines, so each call gets a copy. */
+/**
+ * Copies a command array and associates the copy with the current origin. A copy is needed because the program may send
+ * the same array from several source lines.
+ */
 function withOrigin(command: unknown): unknown {
   if (!Array.isArray(command)) return command;
   const origin = redisOrigin(String(command[0]), command.slice(1));

@@ -1,4 +1,4 @@
-/** Writes the records of one connection. ../channel.ts describes the format. */
+/** Writes the origin records for one connection. See ../channel.ts for the format. */
 import { closeSync, existsSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { channelVersion, maxRecordBytes, type Origin, segmentBytes, segmentName } from '../channel.ts';

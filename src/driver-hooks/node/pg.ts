@@ -16,7 +16,7 @@ interface Call {
   readonly origin: Origin | undefined;
 }
 
-/** The statement that a library is about to send on the user's behalf, keyed by client. */
+/** Maps each pg client to the statement that a library is about to send on the user's behalf. */
 const delegated = new WeakMap<object, Call>();
 const queryOrigins = new WeakMap<object, Origin | undefined>();
 
@@ -24,7 +24,10 @@ function sqlOf(query: unknown): unknown {
   return typeof query === 'string' ? query : safely(() => (query as { text?: unknown }).text);
 }
 
-/** A lone Parse, Bind, Describe or Sync message needs no record: the proxy locates a statement by its Query or Execute. */
+/**
+ * Returns whether the chunk is a single Parse, Bind, Describe or Sync message. These messages need no origin record,
+ * because the proxy looks up origins only for Query and Execute messages.
+ */
 function isAuxiliary(chunk: Chunk): boolean {
   return (
     typeof chunk !== 'string' &&
@@ -33,7 +36,10 @@ function isAuxiliary(chunk: Chunk): boolean {
   );
 }
 
-/** Wraps the instance, because cursors and COPY streams have their own `submit`. */
+/**
+ * Records the origin of a query's writes. Wraps `submit` on the instance rather than the prototype, because cursors and
+ * COPY streams define their own `submit` methods.
+ */
 function trackQuery(query: object, origin: Origin | undefined): void {
   const wrapped = queryOrigins.has(query);
   queryOrigins.set(query, origin);
@@ -62,7 +68,7 @@ function hookClient({ prototype }: Class): void {
       calling = undefined;
     }
   });
-  // `query` calls this right after it has queued the Query object.
+  // The client's `query` method calls `_pulseQueryQueue` right after queuing the Query object.
   beforeMethod<Client>(prototype, '_pulseQueryQueue', (client) => {
     if (calling?.client !== client) return;
     const { origin } = calling;

@@ -3,7 +3,7 @@ import type { Origin } from '../channel.ts';
 import { captureOrigin } from './capture.ts';
 
 const lockCommands = /^(eval|evalsha|fcall|setnx|del|delex|unlink|p?expire)$/i;
-/** An argument that is random enough to identify one acquisition. */
+/** Matches an argument that looks like a random token, which identifies a single lock acquisition. */
 const token = /^(?=.*\d)(?=.*[a-z])[\w+/=-]{20,64}$/i;
 const maxScriptCalls = 500;
 const maxScriptArguments = 16;
@@ -23,9 +23,9 @@ function digestOf(script: string): string {
 }
 
 /**
- * Returns the origin of a script call. Lock libraries repeat a script from a timer or after NOSCRIPT, when the user's
- * call is no longer on the stack. Such a call inherits the origin of an earlier call with the same script, keys and
- * token.
+ * Returns the origin of a script call. Lock libraries may call a script again from a timer or after a NOSCRIPT error.
+ * By then, the user's code is no longer on the stack. The repeated call therefore inherits the origin of an earlier
+ * call with the same script, keys and token.
  */
 function scriptOrigin(isDigest: boolean, args: readonly unknown[], origin: Origin | undefined): Origin | undefined {
   const [script, keyCount, ...rest] = args;

@@ -1,8 +1,9 @@
 /**
- * Tracks which incoming HTTP request the program is working on.
+ * Tracks which incoming HTTP request the program is handling. Each request is represented by a task.
  *
- * AsyncLocalStorage would attribute every callback of a pooled connection or a shared timer to the request that created
- * it. Here a task passes only through promises and the request's own events, and it ends with the response.
+ * AsyncLocalStorage is unsuitable because it attributes all callbacks on a pooled connection to the request that opened
+ * the connection. Shared timers have the same problem. This module propagates a task only through promises and the
+ * request's own events. The task ends when the response ends.
  */
 import type { ServerResponse } from 'node:http';
 import { type Method, safely, wrapMethod } from './patch.ts';
@@ -34,7 +35,10 @@ function runIn(task: Task | undefined, method: Method, self: unknown, args: unkn
   }
 }
 
-/** Keeps a callback in the current task, even if another request's code ends up calling it. */
+/**
+ * Binds a callback to the current task. The callback runs in that task even if it is called while another request is
+ * being handled.
+ */
 export function boundToTask(callback: Method): Method {
   const task = current;
   return function (...args) {
@@ -62,12 +66,12 @@ function startTask(request: object, response: ServerResponse): Task | undefined 
   if (!mayTrack()) return undefined;
   const { threadId } = require('node:worker_threads') as typeof import('node:worker_threads');
   const task = { id: threadId === 0 ? `request:${requests}` : `request:${threadId}.${requests}`, response };
-  // A listener would count toward the program's MaxListenersExceededWarning.
+  // Wrap `emit` instead of adding a listener, which could trigger a MaxListenersExceededWarning in the program.
   wrapMethod(response, 'emit', (emit, self, args) => {
     if (args[0] === 'close') endTask(task);
     return emit.apply(self, args);
   });
-  // Body parsers continue from the request's 'end' event.
+  // Run the request's listeners in the task, because body parsers call the next handler from the 'end' event.
   wrapMethod(request, 'emit', (emit, self, args) => runIn(task, emit, self, args));
   stopPromiseHooks ??= followPromises();
   openTasks.add(task);

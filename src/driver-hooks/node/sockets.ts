@@ -13,12 +13,18 @@ export interface Span {
   readonly origin: Origin | undefined;
 }
 
-/** Returns the consecutive spans that start with this write, or undefined if it is not the write the driver announced. */
+/**
+ * Returns the consecutive byte spans that begin with this chunk. Returns undefined if the driver hook was not expecting
+ * this write.
+ */
 type DescribeWrite = (socket: Socket, chunk: Chunk) => readonly Span[] | undefined;
 
 interface Recording {
   readonly writer: OriginWriter;
-  /** Counted here because `socket.bytesWritten` walks through the whole write buffer. */
+  /**
+   * The number of bytes written so far. It is tracked here because reading `socket.bytesWritten` scans the entire write
+   * buffer.
+   */
   offset: number;
 }
 
@@ -37,7 +43,7 @@ export function describingWrites<T>(describe: DescribeWrite, action: () => T): T
   }
 }
 
-/** Announces that the next writes are the chunks of one command. */
+/** Registers a command that the driver is about to write, so that its chunks are attributed to `origin`. */
 export function expectCommand(chunks: readonly Chunk[], origin: Origin | undefined): void {
   describeWrite = (_socket, chunk) => {
     describeWrite = undefined;

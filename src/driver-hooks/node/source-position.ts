@@ -1,4 +1,4 @@
-/** Translates a stack frame to a line of a file on disk, without turning on source maps for the program. */
+/** Maps a stack frame to a line in a source file, without enabling source maps for the whole program. */
 import { existsSync, readFileSync } from 'node:fs';
 import { findSourceMap, SourceMap } from 'node:module';
 import { isAbsolute } from 'node:path';
@@ -38,7 +38,8 @@ export function noteCompiled(file: string, code: string): void {
 function throughMap(map: SourceMap, base: URL, sourceRoot = ''): Locate {
   return (line, column) => {
     const entry = map.findEntry(line, column);
-    // The nearest entry of an unmapped line belongs to other code.
+    // If the line has no mapping, `findEntry` returns the nearest entry. Ignore that entry, because it refers to
+    // unrelated code.
     if (!('originalSource' in entry) || entry.generatedLine !== line) return undefined;
     const source = sourceRoot.replace(/[^/]$/, '$&/') + entry.originalSource;
     const file = isAbsolute(source) ? source : fileURLToPath(new URL(source, base));

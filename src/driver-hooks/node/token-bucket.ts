@@ -1,4 +1,4 @@
-/** Saved before a test framework can replace the clock. */
+/** The real clock function, captured before a test framework can mock it. */
 const { uptime } = process;
 
 /** Creates a token bucket. The returned function takes a token, or returns false if none is available. */

@@ -34,8 +34,8 @@ export class ActiveFaults {
   }
 
   /**
-   * Injects a fault unless it is already active. Does nothing after {@link endAll}, because an aborted scene may keep
-   * running briefly and its faults would never be healed.
+   * Injects a fault unless it is already active. Does nothing once {@link endAll} has been called. An aborted scene may
+   * keep running briefly, and a fault injected during that time would never be healed.
    * @throws HumanError 'no-such-fault' if the target does not support the fault.
    */
   async begin(fault: FaultKind, target: string, by: Fault['by']): Promise<void> {
@@ -43,7 +43,8 @@ export class ActiveFaults {
     const [resolved, effect] = effectOf(fault, target, this.#targets);
     if (!effect) throw noSuchFault(fault, target);
     const active = { fault, target, by, id: this.#ids++, effect };
-    // A fault injected during a restart takes effect after it, so the restart does not end it.
+    // Decide up front which faults to end. A fault that is injected during a restart takes effect once the restart
+    // finishes, so that fault must stay active.
     const over = [...this.#active].filter((other) => other.target === target && effect.ends?.includes(other.fault));
     this.#active.add(active);
     // A freeze is recorded once it has taken effect. All other faults are recorded before they are injected.

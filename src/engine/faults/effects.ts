@@ -17,7 +17,7 @@ export interface FaultTargets {
   readonly clients: ReadonlyMap<string, ClientProcess>;
   readonly nodes: ReadonlyMap<string, ServerNode>;
   readonly links: ReadonlyMap<string, Link>;
-  /** For each follower, the effect that promotes it to leader of its group. */
+  /** Maps each follower to an effect that makes it the leader of its group. */
   readonly promotions: ReadonlyMap<string, Effect>;
   /** Functions that restart a killed client, for the clients that support restarting. */
   readonly revivals: ReadonlyMap<string, () => Promise<void>>;
@@ -32,7 +32,10 @@ export interface Effect {
   readonly heal?: (() => Promise<void> | void) | undefined;
   /** Faults on the same target that this fault ends. For example, a restarted server is no longer down or frozen. */
   readonly ends?: readonly FaultKind[];
-  /** Whether to skip healing at the end of the scene, when clients are no longer needed. */
+  /**
+   * Whether the fault is left unhealed when the scene ends. Client faults use this option because the clients are no
+   * longer needed by then.
+   */
   readonly outlastsRun?: boolean;
 }
 
@@ -97,7 +100,8 @@ function clockSkew(client: ClientProcess, minutes: number): Effect {
 
 /** Rootless Podman closes all connections to a container when its networks change, including the observer's. */
 async function changeNetwork(change: () => Promise<void>, name: string, targets: FaultTargets): Promise<void> {
-  // The change starts at once, so that a cut and its heal reach the runtime in order.
+  // Start the change without waiting for the observer. Otherwise, the requests to create and heal a partition could
+  // reach the runtime out of order.
   await Promise.all([targets.catchUp(name), change()]);
   await targets.catchUp(name);
 }

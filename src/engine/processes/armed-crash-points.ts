@@ -35,7 +35,10 @@ export class ArmedCrashPoints {
     };
   }
 
-  /** Handles a crash point message. Ignores points that belong to another client or have already been reached. */
+  /**
+   * Handles a client's message about a crash point. Ignores the message if the crash point belongs to another client or
+   * has already been reached.
+   */
   receive(name: string, message: Extract<FromClient, { type: 'armed' | 'crash-point' }>): void {
     const point = this.#armed.get(message.id);
     if (point?.name !== name) return;

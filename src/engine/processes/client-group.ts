@@ -21,7 +21,7 @@ import { namesOf, type ProcessSpec } from './process-spec.ts';
 interface ClientGroupOptions extends LoadOptions, ProcessOptions {
   /** Called when a client's code fails in a way that is not the outcome of an operation. */
   onFailure(error: HumanError): void;
-  /** Called with a client's scheduling lag in milliseconds. Delays caused by the client's own work do not count. */
+  /** Called with a client's scheduling lag in milliseconds. The lag excludes delays caused by the client's own work. */
   onLate(ms: number): void;
 }
 
@@ -30,8 +30,8 @@ type RestOf<T extends readonly unknown[]> = T extends [unknown, unknown, ...infe
 /** Timeout for loading the code and connecting, in milliseconds. */
 const loadTimeout = 15_000;
 /**
- * Load timeout for programs that may need to be compiled first, in milliseconds. The program's own timeout is shorter
- * and gives a more specific error.
+ * Timeout for loading a program that may need to be compiled first, in milliseconds. The program's own, shorter timeout
+ * normally expires first and produces a more specific error.
  */
 const buildTimeout = 100_000;
 

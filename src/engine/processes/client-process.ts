@@ -20,7 +20,11 @@ export interface ClientEvents {
   output(line: string): void;
   /** Called when the main thread blocks (at a breakpoint or in an infinite loop) or resumes. */
   paused(paused: boolean): void;
-  /** @param why Why the process was killed: 'ours' for a fault or the end of the run, or the limit that it exceeded. */
+  /**
+   * Called when the process exits.
+   * @param why The resource limit that the process exceeded, or 'ours' if the engine killed it to inject a fault or end
+   * the run.
+   */
   exit(reason: string, why: 'ours' | ExceededLimit | undefined): void;
 }
 
@@ -33,8 +37,9 @@ const outputLimit = { lines: 1000, characters: 2000, total: 4 * 2 ** 20 };
 const inspectorMessage =
   /^(Debugger listening on |Debugger attached|For help, see: https:\/\/nodejs|Waiting for the debugger)/;
 /**
- * Maximum number of messages per second. Built-in clients send a few hundred, none of them invalid or unexpected.
- * Invalid and unexpected messages carry extra weight, because a busy machine can slow a flood to below the limit.
+ * Maximum number of messages per second. Built-in clients send a few hundred per second and never send invalid or
+ * unexpected messages. Each invalid or unexpected message counts as several, so that a flood is detected even when a
+ * busy machine slows it down.
  */
 const messageLimit = 20_000;
 const unexpectedMessageWeight = 20;
@@ -76,9 +81,9 @@ export class ClientProcess {
    */
   constructor(mark: string, watchdog: boolean) {
     const outside = watchdog && canMonitor();
-    // The inspector listens only once it is activated, on a free loopback port.
-    // The semi-space fits everything loaded at startup. Otherwise, garbage collection takes a fifth of the startup
-    // time.
+    // Node's inspector does not listen until it is activated, and then it picks a free loopback port.
+    // V8's semi-space is sized to hold everything that is loaded at startup. With the default size, garbage collection
+    // takes a fifth of the startup time.
     const options = [`--max-old-space-size=${clientHeap}`, '--min-semi-space-size=16', '--inspect-port=127.0.0.1:0'];
     const [command, ...withCommand] = outside ? [...dieWithParent, process.execPath] : [process.execPath];
     this.#child = fork(clientEntry, watchdog ? [outside ? watchdogFlags.outside : watchdogFlags.inside] : [], {
@@ -101,7 +106,7 @@ export class ClientProcess {
     const watching = channels[descriptors.watchdog] ?? null;
     for (const channel of [this.#control, watching]) {
       channel?.on('error', () => {
-        // The process has exited, which the exit handler reports.
+        // An error here means that the process has exited. The exit handler reports the exit.
       });
     }
     readLines(this.#control, (line) => {

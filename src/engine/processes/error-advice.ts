@@ -1,4 +1,7 @@
-/** The next step after a client's code has thrown an error. Errors arrive as text, from drivers in any language. */
+/**
+ * Suggests a next step when a client's code throws an error. Errors are matched by their text, because they can come
+ * from drivers in any language.
+ */
 import { pythonInstallAdvice } from '../../protocol/python-advice.ts';
 import { type Text, text } from '../../protocol/text.ts';
 

@@ -4,13 +4,13 @@ import type { ClientProcess } from './client-process.ts';
 import { cpuWaitTime } from './process-monitor.ts';
 
 /**
- * How long a main thread may be blocked before it counts as hung, in milliseconds. Excludes time spent waiting for a
- * CPU.
+ * How long a main thread may be blocked before it is considered hung, in milliseconds. Time spent waiting for a CPU is
+ * excluded.
  */
 const hanging = 5000;
 /**
- * The limit including time spent waiting for a CPU, in milliseconds. It is shorter than the operation and load
- * timeouts, which cannot report a source line.
+ * How long a main thread may be blocked in total, including time spent waiting for a CPU, in milliseconds. This limit
+ * is shorter than the operation and load timeouts, because those timeouts cannot report a source line.
  */
 const longest = 10_000;
 
@@ -23,7 +23,8 @@ export function watchForHang(client: ClientProcess, sourceRoot: string, hung: (l
   const [began, initialWait] = [performance.now(), cpuWaitTime(client.pid)];
   let currentLine: Promise<SourceLine | undefined> | undefined;
   const check = (): void => {
-    // Request the line early, because that can take seconds on a busy machine. The client may exit in the meantime.
+    // Look up the current source line early, because the lookup can take seconds on a busy machine. Stop waiting for
+    // the result if the client exits.
     currentLine ??= Promise.race([client.currentLine(sourceRoot), client.exited.then(() => undefined)]);
     const passed = performance.now() - began;
     const left = Math.min(hanging - passed + (cpuWaitTime(client.pid) - initialWait), longest - passed);

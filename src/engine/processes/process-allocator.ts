@@ -9,9 +9,12 @@ import type { ProcessPool } from './process-pool.ts';
 import type { ProcessSpec } from './process-spec.ts';
 
 export interface ProcessOptions extends Pick<LoadOptions, 'plan' | 'debug'> {
-  /** Pools of reusable processes, for trusted code and for the code being searched. Other processes are forked for this run. */
+  /**
+   * Pools of reusable processes: one for trusted code and one for the code that a fault search is testing. Any other
+   * code runs in a newly forked process.
+   */
   readonly kept?: { readonly trusted: ProcessPool; readonly searched?: ProcessPool | undefined } | undefined;
-  /** Ends the run at once. Its reason becomes the verdict. */
+  /** Aborts the run immediately. The abort reason is reported in the verdict. */
   readonly signal: AbortSignal;
   log(line: string): void;
 }
@@ -19,9 +22,9 @@ export interface ProcessOptions extends Pick<LoadOptions, 'plan' | 'debug'> {
 export class ProcessAllocator {
   readonly #options: ProcessOptions;
   readonly #mark = randomBytes(12).toString('hex');
-  /** The run's processes, each with the pool that it returns to, if any. */
+  /** Maps each process in the run to its pool, or to undefined if the process is not reusable. */
   readonly #all = new Map<ClientProcess, ProcessPool | undefined>();
-  /** Whether untrusted code is running under this run's mark. */
+  /** Whether this run has started untrusted code that may leave child processes behind. */
   #mayHaveOrphans = false;
   #isOver = false;
 
@@ -40,7 +43,8 @@ export class ProcessAllocator {
     const taken = pool?.take() ?? new ClientProcess(mark, watchdog);
     this.#all.set(taken, pool);
     this.#mayHaveOrphans ||= !pool && (watchdog || isProgram);
-    // Kill a program when its client exits. Anything left over is killed at the end of the run.
+    // When a client exits, kill the external program that it started. Any remaining processes are killed at the end of
+    // the run.
     if (isProgram) taken.exited.then(() => (this.#isOver ? undefined : killOrphanProcesses(mark))).catch(() => {});
     return taken;
   }

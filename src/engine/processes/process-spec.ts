@@ -1,9 +1,12 @@
 /** The processes of a test plan: what each one runs and what it can connect to. */
 import type { ClientEntry } from '../../protocol/client-messages.ts';
 
-/** A process as declared before the code under test is chosen. */
+/** A process declaration that is not yet bound to the code under test. */
 export interface Participant {
-  /** Unique among processes and servers, because faults and links refer to both by name. */
+  /**
+   * The process name. It must differ from all other process and server names, because faults and links identify their
+   * targets by name.
+   */
   readonly name: string;
   readonly runs: ClientEntry;
   /** The process's source file. Defaults to the code under test. */
@@ -29,7 +32,10 @@ export interface ProcessSpec extends Participant {
 
 export interface ProcessLayout {
   readonly processes: readonly ProcessSpec[];
-  /** Groups that share one operating system process, and thus its faults. Each member has its own sessions and links. */
+  /**
+   * Groups of participants that share one operating system process. A fault in that process affects the whole group.
+   * Each participant still has its own sessions and links.
+   */
   readonly sharing?: readonly (readonly string[])[] | undefined;
   /** Whether processes block their main thread on purpose, which disables hang detection. */
   readonly allowBlocking?: boolean | undefined;
@@ -67,7 +73,10 @@ export function namesOf(participants: readonly Participant[]): string[] {
   return participants.map(({ name }) => name);
 }
 
-/** Maps process names to part names, for the processes that run a part. */
+/**
+ * Maps each process name to the named export (`part`) that the process runs. Omits processes that do not run a named
+ * export.
+ */
 export function partsOf(participants: readonly Participant[]): Record<string, string> {
   return Object.fromEntries(participants.flatMap(({ name, runs }) => ('part' in runs ? [[name, runs.part]] : [])));
 }

@@ -16,9 +16,9 @@ const leakPatterns = [
 ];
 
 /**
- * Returns whether the source keeps all of its state inside its module. The check is static and conservative, since a
- * false negative only costs a process start. It protects verdicts from accidental state leaks and is not a security
- * boundary: a reused process only ever runs the same code.
+ * Returns whether the code keeps all of its state inside its own module. This static check is conservative, because a
+ * false negative only means that a new process is started. The check prevents accidental state leaks from affecting
+ * verdicts. It is not a security boundary, since a process is reused only for the same code.
  */
 export function isReloadable(source: string): boolean {
   const code = source.replaceAll(/\bimport\s+type\b[^;'"]*['"][^'"]*['"]/g, '');

@@ -1,4 +1,4 @@
-/** Decides whether a period without an observer leaves a history too incomplete to check. */
+/** Determines whether a history can still be checked after an observer was disconnected. */
 import { HumanError } from '../../protocol/errors.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
@@ -7,14 +7,17 @@ import type { ServerSpec } from '../servers/server-spec.ts';
 /** A period in which changes to a server were not recorded. Times are nanoseconds on the run's clock. */
 export interface Gap {
   readonly service: string;
-  /** The earliest change that may be missing. */
+  /** The time of the earliest change that may have been missed. */
   readonly from: number;
   readonly lostAt: number;
-  /** Absent if the observer was still disconnected when the scene ended. */
+  /** The time when the gap ended. Undefined if the observer was still disconnected at the end of the scene. */
   to?: number;
 }
 
-/** A gap is harmless if no command to the server or its group overlapped it and no key expired during it. */
+/**
+ * Returns whether the observer may have missed events during a gap. Nothing was missed if no key expired during the gap
+ * and no command was in flight to the server or its group.
+ */
 export function mayHaveMissedEvents(
   { service, from, lostAt, to }: Gap,
   services: readonly Pick<ServerSpec, 'id' | 'group'>[],
@@ -29,7 +32,8 @@ export function mayHaveMissedEvents(
     if (event.type === 'state' && event.service === service && event.value === null && event.time >= lostAt)
       return true;
     if (event.type === 'invoke' && related.some(({ id }) => id === event.service)) overlapping.add(event.op);
-    // After 'info' the outcome is unknown, so the command may still reach the server.
+    // An 'info' event means that the outcome is unknown. Such a command may still reach the server, so it stays in the
+    // set.
     if ((event.type === 'ok' || event.type === 'fail') && event.time < from) overlapping.delete(event.op);
   }
   return overlapping.size > 0;

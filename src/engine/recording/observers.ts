@@ -1,4 +1,4 @@
-/** The observers of one run: one for each server. Tracks the periods in which an observer was disconnected. */
+/** Manages one observer per server during a run, and tracks when each observer was disconnected. */
 
 import { NoResponseError, within } from '../../platform/timeouts.ts';
 import type { HumanError } from '../../protocol/errors.ts';
@@ -10,7 +10,10 @@ import type { Recorder } from './recorder.ts';
 import { stateEvent } from './state-event.ts';
 import type { ValueOwners } from './value-owners.ts';
 
-/** A change made shortly before a disconnection may still have been in transit, or waiting for the next poll. */
+/**
+ * How long a change may take to reach an observer. A change made just before a disconnection can be lost while it is in
+ * transit or waiting for the next poll.
+ */
 const deliveryNs = 250e6;
 const catchUpTimeoutMs = 5000;
 
@@ -25,11 +28,14 @@ export class Observers {
   readonly #recorder: Recorder;
   readonly #owners: ValueOwners;
   readonly #observations = new Map<string, Observation>();
-  /** The keys that existed when last reported, by server. */
+  /** The keys that are known to exist on each server. */
   readonly #keys = new Map<string, Set<string>>();
   /** The time up to which every change is known to be recorded, by server. */
   readonly #caughtUp = new Map<string, number>();
-  /** Servers that a fault has stopped and that have no new observer yet, each with its latest stop. */
+  /**
+   * Servers that were stopped by a fault and are not being observed again yet. The symbol identifies the most recent
+   * shutdown.
+   */
   readonly #stopped = new Map<string, symbol>();
   readonly #gaps: Gap[] = [];
   #workloadEnded = false;
@@ -62,7 +68,7 @@ export class Observers {
       .observe(node.endpoint, this.#options.watch, saw, onConnection)
       .catch((error: unknown) => {
         if (stoppedAgain()) return undefined;
-        // A restart that the user requested does not end the run when it fails.
+        // Record a gap, because the run continues even if a user-requested restart fails.
         if (this.#stopped.delete(id)) this.#lost(id);
         throw error;
       });
@@ -74,20 +80,24 @@ export class Observers {
     if (this.#workloadEnded) await this.#close(id);
   }
 
-  /** Runs an action that kills a server. Losing the connection to it does not count as a gap. */
+  /** Runs an action that kills a server. The resulting observer disconnection is not recorded as a gap. */
   async duringKill(id: string, kill: () => Promise<void>): Promise<void> {
     await this.#stop(id, kill);
   }
 
-  /** Runs an action that restarts a server, then observes it unless another fault has stopped it in the meantime. */
+  /**
+   * Runs an action that restarts a server, then starts a new observer. No observer is started if another fault has
+   * stopped the server in the meantime.
+   */
   async duringRestart(id: string, restart: () => Promise<void>): Promise<void> {
     const stop = await this.#stop(id, restart);
     if (this.#stopped.get(id) === stop) await this.start(id);
   }
 
   /**
-   * A restarted server accepts clients only after its new observer has started, so that no write goes unrecorded.
-   * A server with client sessions is exempt: the delay could expire them, and the lock checker allows for unseen nodes.
+   * Returns whether clients may connect to a server. After a restart, clients must wait until the new observer has
+   * started, so that every write is recorded. Servers with client sessions are exempt, because the sessions could
+   * expire during the wait. The lock checker tolerates any znodes that are missed as a result.
    */
   admitsClients(id: string): boolean {
     const hasSessions = this.#options.services.get(id)?.sessionTimeout !== undefined;
@@ -133,7 +143,7 @@ export class Observers {
     try {
       await action();
     } catch (error) {
-      // An external server refuses the fault and keeps running.
+      // An external server cannot be stopped by a fault, so it is still running.
       if (this.#observations.has(id) && this.#stopped.get(id) === stop) this.#stopped.delete(id);
       throw error;
     }
@@ -163,7 +173,10 @@ export class Observers {
     for (const gap of this.#gaps) if (gap.service === id) gap.to ??= this.#recorder.now();
   }
 
-  /** Members drop their connections at every election. The other members' observers report the same replicated data. */
+  /**
+   * Returns whether the server belongs to an ensemble. Ensemble members drop their connections at every leader
+   * election. No changes are missed, because the observers on the other members report the same replicated data.
+   */
   #isEnsembleMember(id: string): boolean {
     const running = this.#options.services.get(id);
     return running?.service.standing !== undefined && running.node.peers !== undefined;

@@ -60,7 +60,8 @@ export class PendingOperations {
     const { operation, key, time: from, value: wanted } = invocation;
     this.#record((time) => {
       const { lease, ...reported } = outcome;
-      // A lease has the requested duration and cannot start before it was requested.
+      // Correct the reported lease: use the requested duration, and ensure that the lease does not start before the
+      // request.
       const length = Number(wanted) * 1e6;
       const granted = lease && length > 0 && { ...lease, from: Math.min(time, Math.max(from, lease.from)), length };
       return { ...reported, time, process: name, operation, op, key, ...(granted ? { lease: granted } : {}) };

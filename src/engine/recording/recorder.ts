@@ -13,7 +13,9 @@ export interface Wait {
   readonly what: string;
   readonly limit: number;
   readonly signal: AbortSignal;
-  /** Events with a lower arrival number do not count; see {@link Recorder.mark}. */
+  /**
+   * The position in the event sequence at which matching starts. Earlier events are ignored. See {@link Recorder.mark}.
+   */
   readonly after?: number;
 }
 
@@ -25,7 +27,7 @@ export class Recorder {
   readonly #unsettled: Unrecorded[] = [];
   readonly #events: HistoryEvent[] = [];
   readonly #listeners = new Set<(event: Unrecorded) => void>();
-  /** The timeout timers of pending waits. */
+  /** The timers that enforce the timeouts on pending `until` calls. */
   readonly #limits = new Set<NodeJS.Timeout>();
   #suspensions = 0;
   readonly #settled: (events: readonly HistoryEvent[]) => void;
@@ -101,7 +103,10 @@ export class Recorder {
     return this.#events.toSorted((a, b) => a.time - b.time || a.index - b.index);
   }
 
-  /** Suspends wait timeouts during the engine's own work, such as starting a server, then restarts them from zero. */
+  /**
+   * Suspends the timeouts on pending `until` calls while the engine does its own work, such as starting a server. The
+   * timeouts restart from zero afterward.
+   */
   async suspendTimeouts(work: Promise<void> | void): Promise<void> {
     if (!work) return;
     this.#suspensions += 1;
@@ -114,7 +119,8 @@ export class Recorder {
   }
 
   /**
-   * Resolves with the first matching event since `wait.after`. By default, only new events count.
+   * Resolves with the first matching event at or after position `wait.after`. By default, only future events are
+   * considered.
    * @throws HumanError 'scene-stuck' if no event matches within `wait.limit` milliseconds.
    * @throws The signal's reason if aborted.
    */

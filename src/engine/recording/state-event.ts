@@ -11,7 +11,7 @@ export function stateEvent(
   owners: ValueOwners,
 ): Unrecorded<ServerState> {
   const { whose, age, ...fields } = seen;
-  // An owner or session reported by the server takes precedence over the value that a client wrote.
+  // If the server reports an owner or a session, use it to identify the owning client. Otherwise, use the stored value.
   const names = whose !== undefined ? whose : seen.session === undefined ? seen.value : seen.session;
   const owner = seen.value === null ? null : owners.of(names);
   const since = age === undefined ? {} : { since: Math.max(0, Math.round(now - age)) };

@@ -8,7 +8,10 @@ export class ValueOwners {
     this.#names = new Set(processes);
   }
 
-  /** Records the arguments that a process sent. A value sent by two processes identifies neither. */
+  /**
+   * Records the arguments that a process sent. If two processes send the same value, that value can no longer identify
+   * an owner.
+   */
   note(process: string, args: unknown): void {
     if (!Array.isArray(args)) return;
     for (const arg of args) {
@@ -36,7 +39,7 @@ export class ValueOwners {
   /** Looks for the owner in a hash's fields and values, or in the parts of a composite value such as '<token>:7'. */
   #ofParts(value: string): string | null {
     const parts = value.startsWith('{') ? partsOf(value) : value.split(/[:|,;/\s]/);
-    // Skip numbers. They are counters, so any client could have sent the same one.
+    // Skip numbers. A number is a counter rather than a token, so any client could have sent it.
     const owners = new Set(parts.flatMap((part) => (/^\d*$/.test(part) ? [] : (this.#named(part) ?? []))));
     const [owner, another] = owners;
     return owner !== undefined && another === undefined ? owner : null;

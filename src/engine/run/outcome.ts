@@ -1,4 +1,4 @@
-/** The outcome of a run: the checkers' result, or the reason why there is none. */
+/** Determines a run's outcome, which is either the checkers' result or the reason why the run could not be checked. */
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { type HumanError, reportOf } from '../../protocol/errors.ts';
 import type { Verdict } from '../../protocol/history.ts';
@@ -9,14 +9,15 @@ import { maxLag } from '../scheduling/concurrency-limit.ts';
 type Outcome = Omit<CheckResult, 'outcome' | 'name'> & Pick<Verdict, 'outcome' | 'name' | 'reason'>;
 
 /**
- * Failures that an earlier invariant violation can cause. If the history proves a violation, it becomes the verdict.
+ * Errors that can result from an earlier invariant violation. If the history proves a violation, the verdict reports
+ * the violation instead of the error.
  */
 const consequences = ['scene-stuck', 'operation-failed', 'hung', 'threw'];
 
 /** Failures that scheduling lag can cause. */
 const disturbances = ['scene-stuck', 'operation-failed', 'threw'];
 
-/** Failures that a scene can run into while it waits for events that an observer has missed. */
+/** Errors that can occur when a scene waits for an event that the observer missed. */
 const afterMissedEvents = [...consequences, 'timeout'];
 
 /**
@@ -65,7 +66,7 @@ function waited(late: number): Text {
   );
 }
 
-/** Servers do not report their scheduling lag, so this message has no figure. */
+/** This message includes no duration, because servers do not report their scheduling lag. */
 const slowServer = text(
   'This run was aborted because a server did not respond in time.',
   '有服务器未能及时响应，这次运行不能说明代码的对错。',

@@ -14,7 +14,10 @@ export interface RunResult {
 }
 
 export class PlanRunner {
-  /** The primary server set, whose status `options.changed` receives. Parallel runs get additional sets. */
+  /**
+   * The primary server set. Its status changes are reported to `options.changed`. Parallel runs use additional server
+   * sets.
+   */
   readonly servers: ServerSet;
   readonly scheduler: RunScheduler;
   readonly #log: (line: string) => void;
@@ -30,7 +33,8 @@ export class PlanRunner {
   }
 
   /**
-   * Runs a plan on servers that no other run is using. The duration, in milliseconds, excludes the wait for them.
+   * Runs a plan on servers that no other run is using. The returned duration is in milliseconds and excludes time spent
+   * waiting for servers.
    * @param searched A pool for reusing the processes under test.
    * @throws HumanError if the servers cannot start.
    * @throws The signal's reason if aborted before the run begins.

@@ -33,9 +33,9 @@ const limit = 60_000;
 
 export interface RunRequest extends Pick<ProcessOptions, 'signal' | 'debug'> {
   readonly plan: TestPlan;
-  /** Names the run in its history. The engine does not interpret these values. */
+  /** Labels that identify the run in the history header. The engine does not interpret them. */
   readonly label: Pick<RunHeader, 'lab' | 'scene' | 'client'>;
-  /** Decides the verdict's `expected` field. By default only 'holds' is expected. */
+  /** Returns the value for the verdict's `expected` field. By default, only the 'holds' outcome is expected. */
   isExpected?(outcome: Verdict['outcome']): boolean;
   /** Skips all faults of the plan, to show whether they cause the outcome. */
   readonly faultless?: boolean | undefined;
@@ -44,7 +44,7 @@ export interface RunRequest extends Pick<ProcessOptions, 'signal' | 'debug'> {
 export interface RunOptions extends RunRequest, Pick<ProcessOptions, 'kept' | 'log'> {
   /** The plan's servers must be running in this set. */
   readonly services: ServerSet;
-  /** Whether this is the only run in progress, in which case a client's scheduling lag is not attributed to load. */
+  /** Whether this is the only run in progress. If so, a client's scheduling lag is not attributed to machine load. */
   readonly alone?: boolean | undefined;
   /** The run's clock starts when this resolves. */
   onHeader(header: RunHeader): Promise<void> | void;
@@ -157,8 +157,8 @@ export class Run {
       this.#turns?.end();
       clearTimeout(overdue);
       await this.#faults?.endAll().catch((error) => log(`Could not heal a fault: ${error}`));
-      // Close the links in the same tick. A pooled client closes its sessions, and those requests must not reach a
-      // server.
+      // Stop the clients and close the links in the same tick. A pooled client sends requests to close its sessions
+      // when it stops, and those requests must not reach a server.
       await Promise.all([group.stop(), ...[...links.values()].map((link) => link.close())]);
       await this.#observers?.close();
       failure = (await this.#endClaimedRuns()) ?? failure;
@@ -166,7 +166,10 @@ export class Run {
     return this.#check(failure);
   }
 
-  /** Ends the claims on external servers. Returns an error if foreign data has invalidated the run's result. */
+  /**
+   * Releases the external servers that this run reserved. Returns an error if the result is invalid because a server
+   * contains data that does not belong to the lab.
+   */
   async #endClaimedRuns(): Promise<HumanError | undefined> {
     let reason: HumanError | undefined;
     for (const [id, run] of this.#claimed) {
@@ -214,7 +217,7 @@ export class Run {
       this.#links.set(name, await Link.open(name, target, admits));
     }
     const prepared = [...this.#servers.values()].map((server) => this.#prepare(server));
-    // If one server refuses, the others must finish before the run is cleaned up.
+    // If preparing one server fails, wait for the remaining servers before cleaning up the run.
     await Promise.all(prepared).finally(() => Promise.allSettled(prepared));
   }
 
@@ -273,9 +276,11 @@ export class Run {
   }
 
   /**
-   * Returns the error for a crashed server, or undefined if every server is running or was killed by a fault. A server
-   * crash takes precedence over the client errors that it causes, even if they arrive first. By then the server's port
-   * refuses connections, and its exit is reported shortly afterward.
+   * Returns an error if a server has crashed. Ignores servers that were killed by a fault.
+   *
+   * A server crash takes precedence over the client errors that it causes, but those errors may arrive first. This
+   * method therefore probes each server's port. If a port refuses connections, it waits briefly for the server's exit
+   * to be reported.
    */
   async #serviceGone(): Promise<HumanError | undefined> {
     for (const [id, { node }] of this.#servers) {

@@ -1,22 +1,34 @@
 /** Limits the number of parallel runs. Admits another run while there is spare CPU and scheduling lag stays low. */
 import { availableParallelism, cpus } from 'node:os';
 
-/** Maximum acceptable scheduling lag in milliseconds. Leases and timeouts are many times longer. */
+/**
+ * Maximum acceptable scheduling lag in milliseconds. This limit is far below the lease durations and timeouts that labs
+ * use.
+ */
 export const maxLag = 200;
-/** CPU sampling interval while a run is queued, in milliseconds. Long enough for the newest run's load to show. */
+/**
+ * How often CPU usage is sampled while a run is queued, in milliseconds. The interval is long enough to reflect the
+ * load from the most recently started run.
+ */
 export const loadSampleInterval = 150;
 /** Maximum runs per processor. Runs spend most of their time waiting, so one processor can handle several. */
 const maxRunsPerCpu = 8;
 /** Memory needed for a run and its servers, in bytes. The worst case is three Java servers. */
 const memoryPerRun = 1.2 * 2 ** 30;
-/** Idle processors required to admit another run, on running servers (`run`) or on new ones (`servers`). */
+/**
+ * The number of idle processors needed to start another run. `run` applies if servers are already available, and
+ * `servers` applies if new servers must be started.
+ */
 const spare = { run: 0.2, servers: 0.75 };
 
 export interface Machine {
   readonly processors: number;
   /** Returns the available memory in bytes. */
   memory(): number;
-  /** Starts a measurement. The returned function gives the average number of idle processors since the start. */
+  /**
+   * Starts measuring CPU usage. Returns a function that reports the average number of idle processors since the
+   * measurement began.
+   */
   idle(): () => number;
 }
 
@@ -42,7 +54,10 @@ export interface Load {
 
 export class ConcurrencyLimit {
   readonly #machine: Machine;
-  /** An adaptive limit, lowered when runs lag. Idle processors may be unusable, as in a container with a CPU quota. */
+  /**
+   * The maximum number of parallel runs, which is lowered when scheduling lag is high. Counting idle processors is not
+   * enough, because a container's CPU quota may prevent their use.
+   */
   #limit: number;
 
   constructor(machine: Machine) {

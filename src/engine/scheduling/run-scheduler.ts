@@ -24,10 +24,11 @@ interface Waiting {
   begin(): void;
 }
 
-/** The number of starved attempts after which a run is retried alone. */
+/** After this many CPU-starved attempts, a run is retried with no other runs in progress. */
 const parallelAttempts = 2;
 /**
- * Maximum attempts per run. If all are starved, another program is loading the machine and the verdict reports that.
+ * Maximum number of attempts per run. If every attempt is starved of CPU time, the load must come from another program.
+ * The verdict then reports that the machine was too busy.
  */
 const attempts = 6;
 /** How long idle servers are kept for the next run, in milliseconds. */
@@ -50,7 +51,10 @@ export class RunScheduler {
     this.#pool = new ServerPool(options);
   }
 
-  /** How many runs callers should submit at once: those that can run in parallel, plus one for the next free slot. */
+  /**
+   * The number of runs that callers should submit at once. It includes one extra run, which waits for the next free
+   * slot.
+   */
   get width(): number {
     return Math.min(this.#pool.most, Math.max(this.#pace.least, this.#running + 1));
   }
@@ -61,9 +65,12 @@ export class RunScheduler {
   }
 
   /**
-   * Queues a run and executes it with exclusive use of a server set. A starved run is retried, alone if necessary.
-   * @param run Receives the servers and whether this is the only run in progress.
-   * @throws Any error from `run`, the runtime's error if no server set can start, or the signal's reason if aborted.
+   * Queues a run and executes it with exclusive use of a server set. A run that is starved of CPU time is retried.
+   * After repeated starvation, it is retried with no other runs in progress.
+   * @param run Called with the servers and a flag that indicates whether this is the only run in progress.
+   * @throws Any error from `run`.
+   * @throws The runtime's error if no server set can start.
+   * @throws The signal's reason if aborted.
    */
   async schedule<T extends RunTiming>(
     specs: readonly ServerSpec[],
@@ -151,7 +158,7 @@ export class RunScheduler {
     this.#begun = Promise.withResolvers();
     clearTimeout(this.#looking);
     this.#looking = undefined;
-    // One run keeps about two processors busy while it starts.
+    // A run uses about two processors during startup.
     this.#next(idle - 2);
   }
 

@@ -6,9 +6,11 @@ import type { ServerSet } from '../servers/server-set.ts';
 import type { ServerSpec } from '../servers/server-spec.ts';
 
 export interface ServerPoolOptions {
-  /** The primary set, used by the run shown in the panel. Background runs borrow it when it is free. */
+  /**
+   * The primary server set, which is used for the run shown in the panel. Background runs also use it when it is free.
+   */
   readonly first: ServerSet;
-  /** Creates an additional set whose status is not reported. */
+  /** Creates an additional server set, which does not report status changes. */
   more(): ServerSet;
   /** Creates another runtime of the same kind as the primary set's. */
   another(): Promise<Runtime>;
@@ -18,14 +20,14 @@ export interface ServerPoolOptions {
 export class ServerPool {
   readonly #options: ServerPoolOptions;
   readonly #free: ServerSet[];
-  /** The additional sets, including those that are still starting. */
+  /** The additional server sets, including any that are still starting. */
   readonly #made = new Set<ServerSet>();
   readonly #starts = new Set<Promise<void>>();
   #starting = new AbortController();
   /** The number of runs waiting for servers. */
   #takers = 0;
   #freed = Promise.withResolvers<void>();
-  /** The maximum number of sets, lowered when a set fails to start. */
+  /** The maximum number of server sets. This limit is lowered when a set fails to start. */
   #most = Number.POSITIVE_INFINITY;
 
   constructor(options: ServerPoolOptions) {
@@ -33,25 +35,27 @@ export class ServerPool {
     this.#free = [options.first];
   }
 
-  /** The current number of sets. */
+  /** The current number of server sets. */
   get size(): number {
     return this.#made.size + 1;
   }
 
-  /** The maximum number of sets. With external servers, there is only one. */
+  /** The maximum number of server sets, which is 1 when external servers are used. */
   get most(): number {
     return this.#options.first.runtime?.kind === 'external' ? 1 : this.#most;
   }
 
   /**
-   * Acquires a set with these servers. If all sets are in use, starts another and takes whichever is available first,
-   * because some servers take longer to start than a run takes to finish.
-   * @throws The runtime's error if the primary set cannot start, or the signal's reason if aborted.
+   * Acquires a server set that contains the specified servers. If all sets are in use, starts a new set and takes
+   * whichever set becomes available first. An existing set may be released sooner, because starting servers can take
+   * longer than a run.
+   * @throws The runtime's error if the primary set cannot start.
+   * @throws The signal's reason if aborted.
    */
   async take(specs: readonly ServerSpec[], signal: AbortSignal): Promise<ServerSet> {
     for (;;) {
       const ready = this.#free.filter((services) => services.has(specs));
-      // Prefer the primary set, because the user can inspect its servers afterward.
+      // Prefer the primary server set, because the user can inspect those servers after the run.
       const found = ready.find((services) => services === this.#options.first) ?? ready[0] ?? this.#free.at(-1);
       if (!found) {
         await this.#untilFreed(specs, signal);
@@ -68,14 +72,14 @@ export class ServerPool {
     this.#freed = Promise.withResolvers();
   }
 
-  /** Cancels the sets that are still starting. Resolves when they have been cleaned up. */
+  /** Cancels any server startups that are in progress. Resolves when cleanup has finished. */
   async cancelStarts(): Promise<void> {
     this.#starting.abort();
     this.#starting = new AbortController();
     await Promise.all(this.#starts);
   }
 
-  /** Stops all idle sets except the primary one. */
+  /** Stops all idle server sets except the primary set. */
   async close(): Promise<void> {
     const cancelled = this.cancelStarts();
     const idle = this.#free.filter((services) => services !== this.#options.first);
@@ -103,7 +107,10 @@ export class ServerPool {
     }
   }
 
-  /** Starts a set and returns whether it succeeded. A failure caps the pool at its remaining size. */
+  /**
+   * Starts a server set and returns true on success. If an additional set fails to start, it is discarded and the pool
+   * stops growing.
+   */
   async #start(services: ServerSet, specs: readonly ServerSpec[], signal: AbortSignal): Promise<boolean> {
     const { first, another, log } = this.#options;
     try {

@@ -1,4 +1,7 @@
-/** Workloads tolerate errors, because faults cause them. An operation that never works without faults is a bug. */
+/**
+ * Detects operations that always throw. Workloads normally tolerate errors, because injected faults are expected to
+ * cause them. However, an operation that throws every time in a fault-free run has a bug.
+ */
 import type { Completion, Unrecorded } from '../../protocol/history.ts';
 import { type ClientError, clientError } from '../processes/client-errors.ts';
 import { isWaitTimeout } from '../recording/wait-timeout.ts';

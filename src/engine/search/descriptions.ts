@@ -106,7 +106,7 @@ function spaced(en: string, zh: string): Text {
   return text(en, zh.replace(/(?<=\w)(?=\p{Script=Han})|(?<=\p{Script=Han})(?=\w)/gu, ' '));
 }
 
-/** Describes what happens at the end of a fault, other than healing it. */
+/** Describes any additional action that is taken when a fault ends, such as dropping the connection. */
 function finalStep({ kind, until }: PlannedFault): Text {
   if (until?.sever) return text(', then drop the connection', '，然后断开连接');
   return kind === 'kill' ? text(', then restart it', '，然后重新启动') : text('', '');

@@ -1,4 +1,4 @@
-/** Turns a workload's fault cases into one planned fault for each injection point that they apply to. */
+/** Expands each of a workload's fault cases into planned faults, one per applicable injection point. */
 
 import { isModule } from '../../platform/programming-languages.ts';
 import { type FaultCaseId, faultCases, faultKindOf } from '../../protocol/fault-cases.ts';
@@ -10,13 +10,16 @@ export interface FaultCase {
   readonly id: FaultCaseId;
   /** The processes, servers or links ('A>redis') that the fault may be injected into. Default: all. */
   readonly targets?: readonly string[];
-  /** Excludes injection points where another case has the same effect. */
+  /** Returns false to skip an injection point where another fault case would have the same effect. */
   appliesAt?(point: InjectionPoint): boolean;
-  /** When the fault ends. Its trigger refers to the process at the injection point. Default: never. */
+  /**
+   * The condition that ends the fault. Its trigger applies to the process that reached the injection point. By default,
+   * the fault never ends.
+   */
   readonly until?: Omit<FaultEnd, 'moment' | 'sever'> & { readonly moment?: Omit<Trigger, 'process'> };
 }
 
-/** Which injection points a search tests, and with which fault cases. */
+/** The injection points and fault cases that a search tests. */
 export interface FaultCasePlan {
   readonly visited: readonly PointFilter[];
   readonly each: readonly FaultCase[];
@@ -27,11 +30,14 @@ export interface Injection {
   readonly point: InjectionPoint;
   readonly caseId: FaultCaseId;
   readonly fault: PlannedFault;
-  /** The earlier fault that leads the code to this point. */
+  /** The fault that must be injected first for the code to reach this injection point. */
   readonly behind?: PlannedFault;
 }
 
-/** Plans every case at every point, ordered by case, so that a search that ends early has still visited each point. */
+/**
+ * Plans every fault case at every injection point. The result is ordered by fault case, so that all injection points
+ * are tested early in the search.
+ */
 export function injectionsAt(points: readonly InjectionPoint[], { each }: FaultCasePlan): readonly Injection[] {
   const first = points.filter((point, i) => points.findIndex(({ process }) => process === point.process) === i);
   return each.flatMap((faultCase) =>
@@ -42,7 +48,10 @@ export function injectionsAt(points: readonly InjectionPoint[], { each }: FaultC
   );
 }
 
-/** Plans the follow-up cases at points that the code reaches only after the fault `behind`. */
+/**
+ * Plans follow-up fault cases for injection points that the code reaches only after an earlier fault.
+ * @param behind The earlier fault.
+ */
 export function injectionsAfter(
   behind: PlannedFault,
   points: readonly InjectionPoint[],
@@ -59,7 +68,7 @@ export function casesForFile(plan: FaultCasePlan, file: string): FaultCasePlan {
   return isModule(file) ? plan : { ...plan, each: plan.each.filter(({ id }) => !id.startsWith('clock-')) };
 }
 
-/** Returns undefined if the case does not apply at this point. */
+/** Returns the fault to inject, or undefined if the fault case does not apply at this injection point. */
 function faultAt(point: InjectionPoint, faultCase: FaultCase): PlannedFault | undefined {
   const { id, targets, until } = faultCase;
   const { on, sever, wholeRun } = faultCases[id];
@@ -69,7 +78,8 @@ function faultAt(point: InjectionPoint, faultCase: FaultCase): PlannedFault | un
   if (on === 'link' && side === 'before') return undefined;
   if (targets?.includes(target) === false || faultCase.appliesAt?.(point) === false) return undefined;
   if (wholeRun) return { kind, target, from: { when: 'start', process, nth: 1 } };
-  // A link fault is reported after its command, but must begin before the command is sent.
+  // Search results list a link fault at the injection point after the command. However, the fault must be injected
+  // before the command is sent.
   const at: InjectionPoint = on === 'link' ? { ...point, side: 'before' } : point;
   const from: Trigger = { when: 'crash-point', process, nth: 1, at };
   if (!until) return { kind, target, from };

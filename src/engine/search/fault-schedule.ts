@@ -1,4 +1,4 @@
-/** Fault schedules: which fault is injected into which target, and when. Generated from a seed. */
+/** Generates fault schedules from a seed. A schedule specifies each fault's kind, target and timing. */
 
 import type { FaultKind } from '../../protocol/faults.ts';
 import type { Interleaving } from './interleavings.ts';
@@ -6,7 +6,10 @@ import { pick, type Random, randomFrom } from './random.ts';
 import type { Scenario } from './scenario.ts';
 import type { Trigger } from './triggers.ts';
 
-/** A fault that is injected when its trigger fires. Search results publish its field names, including nested ones. */
+/**
+ * A fault that is injected when its trigger fires. All field names, including nested ones, are part of the public
+ * search result format.
+ */
 export interface PlannedFault {
   readonly kind: FaultKind;
   /** A process ('A'), a service ('redis') or a link ('A>redis'). */
@@ -21,16 +24,19 @@ export interface PlannedFault {
 
 export interface FaultEnd {
   readonly moment?: Trigger;
-  /** The number of held responses after which the fault ends. */
+  /** The fault ends after this many responses have been held back. */
   readonly replies?: number;
   /**
-   * The number of dropped requests after which the fault ends. Each request fails immediately. The fault ends sooner if
-   * the affected operation gives up.
+   * The fault ends after this many requests have been dropped, or sooner if the affected operation stops retrying. Each
+   * dropped request fails immediately.
    */
   readonly tries?: number;
   /** Maximum duration in milliseconds, in case no other end condition is met. */
   readonly most: number;
-  /** Severs the connection before healing, so the traffic that a hold or cut has blocked is lost. */
+  /**
+   * Whether to sever the connection before healing the fault. Severing discards any traffic that a 'hold' or 'cut'
+   * fault has blocked.
+   */
   readonly sever?: true;
 }
 
@@ -53,7 +59,7 @@ export interface TriggerRange extends Pick<Trigger, 'when' | 'operation'> {
 /** The faults of one kind that a search may inject. */
 export interface FaultRange {
   readonly kind: FaultKind;
-  /** The possible targets, each with the processes whose events may trigger the fault. */
+  /** The possible targets. For each target, `processes` lists the processes whose events may trigger the fault. */
   readonly targets: readonly { readonly target: string; readonly processes: readonly string[] }[];
   readonly from: readonly TriggerRange[];
   readonly until?: Pick<FaultEnd, 'most' | 'sever'> & { readonly moments?: readonly TriggerRange[] };

@@ -23,12 +23,13 @@ const retries = { unreached: 5, unknown: 2 } as const;
 
 interface Entry extends Omit<Injection, 'behind'> {
   /**
-   * The fault originally planned to lead to this injection point. `behind` is the fault used in the current attempt.
+   * The fault that was originally chosen to make the code reach this injection point. A retry may use a different
+   * fault, so `behind` stores the fault for the current attempt.
    */
   readonly planned: PlannedFault | undefined;
   behind?: PlannedFault | undefined;
   schedule: Schedule;
-  /** Whether the fault hit a command that had no effect. */
+  /** Whether the fault was injected at a command that had no effect anyway. */
   idle?: boolean;
   end?: Omit<CaseResult, 'name'>;
   /** The injection points that the code reached in this case's run. */
@@ -39,10 +40,10 @@ interface Entry extends Omit<Injection, 'behind'> {
 
 export class InjectionCoverage {
   readonly #cases: FaultCasePlan;
-  /** Injection points by key. Those from the fault-free run come first, in execution order. */
+  /** Injection points by key. The points found in the fault-free run come first, in execution order. */
   readonly #points = new Map<string, InjectionPoint>();
   readonly #entries: Entry[] = [];
-  /** The injection points from the run whose only fault was an empty Redis script cache. */
+  /** The injection points that were reached with an empty Redis script cache and no other faults. */
   #emptyCachePoints: readonly InjectionPoint[] = [];
 
   constructor(trials: FaultCasePlan = { visited: [], each: [] }) {
@@ -68,8 +69,8 @@ export class InjectionCoverage {
   }
 
   /**
-   * Returns a schedule for each fault case at each injection point from the fault-free run. Adds a schedule with an
-   * empty Redis script cache if the code depends on that cache.
+   * Returns one schedule per fault case for each injection point found in the fault-free run. If the code depends on
+   * the Redis script cache, also returns a schedule that starts with an empty cache.
    */
   schedules(seed: number): readonly Schedule[] {
     const points = [...this.#points.values()];
@@ -79,8 +80,8 @@ export class InjectionCoverage {
   }
 
   /**
-   * Returns the rounds that follow {@link schedules}. Call each one after recording the previous round's results. Once
-   * a fault case has failed, the remaining rounds are empty.
+   * Returns one function for each round that follows {@link schedules}. Call each function only after recording the
+   * previous round's results. Once the code has failed a fault case, the remaining functions return no schedules.
    */
   followUps(seed: number): readonly (() => readonly Schedule[])[] {
     const rounds = [
@@ -90,21 +91,26 @@ export class InjectionCoverage {
     return rounds.map((round) => () => (this.#entries.some(({ end }) => end?.outcome === 'broke') ? [] : round()));
   }
 
-  /** Plans the cases at injection points that the fault-free run missed but another run reached before its fault. */
+  /**
+   * Plans fault cases for injection points that the fault-free run missed. Other runs discovered these points before
+   * any fault was injected.
+   */
   #missed(seed: number): readonly Schedule[] {
     const known = [...this.#points.values()];
     const late = this.#learn([
       ...this.#emptyCachePoints,
       ...this.#entries.flatMap(({ beforeFault = [] }) => beforeFault),
     ]);
-    // Plan over all points and then filter, because clock skew is injected only at a process's first point.
+    // Clock skew is injected only at a process's first injection point. To identify that point correctly, plan for all
+    // injection points and then keep only the new ones.
     const attempts = injectionsAt([...known, ...late], this.#cases).filter(({ point }) => late.includes(point));
     return this.#plan(seed, attempts);
   }
 
   /**
-   * Plans the cases at injection points that the code reaches only after a fault, such as in recovery or retry logic.
-   * Each schedule contains the first fault that led to the point, followed by the case's own fault.
+   * Plans fault cases for injection points that the code reaches only after a fault, such as points in recovery or
+   * retry logic. Each schedule first injects the fault that revealed the injection point, and then the fault being
+   * tested.
    */
   #behind(seed: number): readonly Schedule[] {
     const attempts = this.#entries.flatMap(({ fault, end, passed = [] }) =>
@@ -114,9 +120,9 @@ export class InjectionCoverage {
   }
 
   /**
-   * Plans retries for cases that did not reach their injection point, which often depends on timing. Retries rotate
-   * between the original plan and the other faults known to lead to the point. A case that was inconclusive, for
-   * example on a busy machine, is retried unchanged.
+   * Plans retries for fault cases whose injection point was not reached. Reaching a point often depends on timing.
+   * Successive retries cycle through the original plan and the other faults that are known to lead to that point. If a
+   * run was inconclusive, for example because the machine was busy, its schedule is retried unchanged.
    */
   #again(seed: number, round: number): readonly Schedule[] {
     const leading = this.#entries.filter(({ behind, end }) => !behind && end?.outcome === 'holds');
@@ -202,7 +208,10 @@ function scheduleFor(seed: number, { point, behind, fault }: Pick<Entry, 'point'
   return { seed: seedAt(seed, 0), faults: [...cacheFlushes, ...(behind ? [behind] : []), fault] };
 }
 
-/** Returns the events before the first fault. Ignores restarts, which here only flush the script cache before a run. */
+/**
+ * Returns the events that precede the first fault. Restarts are not treated as faults here, because they only flush the
+ * script cache at the start of a run.
+ */
 function beforeFirstFault(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const first = events.findIndex(
     (event) => isDisruptive(event) && !(event.type === 'fault' && event.fault === 'restart'),
@@ -210,7 +219,10 @@ function beforeFirstFault(events: readonly HistoryEvent[]): readonly HistoryEven
   return first < 0 ? events : events.slice(0, first);
 }
 
-/** @param faults The schedule's faults, ending with the one that the case tests. */
+/**
+ * Returns the outcome of a fault case.
+ * @param faults The scheduled faults. The last element is the fault being tested.
+ */
 function endOf(faults: readonly PlannedFault[], { verdict, events }: Run): Omit<CaseResult, 'name'> {
   if (isFailure(verdict)) return { outcome: 'broke', sentence: verdict.sentence };
   if (verdict.outcome !== 'holds') return { outcome: 'unknown' };

@@ -16,7 +16,7 @@ export const isCall = (operation: string): boolean => operation.startsWith(callP
 
 export interface InjectionPoint {
   readonly process: string;
-  /** The operation that issues the command: 'release'. */
+  /** The operation that issues the command, such as 'release'. */
   readonly during: string;
   readonly side: 'before' | 'after';
   /** The command's operation name, such as 'postgres.query'. */
@@ -53,7 +53,10 @@ export function findPoints(
   const begun = new Set<string>();
   const over = new Set<number>();
   const uncommitted = uncommittedOf(operations.values());
-  /** The operations that received NOSCRIPT, and the injection points that were reached without that error. */
+  /**
+   * `refused` contains the operations that received a NOSCRIPT error. `usual` contains the injection points that were
+   * reached without that error.
+   */
   const [refused, usual] = [new Set<number | undefined>(), new Set<string>()];
   for (const event of events) {
     if (isUnknownScript(event)) refused.add(event.parent);
@@ -93,7 +96,10 @@ function uncommittedOf(commands: Iterable<Invoke>): ReadonlySet<number> {
   return found;
 }
 
-/** Returns whether the event is a fault. Waiting at a crash point is harmless and does not count. */
+/**
+ * Returns whether the event is a disruptive fault. Waiting at a crash point is recorded as a fault, but is not
+ * disruptive.
+ */
 export function isDisruptive(event: HistoryEvent): boolean {
   return event.type === 'fault' && event.fault !== 'stop';
 }

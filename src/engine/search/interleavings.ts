@@ -17,11 +17,15 @@ export interface Race {
   readonly commands: number;
   /** Whether both contenders do the same work, so that it does not matter which goes first. */
   readonly symmetric?: boolean;
-  /** The point up to which the first contender runs alone, because the second cannot interact with it earlier. */
+  /**
+   * The crash point at which interleaving begins. The first contender runs alone until then, because the two contenders
+   * cannot interact any earlier.
+   */
   readonly start?: CrashPointFilter;
   /**
-   * Starts both contenders. Must finish regardless of how they behave.
-   * @param started Resolves when the second contender may start. May stay pending if the first never reaches `start`.
+   * Starts both contenders. This method must finish regardless of how the contenders behave.
+   * @param started Resolves when the second contender may start. This promise may never resolve if the first contender
+   * does not reach the `start` crash point.
    */
   run(stage: Stage, started: Promise<void>): Promise<void>;
 }

@@ -7,13 +7,16 @@ import type { Stage } from '../stage/stage.ts';
 import type { Contender, Interleaving, Race, Step } from './interleavings.ts';
 
 /**
- * How long to wait for a contender's next command or response, in milliseconds. After that, it is assumed to be blocked
- * by the other contender, since no event reports blocking.
+ * How long to wait for a contender's next command or response, in milliseconds. No event indicates that a contender is
+ * blocked, so a contender that times out is assumed to be waiting for the other contender.
  */
 const turnTimeout = 200;
-/** The number of extra commands to pause beyond the bound, so that pipelined commands cannot overtake paused ones. */
+/**
+ * The number of commands to pause in addition to `Race.commands`. Pausing extra commands prevents pipelined commands
+ * from overtaking the commands that are being interleaved.
+ */
 const extraCommands = 4;
-/** How long the first contender with a command ready waits for the second, in milliseconds. */
+/** How long to wait for the other contender once one contender is ready to send a command, in milliseconds. */
 const joinTimeout = 1000;
 
 interface LineUp {
@@ -50,7 +53,7 @@ export async function runInterleaving(stage: Stage, race: Race, order: Interleav
   const isReady = (contender: 0 | 1): Promise<unknown> =>
     Promise.race([running, left[contender][0]?.hit, delay(turnTimeout)]);
   for (let [wanted] = turns; wanted !== undefined; [wanted] = turns) {
-    // A blocked contender keeps its turn, and the other contender goes first.
+    // If the next contender is blocked, leave it at the front of the queue and let the other contender send a command.
     const contender = (await isReady(wanted)) ? wanted : turns.find((other) => other !== wanted);
     if (contender === undefined || !(await isReady(contender))) break;
     turns.splice(turns.indexOf(contender), 1);

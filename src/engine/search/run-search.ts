@@ -32,7 +32,10 @@ export interface RunSearchOptions extends Pick<RunRequest, 'label' | 'signal'> {
   readonly map?: InjectionCoverage;
   progress?(message: Text, fraction: number): void;
   onRun?(run: RunResult): void;
-  /** Receives the results so far, before an aborted search rejects. A failure in them may not be minimized. */
+  /**
+   * Called with partial results when the search is aborted, before its promise rejects. A failing schedule in these
+   * results might not have been minimized yet.
+   */
   onAborted?(partial: SearchReport): Promise<void> | void;
 }
 
@@ -142,15 +145,22 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
   }
 }
 
-/** Returns how many times to retry a scenario alone after this run, or 0 if the scenario ran as intended. */
+/**
+ * Returns how many times a scenario may be retried with no other runs in progress. Returns 0 if the scenario ran as
+ * intended.
+ */
 function replaysFor({ scenario }: Schedule, { events }: RunResult): number {
   if (!scenario) return 0;
-  // Load spikes are temporary, but a server that restarts too slowly for a scenario does so every time.
+  // Retry several times after a load spike, because spikes are temporary. Retry only once after a missed timing window,
+  // because a server that restarts too slowly will be just as slow next time.
   if (wasHindered(events)) return 3;
   return scenario.missed?.(events) ? 1 : 0;
 }
 
-/** Returns whether a call between processes failed before any fault was injected, which derails the scenario. */
+/**
+ * Returns whether a call between processes failed before any fault was injected. Such a failure prevents the scenario
+ * from running as intended.
+ */
 function wasHindered(events: readonly HistoryEvent[]): boolean {
   const first = events.find((event) => event.type === 'fault' || (event.type === 'info' && isCall(event.operation)));
   return first?.type === 'info';
@@ -160,6 +170,6 @@ function describeSchedule({ faults, order, scenario }: Schedule, { race }: Searc
   if (scenario) return [scenario.description];
   if (!race || !order) return faults.map(describeFault);
   const steps = stepsOf(events, race);
-  // Code that sends no commands fails in every interleaving.
+  // If the code sent no commands, the failure does not depend on the interleaving, so there is nothing to describe.
   return steps.length > 0 ? [describeInterleaving(race, steps)] : [];
 }

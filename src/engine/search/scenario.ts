@@ -3,15 +3,21 @@ import type { HistoryEvent } from '../../protocol/history.ts';
 import type { Text } from '../../protocol/text.ts';
 import type { Stage } from '../stage/stage.ts';
 
-/** A scripted scenario that no single fault produces, such as two concurrent requests or a very late duplicate. */
+/**
+ * A scenario scripts a situation that a single fault cannot produce, such as two concurrent requests or a duplicate
+ * that arrives very late.
+ */
 export interface Scenario {
-  /** Stable, kebab-case and unique within a lab. Tests select scenarios by ID. */
+  /** A kebab-case ID that is unique within the lab. Keep it stable, because tests select scenarios by ID. */
   readonly id: string;
   /** A one-sentence description of the scenario. */
   readonly description: Text;
   /** Runs the scenario. Must finish regardless of how the clients behave. */
   run(stage: Stage): Promise<void>;
-  /** Returns whether the run missed the timing window that the scenario tests. If so, it is retried once, alone. */
+  /**
+   * Returns whether the run missed the timing window that the scenario tests. If so, the scenario is retried once with
+   * no other runs in progress.
+   */
   missed?(events: readonly HistoryEvent[]): boolean;
   /** Checks invariants in addition to those of the workload's checker. Returns undefined if none is violated. */
   check?(events: readonly HistoryEvent[]): CheckResult | undefined;

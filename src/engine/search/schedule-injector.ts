@@ -23,7 +23,7 @@ class ScheduleInjector {
   readonly #owners = new Map<string, string | null>();
   readonly #dead = new Set<string>();
   readonly #restarts: Promise<void>[] = [];
-  /** Faults that wait for their process to reach an injection point. */
+  /** Faults whose injection point has not been reached yet. */
   readonly #waiting = new Set<PlannedFault>();
   /** For each target, a promise that resolves when its latest fault is healed. */
   readonly #healed = new Map<string, Promise<void>>();
@@ -56,7 +56,7 @@ class ScheduleInjector {
     return this;
   }
 
-  /** Injects no more faults. Resolves when no server is restarting. */
+  /** Stops injecting faults. Resolves when all server restarts have finished. */
   async stop(): Promise<void> {
     this.#over = true;
     this.#unlisten();
@@ -70,7 +70,10 @@ class ScheduleInjector {
     for (const fault of this.#waiting) if (fault.from.process === process) void this.#arm(fault);
   }
 
-  /** Injects an initial fault, or sets the crash point at which the process waits until the fault is injected. */
+  /**
+   * Prepares a fault. For a 'start' trigger, injects the fault immediately. For a 'crash-point' trigger, sets a crash
+   * point that pauses the process until the fault has been injected.
+   */
   async #arm(fault: PlannedFault): Promise<void> {
     const { when, process, nth, at } = fault.from;
     if (when === 'start') await this.#inject(fault);
@@ -79,7 +82,8 @@ class ScheduleInjector {
     const point = await this.#stage.crashPoint(process, { ...(at ? boundaryOf(at) : {}), nth });
     void point.hit.then(async () => {
       this.#waiting.delete(fault);
-      // Healing an earlier fault on this target would also end this one.
+      // Wait until the previous fault on this target has been healed. Otherwise, healing it would also end the new
+      // fault.
       await this.#healed.get(fault.target);
       if (!this.#over && !this.#dead.has(fault.target)) await this.#inject(fault);
       point.release();
@@ -92,7 +96,8 @@ class ScheduleInjector {
     const process = this.#supervised.find((one) => target.startsWith(`${one}>`));
     if (process) this.#stage.tolerateCrash(process, () => this.#restart(process, fault));
     const injected = this.#stage.fault(fault.kind, target);
-    // A target may die in the meantime, and some servers do not support the fault. The run continues without it.
+    // Injection can fail if the target has exited or does not support the fault. The run then continues without the
+    // fault.
     const settled = injected.catch(() => {});
     if (entries[fault.kind].server?.duration === 'instant') this.#restarts.push(settled);
     if (!until) return settled;
@@ -126,8 +131,8 @@ class ScheduleInjector {
   }
 
   /**
-   * Holds `replies` responses in a row, severing the connection to discard all but the last. Resolves when the last is
-   * held.
+   * Holds back the given number of consecutive responses. Every response except the last is discarded by severing the
+   * connection. Resolves when the last response is being held back.
    */
   async #discardReplies(
     { target: link, from: { at } }: PlannedFault,
@@ -137,7 +142,8 @@ class ScheduleInjector {
     // The process may have other commands in flight whose responses arrive first.
     await (at ? this.#stage.answered(await this.#sent((one) => isCommandOf(at, one))) : this.#stage.held(link));
     for (let lost = 1; lost < replies && lasts(); lost++) {
-      // Drivers reconnect automatically. Wait for the code to retry, because it would not notice a lost handshake.
+      // Wait for the code to retry its command. Drivers reconnect automatically, so the next response could otherwise
+      // be part of a handshake. The code would not notice losing that response.
       const retried = this.#sent(({ process, service }) => `${process}>${service}` === link);
       await this.#stage.fault('sever', link);
       await retried;
@@ -146,8 +152,8 @@ class ScheduleInjector {
   }
 
   /**
-   * Fails consecutive requests. Resolves when the last of `tries` requests is held, or when their operation ends, so
-   * that the fault does not use up the next operation's retries.
+   * Makes up to `tries` consecutive requests fail. Resolves when the last request is being held back. Resolves early if
+   * the operation ends, so that the fault does not use up the next operation's retries.
    */
   async #refuse({ target: link, from: { at } }: PlannedFault, tries: number, lasts: () => boolean): Promise<void> {
     const { parent } = await this.#sent((one) => !at || isCommandOf(at, one));
@@ -178,8 +184,8 @@ class ScheduleInjector {
 
   async #heal({ kind, target, until }: PlannedFault): Promise<void> {
     if (until?.sever) await this.#stage.fault('sever', target);
-    // A process connects at startup. Severing that connection would keep it down, and its code would be blamed for the
-    // unfinished work.
+    // Before restarting a killed process, wait until its links have been severed and healed. Losing a connection during
+    // startup would prevent the process from starting, and the verdict would blame its code for the unfinished work.
     for (const { link, healed } of this.#losses) if (kind === 'kill' && link.startsWith(`${target}>`)) await healed;
     await this.#stage.heal(kind, target);
   }

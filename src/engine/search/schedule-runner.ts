@@ -61,8 +61,9 @@ export class ScheduleRunner {
   }
 
   /**
-   * Starts schedules in order while time remains, and yields the runs that fail.
-   * @param awaited If given, the generator ends when these schedules finish. Other runs continue in the background.
+   * Starts schedules in order until the time budget is used up, and yields the runs that fail.
+   * @param awaited The schedules to wait for. If specified, the generator ends once these schedules have finished, and
+   * any other runs continue in the background.
    * @param overtime Whether to ignore the time budget.
    */
   async *failures(

@@ -1,13 +1,14 @@
 /**
- * Redis caches scripts across runs until it restarts. Code that calls a script by hash therefore has two paths. The
- * search controls the cache so that the path taken does not depend on earlier runs.
+ * Redis caches scripts until it restarts, so the cache persists across runs. Code that calls a script by hash behaves
+ * differently depending on whether the script is cached. The fault search controls the cache so that earlier runs
+ * cannot affect this behavior.
  */
 import { isCallByHash, isUnknownScript } from '../../protocol/command-classification.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import type { PlannedFault } from './fault-schedule.ts';
 import { type InjectionPoint, isCommandOf } from './injection-points.ts';
 
-/** Returns the restarts to inject at the start of a run to test the code with an empty script cache. */
+/** Returns faults that empty the script cache by restarting Redis at the start of a run. */
 export function cacheFlushesAt(points: readonly InjectionPoint[]): readonly PlannedFault[] {
   return restartsOf(points.filter(({ operation }) => isCallByHash(operation)));
 }
@@ -21,7 +22,10 @@ export function isCacheFlush({ kind, from }: PlannedFault): boolean {
   return kind === 'restart' && from.when === 'start';
 }
 
-/** Returns whether a fault at this point hit a call that had no effect because the script was not cached yet. */
+/**
+ * Returns whether the command at this injection point called a script that was not cached yet. Such a call has no
+ * effect.
+ */
 export function hitUnknownScript(point: InjectionPoint, events: readonly HistoryEvent[]): boolean {
   if (!isCallByHash(point.operation)) return false;
   const calls = events.filter((event) => event.type === 'invoke');

@@ -10,13 +10,17 @@ import { shrink } from './shrink.ts';
 export interface SearchOptions extends RunnerOptions {
   readonly faults: readonly FaultRange[];
   /**
-   * The systematic rounds, which run before random schedules as far as time allows. The first is generated after the
-   * fault-free run, and each later round after the previous one finishes.
+   * Functions that each generate one round of systematic schedules. Time permitting, all rounds run before the random
+   * schedules. The first round is generated after the fault-free run. Each later round is generated when the previous
+   * round finishes.
    */
   readonly rounds?: readonly (() => readonly Schedule[])[];
-  /** Lazily yields the interleavings to run after the rounds. */
+  /** Lazily yields a schedule for each interleaving. These schedules run after the systematic rounds. */
   orders?(): Iterable<Schedule>;
-  /** Yields the pairs of fault cases to run after the interleavings, alternating with random schedules. */
+  /**
+   * Yields schedules that combine two fault cases. They run after the interleavings and alternate with random
+   * schedules.
+   */
   pairs?(): Iterable<Schedule>;
   /** The same seed yields the same schedules in the same order. */
   readonly seed: number;
@@ -33,16 +37,23 @@ export type SearchOutcome = Found | { readonly found: false; readonly tries: num
 
 /** Maximum attempts to reproduce a failure. Timing varies between runs, so a failure may not recur immediately. */
 export const reproduceAttempts = 5;
-/** A failure must recur in `enough` out of `of` reruns. Otherwise it is considered flaky and the search continues. */
+/**
+ * A failure is confirmed if it recurs in two out of three reruns. Otherwise, it is considered flaky and the search
+ * continues.
+ */
 const confirmations = { of: 3, enough: 2 };
-/** The minimum time budget for shrinking, in milliseconds. Shrinking otherwise gets half of the search budget. */
+/**
+ * The minimum time budget for shrinking, in milliseconds. If half of the search budget is longer, that duration is used
+ * instead.
+ */
 const minShrinkBudget = 20_000;
 /** The number of consecutive duplicate schedules to skip before repeating one. */
 const maxSkipped = 50;
 
 /**
- * Yields the schedules for a seed: first a fault-free schedule, then one single-fault schedule of each kind, which is
- * enough for most bugs. Random schedules follow, without repeats as long as new ones can be found.
+ * Yields the schedules for a seed, starting with a fault-free schedule. Next comes one single-fault schedule per fault
+ * kind, because a single fault exposes most bugs. The remaining schedules are random. A schedule is repeated only if no
+ * new schedule can be found.
  */
 export function* seededSchedules(seed: number, faults: readonly FaultRange[]): Generator<Schedule, never> {
   yield { seed: seedAt(seed, 0), faults: [] };
@@ -62,9 +73,9 @@ export function* seededSchedules(seed: number, faults: readonly FaultRange[]): G
 }
 
 /**
- * Runs schedules in parallel until the code fails or the time budget is used up: first the fault-free schedule, then
- * {@link SearchOptions.rounds}, then random schedules. A failure that rarely reproduces is hard to learn from, so it is
- * returned only if no better one is found in time.
+ * Runs schedules in parallel until the code fails or the time budget is used up. The fault-free schedule runs first,
+ * followed by {@link SearchOptions.rounds} and then random schedules. A flaky failure is hard to learn from, so it is
+ * returned only if the search finds no reproducible failure in time.
  * @throws HumanError such as 'does-not-compile', 'does-not-fit' or 'service-down' if the search cannot run.
  * @throws The signal's reason if aborted.
  */
@@ -99,15 +110,17 @@ async function* findFailures(tries: ScheduleRunner, options: SearchOptions): Asy
   const later = (function* (): Generator<Schedule, void> {
     yield* interleavings;
     if (brief) return;
-    // Pairs are built from the first round, so use random schedules until that round is planned.
+    // Pairs of fault cases cannot be generated until the first round has been planned. Use random schedules until then.
     while (planned.includes(faultFree)) yield schedules.next().value;
     yield* alternate(pairs?.() ?? [], schedules);
   })();
   const broke: FailedRun[] = [];
-  /** Yields the current round, then fills spare capacity with later schedules as long as no run has failed. */
+  /**
+   * Yields the current round's schedules. If no run has failed, also yields later schedules to use any spare capacity.
+   */
   function* filled(): Generator<Schedule, void> {
     yield* planned;
-    // If the number of runs is limited, do not spend any on later schedules.
+    // If the number of runs is limited, reserve the runs for the systematic rounds.
     while (broke.length === 0 && most === undefined && tries.ms < options.budget) {
       const { done, value } = later.next();
       if (done) return;
@@ -115,8 +128,8 @@ async function* findFailures(tries: ScheduleRunner, options: SearchOptions): Asy
     }
   }
   for (const next of [...rounds, () => []]) {
-    // Finish the round before reporting failures, because every run adds coverage. The round's own failures are the
-    // simplest, so they are reported first.
+    // Finish the round before reporting failures, because every run adds coverage. Failures from this round are
+    // reported before failures from later schedules, because they are simpler.
     for await (const one of tries.failures(filled(), planned, extent === 'whole' || extent === 'complete')) {
       if (brief || one.schedule === faultFree) yield one;
       else broke.push(one);

@@ -20,9 +20,9 @@ export interface SearchSpace {
   readonly faultCases?: FaultCasePlan;
   /** Two concurrent clients whose commands run in every interleaving. */
   readonly race?: Race;
-  /** The faults of random schedules. List only those that the code must tolerate. */
+  /** The faults that random schedules may inject. List only faults that the code must tolerate. */
   readonly faults: readonly FaultRange[];
-  /** Fixtures into which the plan or the race injects faults, whatever the schedule. */
+  /** The fixture processes that the plan or the race itself injects faults into, independently of the schedule. */
   readonly faultTargets?: readonly string[];
   /** Processes that may crash after losing a connection, and are then restarted. */
   readonly supervised?: readonly string[];
@@ -38,7 +38,10 @@ export interface SearchPlan extends Omit<TestPlan, 'workload'> {
   readonly space: SearchSpace;
 }
 
-/** Adds an injector for the schedule's faults. A scenario or an interleaving replaces the workload instead. */
+/**
+ * Applies a schedule to a plan by adding an injector for the scheduled faults. If the schedule specifies a scenario or
+ * an interleaving, replaces the workload instead.
+ */
 export function applySchedule(
   {
     workload,
@@ -63,8 +66,8 @@ export function applySchedule(
 }
 
 /**
- * Returns the plan for one search run. Fixtures that no fault targets share a process, except in scenarios, which may
- * target any fixture.
+ * Returns the test plan for one run in a search. Fixtures share a single process unless they are the target of a fault.
+ * This optimization is skipped for scenarios, because a scenario may inject a fault into any fixture.
  */
 export function scheduledPlan(plan: SearchPlan, schedule: Schedule): TestPlan {
   const targets = [...(plan.space.faultTargets ?? []), ...schedule.faults.map(({ target }) => target)];

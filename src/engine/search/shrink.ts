@@ -4,10 +4,11 @@
  */
 
 /**
- * Removes parts while the rest still fails, keeping their order. The result is 1-minimal unless `enough` stops it.
+ * Removes elements from a failing input as long as the input still fails. The remaining elements keep their order.
+ * Unless shrinking stops early, the result is 1-minimal: removing any single element makes it pass.
  * @param parts An input that is known to fail. The empty input is assumed to pass.
- * @param stillFails Tests one candidate at a time, and is never called twice with the same candidate.
- * @param enough Called before each candidate. Returns true to stop with the current result.
+ * @param stillFails Tests a candidate. Calls never overlap, and no candidate is tested twice.
+ * @param enough Called before each candidate is tested. Return true to stop early with the current result.
  * @throws Any error from `stillFails`.
  */
 export async function shrink<T>(
@@ -16,7 +17,7 @@ export async function shrink<T>(
   enough: () => boolean = () => false,
 ): Promise<readonly T[]> {
   const known = new Map<string, boolean>([['', false]]);
-  /** Candidates are lists of indices into `parts`. */
+  /** Returns a candidate's elements. A candidate is stored as a list of indices into `parts`. */
   const partsAt = (candidate: readonly number[]): T[] => candidate.map((i) => parts[i] as T);
   const fails = async (candidate: readonly number[]): Promise<boolean> => {
     const name = candidate.join();

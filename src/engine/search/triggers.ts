@@ -5,19 +5,28 @@ import type { InjectionPoint } from './injection-points.ts';
 /** A condition such as "A's acquire succeeds for the 2nd time". */
 export interface Trigger {
   /**
-   * - start: before the run's first operation.
-   * - begins, succeeds: an operation of the process. other-succeeds: an operation of any other process.
-   * - sends: the process sends a command.
-   * - crash-point: the process waits between two commands until the fault is injected. Cannot end a fault.
-   * - granted, lost: the server reports that the process owns a key, or no longer does. Needs a known owner.
+   * The event that fires the trigger:
+   * - start: The run is about to invoke its first operation.
+   * - begins: The process begins an operation.
+   * - succeeds: The process completes an operation successfully.
+   * - other-succeeds: Any other process completes an operation successfully.
+   * - sends: The process sends a command.
+   * - crash-point: The process reaches a crash point and waits for the fault. This trigger cannot end a fault.
+   * - granted: The server reports that the process owns a key.
+   * - lost: The server reports that the process no longer owns a key.
+   *
+   * The 'granted' and 'lost' triggers work only if the key's owner can be identified.
    */
   readonly when: 'start' | 'begins' | 'succeeds' | 'other-succeeds' | 'sends' | 'crash-point' | 'granted' | 'lost';
   readonly process: string;
-  /** For 'begins', 'succeeds' and 'other-succeeds'. */
+  /** The operation to match for a 'begins', 'succeeds' or 'other-succeeds' trigger. */
   readonly operation?: string;
-  /** For 'crash-point'. Default: any boundary between commands. */
+  /** The injection point for a 'crash-point' trigger. By default, any boundary between commands matches. */
   readonly at?: InjectionPoint;
-  /** The occurrence number, starting at 1. Counted from the start of the run or, for an end trigger, of the fault. */
+  /**
+   * The occurrence that fires the trigger, starting at 1. Counting normally begins when the run starts. For a trigger
+   * that ends a fault, counting begins when the fault is injected.
+   */
   readonly nth: number;
 }
 
@@ -25,9 +34,9 @@ export interface Trigger {
 export type KeyOwners = ReadonlyMap<string, string | null>;
 
 /**
- * Returns a predicate that must be called with every event in arrival order. It is true only for the event that fires
- * the trigger.
- * @param owners The key owners before the first event.
+ * Returns a predicate that is true only for the event that fires the trigger. The predicate is stateful, so call it
+ * with every event in arrival order.
+ * @param owners The initial owner of each key.
  */
 export function watchFor(trigger: Trigger, owners: KeyOwners = new Map()): (event: Unrecorded) => boolean {
   const known = new Map(owners);
@@ -50,7 +59,7 @@ function happens({ when, process, operation }: Trigger, event: Unrecorded, befor
   switch (when) {
     case 'start':
     case 'crash-point':
-      // No history event fires these triggers.
+      // These triggers are handled by the fault injector and never match a history event.
       return false;
     case 'begins':
       return isTopLevel(event) && event.type === 'invoke' && event.process === process && event.operation === operation;

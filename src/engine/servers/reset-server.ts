@@ -8,7 +8,10 @@ import type { RunningServer } from './server-spec.ts';
 
 /** How long a reset may take before a lab server is restarted, in milliseconds. */
 const resetTimeout = 3000;
-/** Reset timeout after a restart, in milliseconds. It is longer because the machine may simply be busy. */
+/**
+ * Timeout for resetting a server after a restart, in milliseconds. It is longer than `resetTimeout` in case the first
+ * attempt failed only because the machine was busy.
+ */
 const timeoutAfterRestart = 20_000;
 
 /**

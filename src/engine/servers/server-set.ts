@@ -44,7 +44,10 @@ export class ServerSet {
     return status?.state === 'ready' && status.kind === kind;
   }
 
-  /** Joins each of `wanted` with its running server, by ID and in the same order. Omits those that are not running. */
+  /**
+   * Returns the requested servers by ID, in the requested order. Each entry combines the spec with the running server.
+   * Servers that are not running are omitted.
+   */
   pick<Spec extends { readonly id: string }>(wanted: readonly Spec[]): Map<string, Spec & RunningServer> {
     return new Map(
       wanted.flatMap((spec) => {
@@ -99,7 +102,10 @@ export class ServerSet {
     throw failed.signal.reason;
   }
 
-  /** Clears earlier failures, and releases the external servers that the next plan does not use, since it may need their addresses. */
+  /**
+   * Prepares for the next plan by clearing earlier failures. Also releases any external servers that the plan does not
+   * list, because the plan's own servers may use the same addresses.
+   */
   async prepareFor(wanted: readonly ServerSpec[]): Promise<void> {
     for (const status of [...this.#status.values()]) {
       const isWanted = wanted.some(({ id, kind }) => id === status.id && kind === status.kind);

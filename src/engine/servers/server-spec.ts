@@ -1,4 +1,4 @@
-/** How test plans and the Inspector's sandbox declare their servers. */
+/** Types for declaring the servers that a test plan or the Inspector's sandbox needs. */
 import type { ServerKind } from '../../protocol/server-kinds.ts';
 import type { ServerNode, StartOptions } from '../../runtimes/runtime.ts';
 import type { ServerAdmin } from '../../servers/core/admin.ts';
@@ -6,15 +6,18 @@ import type { ServerAdmin } from '../../servers/core/admin.ts';
 export interface ServerSpec extends Pick<StartOptions, 'purpose' | 'password'> {
   readonly id: string;
   readonly kind: ServerKind;
-  /** The minimum version, if it is higher than the oldest supported one. The caller checks it. */
+  /**
+   * The minimum server version. Set it only if the oldest supported version is not sufficient. The caller is
+   * responsible for checking the version.
+   */
   readonly version?: string;
   /** Servers with the same group form a cluster, in the listed order, on a network that can be partitioned. */
   readonly group?: string;
-  /** Statements that create the initial data of each run. */
+  /** Statements that create the initial data for each run. */
   readonly content?: string;
   /** Accounts that each run creates, with new passwords and only the privileges that `content` grants. */
   readonly logins?: readonly string[];
-  /** The timeout of client sessions, in milliseconds. */
+  /** The client session timeout in milliseconds. */
   readonly sessionTimeout?: number;
 }
 

@@ -19,8 +19,9 @@ export class ClientHandle {
   }
 
   /**
-   * The number of command boundaries that the client has passed: one before each command and one after each completion.
-   * To visit every boundary of an operation, arm a crash point for each `nth` up to the operation's count.
+   * The number of command boundaries that the client has passed. Each command has two boundaries: one before it is sent
+   * and one after it completes. To test every boundary in an operation, count its boundaries and then set a crash point
+   * for each `nth` from 1 to that count.
    */
   get boundaries(): number {
     return this.#recorder.count(
@@ -29,7 +30,7 @@ export class ClientHandle {
     );
   }
 
-  /** Starts an operation of the process's part. The request must be JSON-serializable. */
+  /** Starts an operation on the named export that the process runs. The request must be JSON-serializable. */
   ask(operation: string, request: unknown): Operation {
     return this.#begin(operation, undefined, request);
   }
@@ -55,7 +56,8 @@ export class ClientHandle {
     const { limit, signal } = this.#stage.bounds;
     const over = new AbortController();
     const wait = { what: `${this.name} connects to ${service}`, limit, signal: AbortSignal.any([signal, over.signal]) };
-    // Connections produce no history event. Use the recorder only for its timeout, which excludes server startup time.
+    // Connecting does not produce a history event, so this predicate never matches. The call only provides a timeout
+    // that excludes server startup time.
     const late = this.#recorder.until(() => false, wait).then(() => {});
     const back = Promise.race([this.#group.connects(this.name, service), late]).finally(() => over.abort());
     // The scene may end or fail before it awaits this promise.

@@ -40,8 +40,8 @@ export class CrashPoint {
   }
 
   /**
-   * Resolves with true when the process reaches the crash point. Some code never does, so if the operation completes
-   * first, this disarms the point and resolves with false.
+   * Resolves with true when the process reaches the crash point. If the operation completes without reaching the crash
+   * point, removes the crash point and resolves with false.
    */
   async reached(during: Operation): Promise<boolean> {
     const over = during.done.then(() => false);

@@ -15,7 +15,7 @@ export class Operation {
   readonly #who: { readonly operation: string; readonly process: string };
   readonly #bounds: WaitBounds;
   readonly #recorder: Recorder;
-  /** The arrival number of the operation's first event. */
+  /** The recorder's position in the event sequence when the operation began. */
   readonly #began: number;
 
   constructor(
@@ -69,8 +69,8 @@ export class Operation {
   }
 
   /**
-   * Resolves when the operation's next command, ignoring setup commands, gets a response, or when the operation
-   * completes.
+   * Resolves when the operation's next command receives a response or the operation completes. Setup commands are
+   * ignored.
    */
   async asked(): Promise<void> {
     const after = this.#recorder.mark();

@@ -124,8 +124,8 @@ export class Stage {
   /** Runs `meanwhile` while holding back the response that grants `key` to the client. See {@link atReply}. */
   atGrant(pending: Operation, service: string, key: string, meanwhile: () => Promise<void>): Promise<void> {
     const { process } = pending;
-    // Attribute an unowned value to the requester. The server may have generated it, so only the response would
-    // identify it.
+    // If the value's owner is unknown, assume that it is the requesting client. The server may have generated the
+    // value, in which case only the response would reveal the owner.
     const isGranted = (): boolean => {
       const isAbout = (event: Unrecorded): event is Unrecorded<ServerState> =>
         event.type === 'state' && event.key === key && event.service === service;
@@ -137,9 +137,9 @@ export class Stage {
   }
 
   /**
-   * Runs `meanwhile` while holding back a specific response from `service`. Each response is held until the server
-   * state has been refreshed, then delivered unless `isTarget` returns true. Resolves when `meanwhile` has finished, or
-   * when the `pending` operation completes without a matching response.
+   * Runs the `meanwhile` callback while holding back a specific response from `service`. For each response, this method
+   * refreshes the recorded server state and calls `isTarget`. If `isTarget` returns false, the response is delivered.
+   * Resolves when the callback finishes or the operation completes without a matching response.
    */
   async atReply(
     pending: Operation,

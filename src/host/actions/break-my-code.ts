@@ -16,9 +16,10 @@ import { resolveLab, selectExercise } from './lab-actions.ts';
 import { prepareExercise, runScene, setLatestHistory } from './run-scene.ts';
 
 /**
- * Runs a fault search on the learner's code, and updates their progress if the code passes at every injection point.
- * @param ask whether to prompt for a time limit. If false, the configured limit is extended until every injection point
- * is tested.
+ * Runs a fault search on the learner's code. Updates the learner's progress if the code passes at every injection
+ * point.
+ * @param ask whether to prompt for a time limit. If false, the search may exceed the configured limit in order to test
+ * every injection point.
  */
 export async function breakMyCode(host: Host, target: Target, ask: boolean): Promise<void> {
   const lab = await resolveLab(host, target.lab);

@@ -99,7 +99,10 @@ export function setSelection({ session, panel }: Host, choice: Choice): void {
   else panel.update(session.snapshot());
 }
 
-/** Switches to a lab and selects the learner's code. Starts servers only if the lab process already has a lab. */
+/**
+ * Switches to a lab and selects the learner's code. Starts the lab's servers only if another lab is already open in the
+ * lab process.
+ */
 export async function selectExercise(host: Host, lab: LabInfo): Promise<void> {
   await leaveReplay(host);
   if (host.session.state.lab?.id !== lab.id) {

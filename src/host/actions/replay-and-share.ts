@@ -42,7 +42,7 @@ export async function replayHistory({ catalogue, panel, viewer }: Host): Promise
   }
   const { header, events } = history;
   const { scene, client } = header;
-  // If the lab comes from another user's workspace, its description is available only in the shared page.
+  // A lab from another user's workspace is not in the catalog, so use the description embedded in the shared page.
   const lab = labOf(header, shared && !labs.some(({ id }) => id === shared.lab.id) ? [shared.lab] : labs);
   if (shared) viewer.addSharedFiles(shared.files);
   await viewer.showClient(lab, client);

@@ -61,7 +61,7 @@ export class RunOnSave implements vscode.Disposable {
 /** Reports saves of an exercise, except those made for a run or during debugging. */
 export function onExerciseSaved(host: Host, saved: (lab: LabInfo) => void): vscode.Disposable {
   return vscode.workspace.onDidSaveTextDocument(async ({ uri }) => {
-    // Checked before the await, because the flag is set only during the save.
+    // Check `saving` before the first await, because the flag is cleared as soon as the save finishes.
     if (host.exercises.saving || isDebugging()) return;
     const lab = host.exercises.labOf(uri, await host.catalogue());
     if (lab) saved(lab);

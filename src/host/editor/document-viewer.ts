@@ -69,7 +69,8 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
 
   /** Registers the source files embedded in a shared run, so that its line links can be opened. */
   addSharedFiles(files: readonly SharedFile[]): void {
-    // Built-in files are already in the package. The sender's own files have no folder in their path.
+    // Register only the files written by the user who shared the run. Their paths are bare file names. Built-in files
+    // already ship with the extension.
     const own = files.filter(({ file }) => /^[^/\\]+\.ts$/.test(file));
     for (const { file, code } of own) this.#generated.set(documentPath(file), code[displayLanguage()]);
   }

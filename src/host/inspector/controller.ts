@@ -65,7 +65,8 @@ export class InspectorController {
       vscode.window.onDidChangeActiveTextEditor((editor) => {
         if (editor?.viewColumn === vscode.ViewColumn.One) this.#uncoverPanels();
       }),
-      // A preview is not a text editor. The README's preview can open late in a new window.
+      // Watch tabs as well, because the listener above handles only text editors. In a new window, the README preview
+      // may open late and cover a panel.
       vscode.window.tabGroups.onDidChangeTabs(({ opened }) => {
         const previews = opened.filter(({ input }) => input instanceof vscode.TabInputWebview);
         if (previews.some(({ group }) => group.tabs.length > 1)) this.#uncoverPanels();

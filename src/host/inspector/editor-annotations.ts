@@ -29,7 +29,7 @@ export class Annotations implements vscode.Disposable {
     after: { fontStyle: 'italic', margin: '0 0 0 2em' },
   });
   readonly #anchors = new Map<string, Anchor>();
-  /** The count at which each warning was dismissed. */
+  /** The number of times that each warning had occurred when the user dismissed it. */
   readonly #dismissed = new Map<string, number>();
   /** The content last sent to each editor and the Problems view, used to skip redundant updates. */
   readonly #shown = new WeakMap<object, string>();
@@ -63,7 +63,7 @@ export class Annotations implements vscode.Disposable {
   }
 
   dispose(): void {
-    // The canceled timer stays assigned, which prevents further refreshes.
+    // Schedule a refresh and then cancel it. This leaves `#timer` set, which prevents any further refreshes.
     this.#schedule();
     clearTimeout(this.#timer);
     this.#disposables.dispose();

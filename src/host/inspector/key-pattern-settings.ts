@@ -29,7 +29,7 @@ export async function ignoreKey(name: string): Promise<void> {
     await setIgnored(pattern, false);
 }
 
-/** Each update reads the result of the previous one. */
+/** Serializes settings updates, so that each update reads the value written by the previous update. */
 const enqueue = serialQueue();
 
 function setIgnored(pattern: string, ignored: boolean): Promise<void> {

@@ -31,7 +31,7 @@ export function lineNotes({ time, clients, locks, transactions }: Snapshot): Lin
   }
   for (const transaction of transactions) {
     const { state, stateSince, statements, waitingFor, client } = transaction;
-    // The lock's waiter already describes a wait for an advisory lock.
+    // A transaction that is waiting for an advisory lock was already annotated in the loop above.
     if (state === 'active' || (state === 'blocked' && waitingFor?.type === 'advisory')) continue;
     const elapsed = wholeSeconds(time - stateSince);
     const line = statements.at(-1)?.line ?? transaction.line;
@@ -50,7 +50,7 @@ function wholeSeconds(ns: number): string {
   return seconds < 60 ? `${seconds} s` : formatDuration(seconds * 1e9);
 }
 
-/** Combines the notes of one line into one short line of text. */
+/** Combines all notes for a source line into one short label. */
 export function noteLabel(notes: readonly LineNote[], language: Language): string {
   const groups = [...Map.groupBy(notes, (note) => note.text[language])];
   const shown = groups.slice(0, maxNotesPerLine).map(([label, { length }]) => {

@@ -1,4 +1,7 @@
-/** The webview of one Inspector session. A page that is hidden or falls behind skips batches and then gets the history again. */
+/**
+ * The webview for one Inspector session. No event batches are sent while the page is hidden or too far behind. The
+ * history is resent afterward.
+ */
 import * as v from 'valibot';
 import type * as vscode from 'vscode';
 import type { HistoryEvent } from '../../protocol/history.ts';
@@ -22,11 +25,11 @@ const titles = {
   sandbox: text('Inspector', '检查器'),
   attach: text('Inspector (read-only)', '检查器（只读）'),
 } as const;
-/** The number of undelivered messages at which new events are buffered and merged. */
+/** Once this many messages are awaiting delivery, new events are buffered and merged. */
 const maxUndelivered = 2;
 /** Serializing more at once would block the extension host. */
 const eventsPerMessage = 4_000;
-/** Beyond this backlog, sending the history again is cheaper than catching up. */
+/** If more events than this are queued, resending the history is cheaper than sending the backlog. */
 const maxBacklog = 2 * (windowLimits.changes + windowLimits.commandEvents);
 
 export class InspectorPanel {
@@ -58,7 +61,7 @@ export class InspectorPanel {
     session.on('batch', (batch) => this.#add(batch));
   }
 
-  /** Brings the language, the status and the events up to date. */
+  /** Updates the language, status and events shown in the panel. */
   refresh(): void {
     this.page.updateTitle();
     if (!this.page.listening) return;

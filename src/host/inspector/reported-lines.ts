@@ -26,7 +26,7 @@ export class ReportedLines {
 
 function partsWithLines(event: HistoryEvent): { readonly line?: SourceLine | undefined }[] {
   if (event.type !== 'state') return 'line' in event ? [event] : [];
-  // Most programs report no lines, and their records need not be decoded.
+  // Decode a record only if it contains a source line. Most programs do not report source lines.
   const change = event.value?.includes('"line":') ? changeOf(event) : undefined;
   if (!change?.record) return [];
   if (change.type === 'lock') return [...change.record.holders, ...change.record.waiters];

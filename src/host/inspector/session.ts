@@ -33,7 +33,10 @@ export class InspectorSession extends EventEmitter<SessionEvents> {
   #status: InspectorStatus;
   #header: InspectionHeader | undefined;
   #window = new EventWindow();
-  /** The inspection's clock (ns) in the latest batch, and the host's clock (ms) when that batch arrived. */
+  /**
+   * `now` is the inspection time in the latest batch, in nanoseconds. `receivedAt` is the extension host's time when
+   * that batch arrived, in milliseconds.
+   */
   #clock = { now: 0, receivedAt: 0 };
   #stopping: Promise<void> = Promise.resolve();
 
@@ -131,7 +134,10 @@ export class InspectorSession extends EventEmitter<SessionEvents> {
     return this.#stopping;
   }
 
-  /** Requests one batch at a time, so a busy host is never flooded. The pending request also reports a crash. */
+  /**
+   * Requests events one batch at a time, so that a busy extension host is never flooded. If the Inspector process
+   * crashes, the pending request fails and the crash is reported.
+   */
   async #follow(): Promise<void> {
     try {
       while (this.live) await this.#readBatch();

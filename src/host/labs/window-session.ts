@@ -119,10 +119,11 @@ export class WindowSession {
   }
 
   /**
-   * Selects a scene or client, or a lab if none is open. The panel shows the selected lab, and the next run starts it.
+   * Selects a scene or client. If no lab is open, a lab can be selected too. The panel shows that lab immediately, but
+   * its servers do not start until the next run.
    */
   choose({ lab, ...choice }: Choice & { lab?: LabInfo }): void {
-    // Servers outlive the lab that started them, but that lab's failures do not.
+    // Servers keep running when the user switches labs. Keep their status, but discard failures from the previous lab.
     const services = this.#state.services.filter(({ state }) => state !== 'failed');
     const before = lab
       ? { ...emptyState, ...this.chosenIn(lab), lab, services, results: [...this.resultsOf(lab.id)] }

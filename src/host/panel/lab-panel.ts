@@ -16,7 +16,7 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
   /** Fires for each valid message from the page. A 'ready' message requests a snapshot. */
   readonly onMessage: vscode.Event<FromPanel> = this.#messages.event;
   readonly page: WebviewPage;
-  /** Whether the page has a snapshot that batches can build on. */
+  /** Whether the page has received a snapshot, which it needs before it can apply incremental changes. */
   #hasSnapshot = false;
   /** A saved run that is displayed instead of the current lab. */
   #replay: Replay | undefined;
@@ -67,8 +67,8 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
   }
 
   /**
-   * Forwards a message from the lab process. A hidden page is skipped, and requests a snapshot when it becomes visible
-   * again.
+   * Forwards a message from the lab process to the page. Messages are dropped while the page is hidden. The page
+   * requests a new snapshot when it becomes visible again.
    */
   update(message: ViewMessage): void {
     if (!this.page.listening || this.#replay) return;
@@ -85,7 +85,10 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
     if (this.#inSync) this.#post({ type: 'reveal', line });
   }
 
-  /** Sends the learner's progress or earlier runs. A page that is still loading requests them once it is ready. */
+  /**
+   * Sends the learner's progress or earlier runs to the page. If the page is still loading, the message is dropped and
+   * the page requests the data later.
+   */
   send(message: Extract<ToPanel, { type: 'exercise' | 'past' }>): void {
     if (this.page.listening) this.#post(message);
   }

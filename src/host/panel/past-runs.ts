@@ -39,8 +39,7 @@ export class PastRuns {
   }
 
   /**
-   * Returns every client's history files for the selected scene, except the run that the lab process is already
-   * showing.
+   * Returns the selected scene's history files for all clients. Omits the file for the run that is already displayed.
    */
   #files(): string[] {
     const { state, header } = this.#session;

@@ -5,8 +5,8 @@ import { displayLanguage } from '../ui/display-language.ts';
 import { panelHtml } from './webview-html.ts';
 
 /**
- * Returns whether page loads can be aborted, leaving the webview blank. Browsers abort them when a network interface
- * appears or disappears, which happens with every container.
+ * Returns whether VS Code is running in a browser, where an aborted page load can leave the webview blank. Browsers
+ * abort page loads when a network interface is added or removed. That happens whenever a container starts or stops.
  */
 const losesPages = (): boolean => vscode.env.uiKind === vscode.UIKind.Web;
 /** The page load timeout. It doubles with each attempt, because the machine may be slow. */
@@ -54,7 +54,7 @@ export class WebviewPage {
     if (!this.#panel) {
       this.#create(vscode.ViewColumn.Two);
     } else if (!this.#panel.visible) {
-      // In the first column it would cover the code.
+      // Keep the page out of the first column, where it would cover the code.
       this.#panel.reveal(this.#panel.viewColumn === vscode.ViewColumn.One ? vscode.ViewColumn.Two : undefined, true);
     }
   }
@@ -93,7 +93,10 @@ export class WebviewPage {
     for (const check of this.#waiting) check();
   }
 
-  /** Resolves once a starting container can no longer abort the page load, or after a few seconds. */
+  /**
+   * In a browser, waits up to a few seconds for the page to load. Starting a container any earlier could abort the page
+   * load.
+   */
   async loaded(): Promise<void> {
     if (losesPages()) await this.until(() => this.#ready, headStartMs);
   }

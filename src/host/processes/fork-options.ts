@@ -12,8 +12,8 @@ export function forkOptions(dist: string, window: string, platform: NodeJS.Platf
     execArgv: [],
     env: { ...env, ELECTRON_RUN_AS_NODE: '1', DISTRIBUTED_LAB_WINDOW: window },
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-    // Windows would otherwise kill the child along with the host, before the child could stop its servers. On other
-    // platforms, it outlives the host by default.
+    // Unless the child process is detached, Windows kills it when the extension host exits, before it can stop its
+    // servers. On other platforms, a child process outlives its parent by default.
     // Source: uv__init_global_job_handle in libuv's src/win/process.c
     detached: platform === 'win32',
   };

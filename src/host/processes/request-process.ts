@@ -17,7 +17,7 @@ export interface RequestOptions {
 
 /** Timeouts in milliseconds. */
 export interface Limits {
-  /** How long a quick request, or the cancellation of a long one, may take. */
+  /** The timeout for ordinary requests and for canceling a long-running request. */
   readonly answer: number;
   /** How long {@link RequestProcess.dispose} waits for the exit. */
   readonly dispose: number;
@@ -166,7 +166,7 @@ export class RequestProcess<
     return pending;
   }
 
-  /** Gives up on a process that does not respond. The next request starts another. */
+  /** Stops an unresponsive process. The next request starts a new process. */
   #abandon(child: ChildProcess): void {
     if (this.#child !== child) return;
     const { code, name, recovery } = this.#definition;
@@ -178,7 +178,7 @@ export class RequestProcess<
     this.#fail(new HumanError(`${code}-silent`, cause, recovery));
   }
 
-  /** Disconnects the process so that it cleans up and exits, and kills it if it does not. */
+  /** Disconnects the process, which prompts it to clean up and exit. Kills the process if it does not exit in time. */
   #release(child: ChildProcess): void {
     if (child.connected) child.disconnect();
     const kill = setTimeout(() => child.kill('SIGKILL'), this.#limits.exit);

@@ -15,8 +15,8 @@ export async function editorPython(file?: vscode.Uri): Promise<Record<'selected'
 }
 
 /**
- * Returns the interpreter that the Python extension has selected for a file. Returns undefined in an untrusted
- * workspace, which could control the selection.
+ * Returns the interpreter that the Python extension has selected for a file. Returns undefined if the workspace is
+ * untrusted, because a workspace can control which interpreter is selected.
  */
 async function selectedPython(file?: vscode.Uri): Promise<string | undefined> {
   const extension = vscode.extensions.getExtension<PythonApi>('ms-python.python');

@@ -1,4 +1,4 @@
-/** Converts verdicts to Test Explorer outcomes. `scene-tests.ts` reports them to VS Code. */
+/** Converts verdicts to Test Explorer outcomes, which `scene-tests.ts` reports to VS Code. */
 import { isAbsolute } from 'node:path';
 import type { LogLine, SourceLine, Verdict } from '../../protocol/history.ts';
 import type { Language, Text } from '../../protocol/text.ts';

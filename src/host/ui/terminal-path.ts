@@ -23,7 +23,8 @@ export function addCliToTerminalPath({
     // A VSIX built on Windows has no execute permissions. Ignore errors, because the installation may be read-only.
     if (isPosix) chmod(join(launchers, 'dlab'), 0o755).catch(() => {});
   };
-  // dlab runs workspace code, and the editor restores the variables of an earlier, trusted session.
+  // `dlab` runs workspace code, so provide it only in a trusted workspace. Otherwise, clear the variables, because VS
+  // Code may have restored them from an earlier session in which the workspace was trusted.
   if (vscode.workspace.isTrusted) provide();
   else variables.clear();
   return vscode.workspace.onDidGrantWorkspaceTrust(provide);

@@ -246,15 +246,16 @@ export interface ZooKeeper {
    */
   readonly sessionTimeout: number;
   /**
-   * The time from which the session may have expired, in milliseconds on the `performance.now()` clock. It is one
-   * session timeout after the last acknowledged request was sent. Stop all work that depends on the session by this
-   * time.
+   * The earliest time at which the session can expire, in milliseconds on the `performance.now()` clock. The value is
+   * the send time of the last acknowledged request plus the session timeout. Stop all work that depends on the session
+   * by this time.
    *
-   * A standalone server never expires the session earlier. An ensemble can, because the leader expires sessions, and a
-   * follower that is partitioned from the leader keeps responding for a while.
+   * A standalone server never expires the session before this time. In an ensemble, the session can expire earlier. The
+   * leader is responsible for expiring sessions, but a follower that is partitioned from the leader keeps acknowledging
+   * requests for a while.
    *
-   * Checking this value cannot stop a write that is already in flight. That requires a fencing token check in the
-   * store.
+   * Checking this value cannot stop a write that is already in flight. Only a fencing token check in the store can
+   * reject such a write.
    */
   readonly validUntil: number;
   /**
@@ -279,8 +280,9 @@ export interface ZooKeeper {
   /** Returns the names of a node's children, in no particular order. */
   children(path: string, watch?: Watch): Promise<string[]>;
   /**
-   * Waits until the connected server has applied everything that was committed when the request reached its leader. The
-   * leader responds from its own state, without confirming with a quorum that it is still the leader.
+   * Waits for the connected server to catch up with its leader. The server then has every change that was committed
+   * before this request reached the leader. The leader does not confirm with a quorum that it is still the leader, so
+   * its own state may be stale.
    */
   sync(path: string): Promise<void>;
   /** Closes the session, which deletes its ephemeral nodes. The client does not open another session. */
@@ -389,15 +391,15 @@ export interface LockLease {
   readonly validUntil?: number;
   /** The fencing token, which must be higher than that of every previous holder. */
   readonly fence?: number | bigint | string;
-  /** A signal to abort when the client detects that it has lost the lock. Aborting it stops the client's work. */
+  /** A signal that stops the client's work. Abort it when the client detects that it has lost the lock. */
   readonly lost?: AbortSignal;
 }
 
 /** The distributed lock interface that a lock client implements. */
 export interface Lock {
   /**
-   * Waits until this client holds the lock `key`. If the lab's tools include `refusal`, this method may throw a refusal
-   * instead.
+   * Waits until this client holds the lock `key`. If the lab's tools include `refusal`, this method may give up by
+   * throwing the error that `refusal` creates.
    * @param ttl the lease duration in milliseconds, after which the lock expires if it has not been released.
    */
   acquire(key: string, ttl: number): Promise<LockLease | undefined>;

@@ -1,8 +1,8 @@
-/** Explains a failed build from the output of its tool. */
+/** Converts a failed build's output into an error that explains the failure. */
 import { HumanError } from '../protocol/errors.ts';
 import { type Text, text } from '../protocol/text.ts';
 
-/** Patterns in the output of Go, javac, npm and pip, each with its next step. The first match wins. */
+/** Error patterns in the output of Go, javac, npm and pip, paired with advice for the user. The first match is used. */
 const causes: readonly (readonly [RegExp, Text])[] = [
   [
     /no space left|ENOSPC/i,
@@ -30,14 +30,16 @@ const causes: readonly (readonly [RegExp, Text])[] = [
 ];
 
 /**
- * @param name what was being built
- * @param output the tool's lines, without passwords
+ * Creates the error for a failed build.
+ * @param name the name of the file or library that failed to build
+ * @param output the build tool's output lines, with passwords removed
  * @returns HumanError 'does-not-compile' for an error in a source file, otherwise 'not-built'
  */
 export function buildError(name: string, program: string, output: readonly string[], exit: string): HumanError {
   const failed = (reason: string, next: Text): HumanError =>
     new HumanError('not-built', text(`Cannot build ${name}: ${reason}`, `无法构建 ${name}：${reason}`), next);
-  // A learner's file is built under the name 'lock'. Go also reports a failed download at the line of its import.
+  // A learner's file is compiled as lock.go or lock.java. Go reports a failed download at the line of the import
+  // statement, so exclude download errors.
   const location = output
     .map((line) => /^(?:\.[/\\])?lock\.(?:go|java)(:\d+:(?! warning).*)/.exec(line)?.[1])
     .find((found) => found !== undefined && !/@v\d|dial tcp|reading http/.test(found));

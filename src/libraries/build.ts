@@ -53,9 +53,9 @@ interface Plan {
   readonly name: string;
   /** Contents of all input files, by name. */
   readonly files: ReadonlyMap<string, string>;
-  /** The Python or Java to use. A different one causes a new build. */
+  /** The Python or Java executable to build with. Changing the executable triggers a rebuild. */
   readonly tool?: { readonly path: string; readonly version?: number };
-  /** How many builds with this ID stay in the cache. */
+  /** Maximum number of cached builds with this ID. */
   readonly kept?: number;
   readonly build: Build;
 }
@@ -95,7 +95,8 @@ export async function buildCached(
       await rm(staging, { recursive: true, force: true });
     }
   }
-  // Marks the build as recently used, so that it is not removed while it runs. A read-only cache removes nothing.
+  // Mark the build as recently used, so that it is not evicted while the program is running. Errors can be ignored,
+  // because nothing is evicted from a read-only cache.
   await utimes(folder, new Date(), new Date()).catch(() => {});
   return join(folder, await readFile(join(folder, programRecord), 'utf8'));
 }
@@ -104,7 +105,7 @@ async function evictOldBuilds(all: string, id: string, kept: number): Promise<vo
   const folders = (await readdir(all))
     .filter((name) => name.replace(/-\w+$/, '') === id)
     .map((name) => join(all, name));
-  // Another window may be removing old builds at the same time.
+  // Another VS Code window may be removing old builds at the same time.
   const aged = await Promise.all(
     folders.map(async (folder) => ({ folder, made: (await stat(folder).catch(() => undefined))?.mtimeMs ?? 0 })),
   );

@@ -1,6 +1,6 @@
 /**
- * Builds a library and its client into a program. There is one builder per manifest type, and each build has its own
- * folder.
+ * Builds an executable program from a library and its client code. Each type of manifest, such as go.mod, has its own
+ * builder. Each build runs in a separate folder.
  */
 
 import { chmod, readFile, writeFile } from 'node:fs/promises';
@@ -68,7 +68,8 @@ export const builders: Readonly<Record<Manifest, Build>> = {
 };
 
 /**
- * Finds the JDK for clients. Many also work on Java 11, so it is tried when there is no newer version.
+ * Finds the JDK for building and running clients. Falls back to Java 11 if no newer version is available, because many
+ * clients also work on Java 11.
  * @throws HumanError 'no-builder' if there is no suitable JDK.
  */
 export function clientJdk(name: string): Promise<Jdk> {

@@ -44,10 +44,16 @@ export function interpretersOnPath(
   return all.sort((a, b) => Number(isStoreAlias(a)) - Number(isStoreAlias(b)));
 }
 
-/** Unless Python came from the Microsoft Store, this alias only offers to install it. */
+/**
+ * Returns whether a path is a Microsoft Store alias. If Python was not installed from the Store, running the alias only
+ * offers to install Python.
+ */
 const isStoreAlias = (path: string): boolean => /\\WindowsApps\\[^\\]+\.exe$/i.test(path);
 
-/** Returns the folders from the file up to the workspace. Other ancestors, such as /tmp, may belong to another user. */
+/**
+ * Returns the file's ancestor folders, up to the workspace root. Folders above the workspace, such as /tmp, are
+ * excluded because they may belong to another user.
+ */
 function projectFolders(workspace: string, file: string | undefined): string[] {
   if (file === undefined) return [workspace];
   const folders = [dirname(file)];
@@ -125,7 +131,7 @@ export async function findPython(choice: PythonChoice, file: string): Promise<st
   return (await interpreters(choice, file))[0];
 }
 
-/** Like {@link findPython}, but prefers an interpreter that has pip, which environments created by uv lack. */
+/** Like {@link findPython}, but prefers an interpreter that has pip. Environments created by uv do not include pip. */
 export async function findPythonWithPip(choice: PythonChoice): Promise<string> {
   const all = await interpreters(choice);
   // The probe must not import a pip.py from the working directory.

@@ -1,6 +1,6 @@
 /**
- * Prepares a learner's file for running: chooses its Python or Java, and compiles Go and Java with the client libraries that
- * `usual/` pins. Each version of a file is compiled once.
+ * Prepares a learner's file to be run. This module selects the Python or Java runtime, and compiles Go and Java files
+ * against the client libraries pinned in `usual/`. Each version of a file is compiled only once.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, extname, join } from 'node:path';
@@ -38,7 +38,10 @@ export function prepareProgram(
   return serially(() => prepare(file, report, signal, python));
 }
 
-/** Chooses Python or Java for a file that a lab names. Unlike {@link prepareProgram}, it adds no libraries. */
+/**
+ * Selects the Python or Java runtime for a file listed in a lab definition. Unlike {@link prepareProgram}, this
+ * function does not add any libraries.
+ */
 export async function withInterpreter(file: string, signal: AbortSignal, python: PythonChoice): Promise<string> {
   const extension = extensionOf(file);
   if (extension === '.java') return javaLauncher(file, await readUserFile(file), signal);
@@ -70,7 +73,7 @@ async function prepare(
   const compiled = extension === '.go' && buildGo(name, source, report, signal);
   if (compiled) return compiled;
 
-  // The remaining files are run in place, so their interpreter has to be able to read them.
+  // Any other file is run in place without being converted, so its interpreter must support the file's encoding.
   if (encodingOf(bytes) !== 'utf-8') throw notUtf8(name);
   if (extension === '.go' && extname(file) !== extension) {
     throw new HumanError(
@@ -85,7 +88,10 @@ async function prepare(
   return programOfCommand([await findPython(python, file), file], signal);
 }
 
-/** Runs a file with Java's source launcher, which needs a lower-case extension and UTF-8 without a byte-order mark. */
+/**
+ * Returns a command file that runs a file with Java's source launcher. The launcher requires a lowercase extension and
+ * UTF-8 without a byte-order mark, so a converted copy is used if necessary.
+ */
 async function javaLauncher(file: string, bytes: Buffer, signal: AbortSignal): Promise<string> {
   const tool = await clientJdk(basename(file));
   const launcher = [tool.path, '-Dfile.encoding=UTF-8'];
@@ -102,7 +108,7 @@ function buildGo(
   report: ProgressListener,
   signal: AbortSignal,
 ): Promise<string> | undefined {
-  // A file that imports an unpinned library is assumed to belong to the learner's own Go module.
+  // If the file imports a library that is not in the bundled go.mod, assume that the learner has their own Go module.
   const libraries = [...source.matchAll(/^\s*(?:import\s+)?(?:\w+\s+)?"(\w+\.\w+\/[^"]+)"\s*$/gm)].map(
     ([, path]) => path,
   );
@@ -139,7 +145,8 @@ async function buildJava(
 ): Promise<string | undefined> {
   const classPath = await jarsFor(source, report, signal);
   if (classPath.length === 0) return undefined;
-  // As with `java File.java`, run the first class and allow it to be public regardless of the file name.
+  // Match the behavior of `java File.java`, which runs the first class in the file. That class may be public even if
+  // its name differs from the file name.
   const [, inPackage] = /^package\s+([\w.]+)/m.exec(source) ?? [];
   const [, first] = /^(?:\w+ +)*class\s+([^\s{]+)/m.exec(source) ?? [];
   const files = new Map([
@@ -160,7 +167,7 @@ async function buildJava(
   );
 }
 
-/** Returns a command file for a command line, which can be used wherever a client file is expected. */
+/** Saves a command line in a command file and returns the path, which can be used in place of a client file. */
 export function programOfCommand(argv: readonly string[], signal: AbortSignal): Promise<string> {
   const files = new Map([[commandFile, JSON.stringify(argv)]]);
   return buildCached(

@@ -135,7 +135,8 @@ export class Link {
       reset(client);
       reset(server);
     }
-    // The sockets emit 'close' later, but their queued bytes must stop counting as held immediately.
+    // Remove the connections without waiting for 'close' events, so that their queued bytes are no longer reported as
+    // held.
     this.#connections.clear();
   }
 

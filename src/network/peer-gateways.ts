@@ -94,7 +94,7 @@ export class PeerGateways {
     messages.on('message', (message, { address }) => {
       const from = this.#memberAt(address);
       if (from === undefined || !this.#routing.isOpen(from, member)) return;
-      // Send from the sender's gateway so that the response comes back through it.
+      // Forward the datagram from the sender's gateway, so that the response also passes through that gateway.
       this.#messages.get(`${port} ${from}`)?.send(message, port, this.own(member));
     });
     messages.on('error', () => {});

@@ -1,6 +1,9 @@
 import type { Socket } from 'node:net';
 
-/** The fault state of one direction of a link. All of the link's connections share it and check it for every chunk. */
+/**
+ * The faults that currently apply to one direction of a link. All of the link's connections share this object and check
+ * it before forwarding each chunk.
+ */
 export interface Flow {
   held: boolean;
   /** Delay in milliseconds. */
@@ -10,11 +13,17 @@ export interface Flow {
 }
 
 export interface PipeOptions {
-  /** Receives each chunk on arrival, before any hold or delay. A chunk that is not forwarded is lost. */
+  /**
+   * Receives each chunk as it arrives, before the chunk is held or delayed. The chunk is dropped unless it is passed to
+   * `forward`.
+   */
   intercept?(bytes: Buffer, forward: (bytes: Buffer) => void): void;
   /** Called after a chunk is written to the sink. */
   onSent?(bytes: Buffer): void;
-  /** Keeps the source open after the sink has closed, until the opposite pipe has delivered the sink's last bytes. */
+  /**
+   * Whether the source stays open after the sink has closed. This gives the pipe in the opposite direction time to
+   * deliver the last bytes that it read from the sink.
+   */
   readonly lingers?: boolean;
 }
 
@@ -80,7 +89,7 @@ export class Pipe {
   push(): void {
     if (this.#sinkGone) {
       if (this.#options.lingers) this.#source.resume();
-      // During a partition, the source must not be able to detect that its peer has closed.
+      // Keep the source open during a partition, so that it cannot detect that its peer has closed the connection.
       else if (!this.#flow.held) this.#source.destroy();
       return;
     }

@@ -8,7 +8,7 @@ import type { Address, Link } from './link.ts';
 import { listenOnLoopback } from './listen.ts';
 
 const version = 5;
-/** Address length in bytes, by address type (IPv4, IPv6). A domain name has its length in the first byte. */
+/** Address length in bytes for each address type (1 is IPv4, 4 is IPv6). Domain names are length-prefixed instead. */
 const lengths: Readonly<Record<number, number>> = { 1: 4, 4: 16 };
 const reply = { granted: 0, refused: 5 } as const;
 

@@ -6,7 +6,7 @@
  * https://microservices.io/patterns/data/api-composition.html
  *
  * Guarantees: a lookup finishes within the time limit, even if a service does not respond. When a request fails, only
- * that request's data is missing. "Not found" is kept distinct from "no response".
+ * that request's data is missing. The result distinguishes a record that does not exist from a failed request.
  *
  * Requirements: each service accepts many IDs in one request, and the responses fit in memory. IDs are matched as text,
  * because drivers often return a bigint as a string.
@@ -87,7 +87,7 @@ function parted(ids: readonly Id[], most: number): Id[][] {
 async function within<T>(limit: number, work: Promise<T>): Promise<T> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const late = new Promise<never>((_, reject) => {
-    // Node treats a longer delay, including Infinity, as 1 ms.
+    // Cap the delay, because Node treats any delay above 2^31 - 1 ms, including Infinity, as 1 ms.
     timer = setTimeout(() => reject(new Error(`No response within ${limit} ms.`)), Math.min(limit, 2 ** 31 - 1));
   });
   return Promise.race([work, late]).finally(() => clearTimeout(timer));

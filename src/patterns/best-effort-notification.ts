@@ -1,7 +1,7 @@
 /**
  * Best-effort notification, in which a sender retries a notification a limited number of times at increasing intervals.
- * Retries stop once the receiver acknowledges it. A receiver that missed every attempt catches up by querying the
- * sender. As in a transactional outbox, the notification is stored in the same transaction as the change that it
+ * Retries stop once the receiver sends an acknowledgment. A receiver that missed every attempt catches up by querying
+ * the sender. As in a transactional outbox, the notification is stored in the same transaction as the change that it
  * reports.
  *
  * Sources: payment platforms use this pattern to notify merchants. See WeChat Pay's retry intervals,
@@ -63,7 +63,7 @@ export interface Delivery {
   readonly limit?: number;
   /**
    * Delays between attempts in milliseconds (default: {@link weChatPayIntervals}). A list of n delays allows n + 1
-   * attempts. Each delay starts when the previous attempt's timeout period ends, and has ±10% jitter so that a
+   * attempts. Each delay starts when the previous attempt's timeout period ends. Delays have ±10% jitter so that a
    * recovering receiver does not get all retries at once.
    */
   readonly intervals?: readonly number[];
@@ -97,8 +97,8 @@ export async function notify(session: Session, { key, version, body }: Notice): 
 }
 
 /**
- * Sends up to 100 due notifications in parallel. It counts each attempt and schedules the next one before sending, so
- * if this sender crashes, another sender retries on schedule. Any number of senders can run concurrently.
+ * Sends up to 100 due notifications in parallel. Each attempt is recorded and its retry is scheduled in advance, so
+ * another sender can take over if this sender crashes. Any number of senders can run concurrently.
  * @returns the milliseconds until the next notification is due, or undefined if none is pending.
  * @throws the database's error if a query fails.
  */
@@ -185,7 +185,7 @@ async function attempt(send: Delivery['send'], notice: Notice, limit: number): P
   const late = new Promise<never>((_, reject) => {
     signal.addEventListener('abort', () => reject(new Error(`no answer within ${limit} ms`)));
   });
-  // If `send` throws synchronously, nothing else handles this rejection, and it would end the process.
+  // Prevent an unhandled rejection, which would crash the process if `send` threw synchronously.
   late.catch(() => {});
   try {
     const status = await Promise.race([send(notice, signal), late]);
@@ -279,8 +279,8 @@ export async function reconcile(
 }
 
 /**
- * Waits for `work`, but for at most `ms` milliseconds after the signal aborts, because a server may never respond.
- * @throws the signal's reason if that grace period ends first.
+ * Waits for `work`. Once the signal aborts, the wait is limited to `ms` milliseconds in case a server never responds.
+ * @throws the signal's reason if `work` does not finish within that grace period.
  */
 function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promise<T>): Promise<T> {
   if (!signal) return work;
@@ -299,13 +299,13 @@ function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promis
   });
 }
 
-/** Converts any thrown value to text that Postgres can store, which excludes NUL bytes. */
+/** Converts any thrown value to text, escaping NUL bytes because Postgres cannot store them. */
 function errorText(error: unknown): string {
   const message = (error as { message?: unknown } | null)?.message ?? error;
   return (typeof message === 'string' ? message : inspect(error)).replaceAll('\0', '\\0');
 }
 
-/** Calls the error callback. If it throws or rejects, that becomes a process warning and does not interrupt recovery. */
+/** Calls the error callback. Errors from the callback itself become process warnings, so recovery can continue. */
 function report(failed: (error: unknown) => void, error: unknown): void {
   new Promise((resolve) => resolve(failed(error))).catch((thrown: unknown) =>
     process.emitWarning(`The 'failed' callback threw ${inspect(thrown)}`),

@@ -5,8 +5,8 @@
  * Source: Martin Kleppmann, "How to do distributed locking",
  * https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
  *
- * Guarantees: once a holder has written, no earlier holder can write, however long it was paused or its write was
- * delayed. The comparison and the write are one statement. Works behind PgBouncer in transaction mode.
+ * Guarantees: once a holder has written, the store rejects writes from all earlier holders, even after a long pause or
+ * delay. The comparison and the write are one statement. Works behind PgBouncer in transaction mode.
  *
  * Requirements: every writer passes a token, and tokens increase from holder to holder, as in `redis-fenced-lock.ts`,
  * `store-issued-fence.ts` and `zookeeper-lock.ts`.

@@ -6,19 +6,19 @@
  * Sources: `SET` with NX, https://redis.io/docs/latest/commands/set/. The status codes follow "The Idempotency-Key HTTP
  * Header Field", https://datatracker.ietf.org/doc/draft-ietf-httpapi-idempotency-key-header/
  *
- * Guarantees: each key takes effect at most once, whichever instances receive the request, and retries get the first
- * response. An effect that throws may still have been applied, for example if the response to COMMIT was lost, so
- * retries are rejected until `resolve` is called.
+ * Guarantees: the effect runs at most once per key, even across instances, and retries get the original response. An
+ * effect that throws may still have been applied, for example if the response to COMMIT was lost. Retries are then
+ * rejected until `resolve` is called.
  *
  * Requirements: Redis keeps the key, no instance crashes, and no instance stays frozen or disconnected from Redis long
  * enough for its lease to expire. A slow effect is safe, because its claim is renewed while it runs. Retries arrive
- * within `keep`.
+ * within `keep` milliseconds.
  *
  * Limits: the key and the effect are in different systems. If an instance crashes after the effect, a retry that
- * arrives after the lease expires runs the effect again. So does a retry after Redis has lost the key in a restart, an
- * eviction or a failover. If that is unacceptable, use a unique key in the database (`idempotency-key.ts`).
+ * arrives after the lease expires runs the effect again. The same happens if Redis loses the key in a restart, eviction
+ * or failover. If duplicates are unacceptable, use a unique key in the database (`idempotency-key.ts`).
  *
- * Upgrades: an early version (70e1d91) stored entries under the request's raw key. See the `legacyKeys` option.
+ * Upgrades: an early version (70e1d91) stored entries under the raw (unprefixed) key. See the `legacyKeys` option.
  */
 import { createHash, randomUUID } from 'node:crypto';
 
@@ -50,12 +50,12 @@ export interface RedisIdempotencyKeyOptions {
   /** Prefix for Redis key names, which keeps requests from accessing unrelated keys (default: 'idempotency:'). */
   readonly prefix?: string;
   /**
-   * How to treat entries under the request's raw key. They have no scope, so calls with an `account` or a custom `prefix` never
-   * use them.
-   * - 'read' (default) honors them and never changes them.
-   * - 'write' also stores new entries there if the name is free. Use it only while instances of the early version still serve
-   *   requests, because it lets clients choose key names in Redis.
-   * - 'ignore' saves one command. Use it in a new service, or `keep` ms after the last early instance has stopped.
+   * The policy for legacy entries, which an early version stored under the request's raw (unprefixed) key. Calls with
+   * an `account` or a custom `prefix` never use legacy entries, because those entries are not scoped.
+   * - 'read' (default) uses legacy entries but never changes them.
+   * - 'write' also stores new entries under the raw key if that key is unused. This mode lets clients choose Redis key
+   *   names, so use it only while the early version is still serving requests.
+   * - 'ignore' saves one command. Use it in a new service, or `keep` ms after the last old instance has stopped.
    */
   readonly legacyKeys?: 'read' | 'write' | 'ignore';
   /**
@@ -90,7 +90,7 @@ const defaultPrefix = 'idempotency:';
 
 const unknownCode = 'outcome-unknown';
 
-/** Renews the caller's claim or replaces it with the response, unless another request owns the key. Idempotent. */
+/** An idempotent script that renews a claim or stores the response, unless another request owns the key. */
 const replaceClaim = `
 local value = redis.call('get', KEYS[1])
 if not value or value == ARGV[1] or value == ARGV[2] then
@@ -99,8 +99,8 @@ end
 return false`;
 
 /**
- * Reads a raw key if it has a TTL and its value looks like an entry. If given arguments, the script first tries to
- * claim the key.
+ * A script that returns a raw key's value if the key has a TTL and the value looks like an idempotency entry. If
+ * arguments are passed, the script first tries to claim the key.
  */
 const legacyLookup = `
 if ARGV[1] then redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) end
@@ -118,15 +118,15 @@ end
 return 0`;
 
 /**
- * A handler that processes a request and returns its response. If it throws, retries are rejected unless `hadNoEffect`
- * returns true for the error.
+ * A handler that processes a request and returns its response. If the handler throws, retries are rejected unless
+ * `hadNoEffect` returns true for the error.
  */
 export type Effect<Request> = (request: Request) => Promise<Answer>;
 
 /** The error thrown when an effect finishes after another request has taken over its expired claim. */
 export class ClaimLost extends Error {
   override readonly name = 'ClaimLost';
-  /** The result of this run of the effect. Retries get the other request's result. */
+  /** The response that the effect produced for this request. Retries get the other request's response instead. */
   readonly answer: Answer;
 
   constructor(answer: Answer) {
@@ -189,10 +189,10 @@ export class RedisIdempotencyKeys<Request> {
   }
 
   /**
-   * Records the real outcome of a request whose effect threw.
-   * @param outcome the response for retries, or 'no-effect' to let a retry run the effect. Before passing 'no-effect', make
-   *   sure that the failed attempt has ended: a COMMIT can still be running after its connection is lost
-   * @returns false if the key has no unknown outcome. Running and completed requests are never changed
+   * Records the actual outcome of a request whose effect threw an error.
+   * @param outcome the response to return to retries, or 'no-effect' to let a retry run the effect. Before passing
+   * 'no-effect', make sure that the failed attempt has ended. A COMMIT can keep running after its connection is lost.
+   * @returns false if the key is not marked as 'outcome-unknown'. Running and completed requests are never changed.
    */
   async resolve(
     key: string,
@@ -209,7 +209,7 @@ export class RedisIdempotencyKeys<Request> {
 
   #namesOf(key: string, account: string): { name: string; raw: string | undefined } {
     const hasLegacy = this.#legacyKeys !== 'ignore' && account === '' && !key.includes(`${defaultPrefix}["`);
-    // JSON keeps the account and the key apart, whatever characters they contain.
+    // JSON encoding gives each account and key pair a distinct name, even if they contain special characters.
     return { name: `${this.#prefix}${JSON.stringify([account, key])}`, raw: hasLegacy ? key : undefined };
   }
 
@@ -222,7 +222,7 @@ export class RedisIdempotencyKeys<Request> {
       outcome === 'no-effect'
         ? Number(await this.#redis.eval(takeBack, 1, one, stored)) === 1
         : this.#replace([one], stored, JSON.stringify({ fingerprint, answer: outcome }), this.#keep);
-    // Update the copy under the raw key first, so that an interrupted call can be retried.
+    // Update the legacy entry before the scoped entry, so that `resolve` can be retried if it is interrupted.
     if (raw && JSON.stringify(await this.#legacyEntry(raw, fingerprint)) === stored) await settle(raw);
     return settle(name);
   }
@@ -238,8 +238,8 @@ export class RedisIdempotencyKeys<Request> {
     try {
       const sent = performance.now();
       const claiming = this.#claim(name, claim);
-      // This takes two commands, because the keys are in different cluster slots. Only the request that claimed the
-      // scoped key may claim the raw key.
+      // The scoped key and the raw key are in different cluster slots, so claiming both takes two commands. Only the
+      // request that claimed the scoped key may claim the raw key.
       const rawClaim = writesRaw && (await claiming) === claim ? claim : undefined;
       const [there, legacy] = await Promise.all([claiming, this.#legacyEntry(raw, fingerprint, rawClaim)]);
       if (legacy?.claim !== id) names = [name];
@@ -277,7 +277,7 @@ export class RedisIdempotencyKeys<Request> {
     return answer;
   }
 
-  /** Replaces the claim with a response. After an error it keeps trying, because an expired claim allows a second effect. */
+  /** Stores the response. Failed writes are retried, because the effect could run again if the claim expired. */
   #store(names: readonly string[], claim: string, entry: string): Promise<boolean> {
     const write = (): Promise<boolean> => this.#replace(names, claim, entry, this.#keep);
     return write().catch((error) => {
@@ -298,29 +298,29 @@ export class RedisIdempotencyKeys<Request> {
     return stop;
   }
 
-  /** Replaces the claim with `value` under each name. Returns false if another request owns any of the names. */
+  /** Replaces the claim with `value` in each of the given keys. Returns false if another request owns any of them. */
   async #replace(names: readonly string[], claim: string, value: string, ttl: number): Promise<boolean> {
     const replies = names.map((name) => this.#redis.eval(replaceClaim, 1, name, claim, value, String(ttl)));
     return (await Promise.all(replies)).every(Boolean);
   }
 
-  /** Returns the entry under a raw key. The client chooses that key, so it may hold unrelated data. */
+  /** Returns the legacy entry for a raw key. Clients choose raw keys, so the key may contain unrelated data. */
   async #legacyEntry(raw: string | undefined, fingerprint: string, claim?: string): Promise<Entry | undefined> {
     if (raw === undefined) return undefined;
     const args = claim ? [claim, String(this.#lease)] : [];
     const value = await this.#redis.eval(legacyLookup, 1, raw, ...args).catch((error) => {
-      // The early version could not write a key that this user may not access.
+      // If this Redis user cannot access the key, the early version cannot have written an entry there.
       if (!(error instanceof Error && /^NOPERM.*key/.test(error.message))) throw error;
     });
     const entry = parseLegacy(value);
     if (!entry || !looksScoped(raw)) return entry;
-    // The entry may belong to an account under another prefix, so do not reveal its response or repeat its effect.
+    // The entry may belong to an account that uses another prefix. Hide the response, but still block a duplicate.
     return entry.fingerprint === fingerprint ? { fingerprint } : undefined;
   }
 
   /**
-   * Claims the key if it is free, and returns the key's current value. A failed SET can still mean that the claim
-   * succeeded, because the client may have resent the command after a lost response.
+   * Claims the key if it is free, and returns the key's current value. The claim may have succeeded even if SET returns
+   * null, because the Redis client may have resent the command after a lost response.
    */
   async #claim(name: string, claim: string): Promise<string | null> {
     if ((await this.#redis.set(name, claim, 'PX', this.#lease, 'NX')) === 'OK') return claim;
@@ -329,8 +329,8 @@ export class RedisIdempotencyKeys<Request> {
 }
 
 /**
- * Returns the response for a key that another request has claimed. If there are no entries, the claim has just expired
- * and a retry can take the key.
+ * Returns the response for a key that another request has claimed. If `entries` is empty, the claim has just expired
+ * and a retry can claim the key.
  */
 function replay(entries: readonly Entry[], fingerprint: string): Answer {
   const same = entries.filter((entry) => entry.fingerprint === fingerprint);
@@ -340,12 +340,12 @@ function replay(entries: readonly Entry[], fingerprint: string): Answer {
   return same.find((entry) => entry.answer)?.answer ?? inProgress;
 }
 
-/** Returns whether a raw key ends in `["account","key"]`, as scoped keys do. */
+/** Returns whether a raw key looks like a scoped key, which ends in `["account","key"]`. */
 function looksScoped(raw: string): boolean {
   return /\[".*",".*"\]$/s.test(raw);
 }
 
-/** Accepts only the exact format that the early version wrote. */
+/** Parses a legacy entry. Returns undefined unless the value has exactly the format that the early version wrote. */
 function parseLegacy(value: unknown): Entry | undefined {
   const format = /^\{"fingerprint":"[0-9a-f]{64}",("claim":"[0-9a-f-]{36}"|"answer":\{.*\})\}$/s;
   if (typeof value !== 'string' || !format.test(value)) return undefined;
@@ -360,8 +360,8 @@ function parseLegacy(value: unknown): Entry | undefined {
 }
 
 /**
- * Builds the response for an unknown outcome. It has the usual format, so earlier versions can replay it too. `attempt`
- * keeps a delayed `resolve` from matching a later failure.
+ * Builds the response for an unknown outcome, in the normal response format so that earlier versions can replay it. The
+ * `attempt` ID prevents a delayed `resolve` call from overwriting the record of a later failure.
  */
 function unknownOutcome(attempt: string): Answer {
   const error =

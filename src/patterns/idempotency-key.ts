@@ -184,13 +184,13 @@ export interface KeyedTable<Request> {
 }
 
 /**
- * Deduplicates a request with a unique column in a row that the request inserts anyway. A duplicate violates the unique
- * constraint and rolls back, so a successful request needs no extra statements.
+ * Deduplicates a request by storing its key in a unique column of the business row that it inserts. A duplicate
+ * violates the unique constraint and is rolled back. A successful request needs no extra statements.
  *
- * This has three drawbacks compared with {@link IdempotencyKeys}:
+ * This approach has three drawbacks compared with {@link IdempotencyKeys}:
  * - A duplicate does its work before it is rolled back.
  * - A rejected request leaves no row, so the same request may succeed later.
- * - Waits have no timeout. Set `lock_timeout` and `idle_in_transaction_session_timeout` on the service's role.
+ * - Lock waits have no timeout. Set `lock_timeout` and `idle_in_transaction_session_timeout` on the service's role.
  * @throws the same errors as {@link IdempotencyKeys.answer}.
  */
 export async function answerByRow<Request>(
@@ -206,7 +206,7 @@ export async function answerByRow<Request>(
   return database
     .transaction((session) => table.write(session, request, name, fingerprint))
     .then(
-      // A duplicate may be rejected only because the original succeeded, for example by spending the balance.
+      // Prefer the original response. A duplicate can be rejected just because the original spent the balance.
       async (answer) => (answer.status < 400 ? answer : ((await before()) ?? answer)),
       // The key may already exist, or the response to COMMIT may have been lost. Either way, look for the row.
       async (error) => (await before().catch(() => undefined)) ?? Promise.reject(error),
@@ -214,8 +214,8 @@ export async function answerByRow<Request>(
 }
 
 /**
- * Returns the stored response, or undefined if the key has no row. A visible row always has a response, because both
- * are committed together.
+ * Returns the stored response, or undefined if the key has no row. A visible row always has a response, because the key
+ * and its response are committed together.
  */
 async function replay(session: Session, key: string, fingerprint: string): Promise<Answer | undefined> {
   const { rows } = await session.query<Answered>('SELECT fingerprint, answer FROM idempotency_key WHERE key = $1', [
@@ -233,9 +233,9 @@ function again(first: Answered | undefined, fingerprint: string): Answer | undef
 /** Returns the key as it is stored in the table, or undefined if the key is invalid. */
 function nameOf(key: string | undefined, account: string | undefined): string | undefined {
   if (typeof key !== 'string' || key === '' || key.length > longest) return undefined;
-  // Postgres cannot store a NUL byte in text. With an account, JSON escapes it.
+  // Postgres cannot store a NUL byte in text. Keys with an account are safe, because JSON encoding escapes the byte.
   if (account === undefined && key.includes('\0')) return undefined;
-  // JSON keeps the account and the key apart, whatever characters they contain.
+  // JSON encoding gives each account and key pair a distinct name, even if they contain special characters.
   return account === undefined ? key : JSON.stringify([account, key]);
 }
 

@@ -18,8 +18,8 @@
  * stream a hash tag ('{queue}'), because one command reads all partitions. PgBouncer's transaction mode is supported.
  *
  * Limits: messages with different keys are not ordered. A message that always fails, or was never sent, blocks its key.
- * Other keys continue, but `position` stops advancing, and the next owner rereads the stream from there. A handler that
- * blocks the event loop for two lease periods looks like a frozen worker, and Postgres terminates its transaction.
+ * Other keys are still processed, but `position` stops advancing, so the next owner rereads all later entries. If a
+ * handler blocks the event loop for two lease periods, Postgres terminates its transaction as idle.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { inspect } from 'node:util';
@@ -109,8 +109,8 @@ CREATE TABLE queue_partition (
 );
 CREATE TABLE queue_key (key text PRIMARY KEY, number bigint NOT NULL);`;
 
-// A restarted worker reclaims its partitions by name. A partition that is locked by an open transaction is returned
-// without an epoch.
+// Claims free partitions. A restarted worker also reclaims the partitions that are recorded under its name. If an open
+// transaction has locked a partition, that partition is returned with a null epoch.
 const claim = `
 WITH free AS (
   SELECT partition FROM queue_partition
@@ -126,16 +126,16 @@ const keep = `
 UPDATE queue_partition SET position = $3, until = clock_timestamp() + $4 * interval '1 ms'
 WHERE partition = $1 AND epoch = $2`;
 
-// The timeout releases a frozen worker's locks. If $4 is true, the statement also locks the partition's row, which
-// blocks claims but allows renewals.
+// The idle timeout makes Postgres release a frozen worker's locks. If $4 is true, the statement also locks the
+// partition's row. That lock prevents other workers from claiming the partition, but still allows lease renewals.
 const begin = `
 SELECT set_config('idle_in_transaction_session_timeout', $2, true),
   (SELECT number FROM queue_key WHERE key = $1) AS number,
   (SELECT epoch FROM queue_partition WHERE partition = $3) AS epoch,
   (SELECT true FROM queue_partition WHERE partition = $3 AND $4 FOR KEY SHARE) AS pinned`;
 
-// Locking the partition's row prevents a takeover until COMMIT. The sequence number may have changed even within the
-// same epoch, because an earlier transaction that lost its connection can still be committing.
+// Locking the partition's row prevents a takeover until COMMIT. The sequence number is checked as well as the epoch,
+// because an earlier transaction that lost its connection may have committed in the meantime.
 const note = `
 WITH mine AS (SELECT FROM queue_partition WHERE partition = $3 AND epoch = $4 FOR SHARE), advanced AS (
   INSERT INTO queue_key (key, number) SELECT $1, $2 FROM mine
@@ -143,7 +143,7 @@ WITH mine AS (SELECT FROM queue_partition WHERE partition = $3 AND epoch = $4 FO
 )
 SELECT EXISTS (SELECT FROM mine) AS owned, EXISTS (SELECT FROM advanced) AS advanced`;
 
-/** Returns the partition for a key. It uses FNV-1a, so the result is stable across processes, languages and time. */
+/** Returns the partition for a key. The FNV-1a hash always gives the same result, in any process or language. */
 export function partitionOf(key: string, partitions: number): number {
   let hash = 0x811c9dc5;
   for (const byte of new TextEncoder().encode(key)) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
@@ -171,25 +171,25 @@ class Moved extends Error {
 interface Entry {
   /** The stream entry ID. */
   readonly id: string;
-  /** The stream ID to read from in order to get this entry again. */
+  /** The preceding stream ID. Reading from that ID returns this entry again. */
   readonly after: string;
   readonly message: Message;
 }
 
 /** Maximum number of messages buffered per key. Any others are reread from the stream when they are needed. */
 const most = 100;
-/** A worker takes on no more work while this many transactions are running or waiting for a connection. */
+/** Maximum number of transactions per worker that can be running or waiting for a connection. */
 const maxRunning = 100;
 /** Interval between checks on running transactions and locked partitions, in milliseconds. */
 const pollInterval = 50;
 /** Time that running transactions get to finish after an abort, in milliseconds. */
 const gracePeriod = 1000;
 
-/** The unapplied messages of one key, sorted by number. */
+/** One key's unapplied messages, sorted by sequence number. */
 interface Lane {
   readonly key: string;
   entries: Entry[];
-  /** The highest number that is known to be committed. */
+  /** The highest sequence number that is known to be committed. */
   applied: number;
   /**
    * Time of the next attempt, in milliseconds on the `performance.now()` clock. Infinite while the next message is
@@ -197,11 +197,11 @@ interface Lane {
    */
   due: number;
   running: boolean;
-  /** Drops to 1 after a failure and doubles after a commit, so that a failing message cannot hold back its predecessors. */
+  /** Messages per transaction. A failure resets the size to 1 to isolate the bad message. Each commit doubles it. */
   batchSize: number;
-  /** Timeouts since the last commit. */
+  /** The number of transactions that have timed out since the last commit. */
   timeouts: number;
-  /** Entries that did not fit in memory: the stream ID to read again from, and the range of their numbers. */
+  /** The sequence number range of the entries that did not fit in memory, and the stream ID to reread them from. */
   missed?: { readonly after: string; readonly lowest: number; readonly highest: number } | undefined;
 }
 
@@ -211,7 +211,7 @@ interface Owned {
   readonly epoch: string;
   /** ID of the last entry that was read. */
   cursor: string;
-  /** The position in the database. All entries up to it are done. */
+  /** The stream position saved in the database. All entries up to this position have been applied. */
   saved: string;
   /** Time of the next lease renewal, in milliseconds on the `performance.now()` clock. */
   renew: number;
@@ -228,14 +228,14 @@ export class KeyedQueueWorker {
   /** Running transactions, each with the controller that cancels it. */
   readonly #running = new Map<Promise<void>, AbortController>();
   /**
-   * Whether transactions lock their partition from the start. This is enabled after a partition is lost during a
-   * transaction, which can happen when renewals wait for a connection that a handler is using. Without it, two workers
-   * could interrupt each other forever.
+   * Whether each transaction locks its partition as soon as it begins. The worker sets this flag after losing a
+   * partition in mid-transaction, which can happen if a handler is using the connection needed to renew the lease.
+   * Without the lock, two workers could keep taking the partition from each other forever.
    */
   #pinsPartitions = false;
   #completed = 0;
   #claimDue = 0;
-  /** The time when this worker may start claiming partitions outside `home`. The delay lets other workers start up. */
+  /** The earliest time to claim partitions that are not in `home`. The delay gives other workers time to start. */
   #standIn = Number.POSITIVE_INFINITY;
 
   constructor(streams: Streams, database: Database, handle: Handle, options: WorkerOptions) {
@@ -373,7 +373,7 @@ export class KeyedQueueWorker {
       // The reply includes the client's key prefix, if it has one.
       const index = names.findIndex((asked) => name.endsWith(asked));
       const of = owned[index] as Owned;
-      // A transaction that ended during the read has rewound the cursor.
+      // Discard these entries if a transaction finished and rewound the cursor during the read.
       if (of.cursor !== cursors[index]) continue;
       for (const [id, fields] of entries) {
         const message = messageOf(fields);
@@ -462,7 +462,7 @@ function newLane(key: string): Lane {
   return { key, entries: [], applied: 0, due: 0, running: false, batchSize: most, timeouts: 0 };
 }
 
-/** Adds an entry to its key's lane, unless it is applied or already there. A full lane drops its highest number. */
+/** Buffers an entry unless it is already applied or buffered. If the key's lane is full, the last entry is dropped. */
 function addEntry({ lanes }: Owned, entry: Entry): void {
   const { key, number } = entry.message;
   const lane = lanes.get(key) ?? newLane(key);
@@ -470,7 +470,7 @@ function addEntry({ lanes }: Owned, entry: Entry): void {
   lanes.set(key, lane);
   const before = lane.entries.filter(({ message }) => message.number <= number);
   lane.entries.splice(before.length, 0, entry);
-  // A lane that failed keeps its retry delay.
+  // Wake a lane that is waiting for a missing message, but do not shorten the retry delay after a failure.
   if (lane.due === Number.POSITIVE_INFINITY) lane.due = 0;
   if (lane.entries.length <= most) return;
   const { after, message } = lane.entries.pop() as Entry;
@@ -489,8 +489,8 @@ function advance(owned: Owned, lane: Lane, last: number): number {
   lane.due = lane.entries[0]?.message.number === last + 1 ? 0 : Number.POSITIVE_INFINITY;
   if (lane.missed && lane.missed.highest <= last) lane.missed = undefined;
   if (!lane.missed && lane.entries.length === 0) owned.lanes.delete(lane.key);
-  // Rewind only when the next message is needed, and keep the lane. Otherwise, rereading already applied messages could
-  // push that message out of the buffer every time.
+  // Rewind only when a dropped message is next in sequence. Keep the lane, so that already applied messages are skipped
+  // when they are reread. Otherwise, they could push the needed message out of the buffer again.
   if (lane.missed && lane.missed.lowest <= last + 1) {
     owned.cursor = earliest([owned.cursor, lane.missed.after]);
     lane.missed = undefined;
@@ -525,8 +525,8 @@ function messageOf(list: readonly string[]): Message | undefined {
 }
 
 /**
- * Runs `work` and pings its session every `ms` while it is idle, so that the idle timeout ends only a frozen worker's
- * transaction. Once the signal aborts, this rejects and the session refuses further queries.
+ * Runs `work` and pings the idle session every `ms` milliseconds, so that the idle timeout fires only if the worker is
+ * frozen. Once the signal aborts, the returned promise rejects and the session refuses further queries.
  */
 async function withKeepalive<T>(
   session: Session,
@@ -582,7 +582,7 @@ function waitAtMost(ms: number, tasks: Iterable<Promise<unknown>>): Promise<void
   });
 }
 
-/** Calls the error callback. If it throws or rejects, that becomes a process warning and does not interrupt recovery. */
+/** Calls the error callback. Errors from the callback itself become process warnings, so recovery can continue. */
 function report(failed: (error: unknown) => void, error: unknown): void {
   new Promise((resolve) => resolve(failed(error))).catch((thrown: unknown) =>
     process.emitWarning(`The 'failed' callback threw ${inspect(thrown)}`),

@@ -10,8 +10,8 @@
  * - Chris Richardson, "Transactional outbox", https://microservices.io/patterns/data/transactional-outbox.html
  *
  * Guarantees: a message is published at least once if its transaction committed, and never otherwise. Apart from
- * duplicates, messages with the same key are published in commit order. The relay's advisory lock (its claim) and its
- * settings last for one transaction, so it can share a pool and run behind PgBouncer in transaction mode.
+ * duplicates, messages with the same key are published in commit order. The relay's advisory lock (its claim) and
+ * settings are transaction-scoped, so the relay can share a pool and run behind PgBouncer in transaction mode.
  *
  * Requirements: Redis does not lose acknowledged writes, because a message marked as sent is never published again.
  * `listen` needs a direct connection to Postgres. Sent rows may be deleted at any time. The relay does not trim the
@@ -104,9 +104,9 @@ const channel = 'outbox';
 /** The ID of the advisory lock that the publishing relay holds ('dlob' in ASCII). */
 const claimLock = 0x646c6f62;
 
-// Takes the claim and reads the first batch. The snapshot is older than the claim, so FOR UPDATE is needed to skip rows
-// that the previous holder has just marked as sent. Losing those updates in a server crash only causes duplicates, so
-// COMMIT does not need to wait for a disk flush.
+// Acquires the advisory lock and reads the first batch. The statement's snapshot predates the lock, so FOR UPDATE is
+// needed to skip rows that the previous relay has just marked as sent. Synchronous commit is turned off, because losing
+// the `sent_at` updates in a server crash would only cause duplicate messages.
 const claimStatement = `
 WITH claim AS MATERIALIZED (
   SELECT pg_try_advisory_xact_lock($2) AS claimed,
@@ -118,10 +118,10 @@ SELECT claimed, unsent.* FROM claim LEFT JOIN LATERAL (
 
 const defaultBatch = 1000;
 
-/** A limit that keeps transactions short during a backlog, and bounds the duplicates that a crash can cause. */
+/** This limit keeps transactions short when there is a backlog, and caps the number of duplicates after a crash. */
 const batchesPerTransaction = 10;
 
-// Take the sequence number first, so that the row ID is generated while the key is locked.
+// Allocate the sequence number first. That locks the key's counter before the row ID is generated.
 const enqueueStatement = `
 INSERT INTO outbox (key, number, payload) SELECT $1, number, $2 FROM outbox_number($1) AS number RETURNING number`;
 
@@ -140,8 +140,8 @@ export async function enqueue(session: Session, key: string, payload: string): P
  * Returns a function that wakes the relay with a NOTIFY. Call it after committing a transaction that enqueued messages.
  * Sending NOTIFY inside that transaction would be slower, because Postgres serializes the commits of notifying
  * transactions. If a notification is lost, the relay finds the messages on its next poll.
- * @param most the maximum time in milliseconds for which a burst of commits is batched into one NOTIFY (default: 25).
- * An isolated commit is announced immediately.
+ * @param most the longest time in milliseconds to collect commits before sending one NOTIFY for all of them (default:
+ * 25). An isolated commit is announced immediately.
  */
 export function announcer(database: Session, most = 25): () => void {
   let lately = false;
@@ -152,7 +152,7 @@ export function announcer(database: Session, most = 25): () => void {
     if (lately) return;
     lately = true;
     const sent = database.query(`NOTIFY ${channel}`).catch(() => {});
-    // The relay may handle this NOTIFY before later transactions commit, so those need another NOTIFY.
+    // The relay may handle this NOTIFY before later transactions commit, so announce those transactions separately.
     void Promise.all([sent, pause(gathering)]).then(() => {
       lately = false;
       gathering = again ? Math.min(most, 2 * gathering + 1) : 0;
@@ -162,8 +162,8 @@ export function announcer(database: Session, most = 25): () => void {
 }
 
 /**
- * Publishes all unsent messages in batches. It marks each row as sent instead of tracking the last published ID,
- * because IDs are assigned on insert, and a row with a lower ID can commit later.
+ * Publishes all unsent messages in batches. Each row is marked as sent. Tracking only the last published ID would skip
+ * messages, because IDs are assigned on insert and a row with a lower ID can commit later.
  * @returns the number of messages published.
  * @throws a Redis or database error. Messages that were published but not yet marked as sent will be published again.
  */
@@ -236,7 +236,7 @@ end`;
 /** Maximum number of messages per script call, chosen to block Redis for no more than a few milliseconds. */
 const atOnce = 1000;
 
-/** Appends rows to the stream. Only one script call is in flight at a time, so a resent call cannot reorder them. */
+/** Appends rows to the stream. Script calls are sent one at a time, so resending a call cannot reorder the rows. */
 async function publish(streams: Streams, stream: string, rows: readonly Row[]): Promise<void> {
   if (!streams.eval) {
     const fields = rows.map(({ key, number, payload }) => ['key', key, 'number', number, 'payload', payload]);
@@ -254,7 +254,7 @@ async function mark(session: Session, rows: readonly Row[]): Promise<void> {
   await session.query('UPDATE outbox SET sent_at = now() WHERE id = ANY($1::bigint[])', [rows.map(({ id }) => id)]);
 }
 
-/** Marks rows that were read on an earlier connection. It compares whole rows, because IDs can be reused after a failover. */
+/** Marks rows from an earlier connection as sent. Whole rows are compared, since IDs can be reused after a failover. */
 async function markAgain(session: Session, rows: readonly Row[]): Promise<void> {
   await session.query(
     `UPDATE outbox SET sent_at = now() WHERE sent_at IS NULL AND (id, key, number, payload) IN (
@@ -264,8 +264,8 @@ async function markAgain(session: Session, rows: readonly Row[]): Promise<void> 
 }
 
 /**
- * Publishes until the signal aborts, and reports errors to `failed`. Only the relay that holds the claim publishes. A frozen relay
- * loses it after `silence` ms, and may publish duplicates when it resumes. After the abort, pending work gets one more second.
+ * Publishes messages until the signal aborts, then gives pending work one second to finish. Errors go to `failed`. Only
+ * one relay publishes at a time. A relay frozen for `silence` ms loses its lock and may later publish duplicates.
  */
 export async function relay(database: Database, streams: Streams, options: RelayOptions): Promise<void> {
   refuseNodeRedis(streams);
@@ -277,7 +277,7 @@ export async function relay(database: Database, streams: Streams, options: Relay
   const unmarked: (readonly Row[])[] = [];
   let expectsRows = false;
   const publishOnce = async (session: Session): Promise<Pass> => {
-    // Without this, a batch that takes longer than `silence` would be published forever.
+    // Mark the previous pass's batches first. Otherwise, a batch slower than `silence` would be republished forever.
     for (const rows of unmarked) await markAgain(session, rows);
     unmarked.length = 0;
     if (!expectsRows && (await readUnsent(session, 1, [])).length === 0) return 'drained';
@@ -294,16 +294,16 @@ export async function relay(database: Database, streams: Streams, options: Relay
       await pause(Math.min(look, 100 + Math.random() * 100), undefined, { signal }).catch(() => {});
     }
   }
-  // A subscription that is still being set up ends as soon as it exists.
+  // If the subscription is still being set up, unsubscribe as soon as the setup completes.
   listening.then((stop) => stop?.()).catch((error: unknown) => report(failed, error));
 }
 
-/** The result of one pass over the outbox. 'standby': another relay holds the claim. */
+/** The result of one pass over the outbox. 'standby' means that another relay holds the advisory lock. */
 type Pass = 'drained' | 'more' | 'standby';
 
 /**
- * Takes the claim and publishes unsent messages in one transaction.
- * @param unmarked collects the published batches until the transaction that marks them as sent commits.
+ * Acquires the relay's advisory lock and publishes unsent messages, all in one transaction.
+ * @param unmarked receives each published batch. The list is cleared once the `sent_at` updates have committed.
  */
 async function publishWithClaim(
   session: Session,
@@ -336,7 +336,7 @@ async function publishWithClaim(
   }
 }
 
-/** A wake-up signal that stays set until it is consumed, so a commit between a poll and the next wait is not missed. */
+/** A wake-up flag that stays set until it is read, so the relay cannot miss a commit made just before it waits. */
 class Bell {
   #rung = false;
   #heard: (() => void) | undefined;
@@ -366,8 +366,8 @@ class Bell {
 }
 
 /**
- * Waits for `work`, but for at most `ms` milliseconds after the signal aborts, because a server may never respond.
- * @throws the signal's reason if that grace period ends first.
+ * Waits for `work`. Once the signal aborts, the wait is limited to `ms` milliseconds in case a server never responds.
+ * @throws the signal's reason if `work` does not finish within that grace period.
  */
 function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promise<T>): Promise<T> {
   if (!signal) return work;
@@ -386,7 +386,7 @@ function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promis
   });
 }
 
-/** Calls the error callback. If it throws or rejects, that becomes a process warning and does not interrupt recovery. */
+/** Calls the error callback. Errors from the callback itself become process warnings, so recovery can continue. */
 function report(failed: (error: unknown) => void, error: unknown): void {
   new Promise((resolve) => resolve(failed(error))).catch((thrown: unknown) =>
     process.emitWarning(`The 'failed' callback threw ${inspect(thrown)}`),

@@ -1,8 +1,8 @@
 /**
  * A transactional inbox (idempotent consumer), which is the receiving side of a transactional outbox. A message's
  * changes commit in the same transaction as the row that marks it as handled, so a redelivered message takes effect
- * only once. Messages come from a Redis Streams consumer group. Each has a key and a sequence number within that key,
- * starting at 1.
+ * only once. Messages come from a Redis Streams consumer group. Each message has a key and a sequence number within
+ * that key, starting at 1.
  *
  * Sources:
  * - Pat Helland, "Life beyond Distributed Transactions: an Apostate's Opinion",
@@ -14,17 +14,17 @@
  * Guarantees: each message takes effect exactly once, in sequence order within its key, despite duplicates, reordering
  * and concurrent consumers. A message's row can be inserted only after its predecessor's row. If the handler fails five
  * times, the message is parked (set aside, as in a dead-letter queue), together with later messages for the same key.
- * Other keys continue. Any thrown value counts as a failure, except for a lost connection and the codes in
- * `transientCodes`, which are retried without limit.
+ * Other keys are not affected. Lost connections and the errors in `transientCodes` are retried without limit. Any other
+ * thrown value counts as a failure.
  *
  * Requirements: the newest row of each key is kept, and one sender numbers each key's messages without gaps
  * (`local-message-table.ts`). Set `idle_in_transaction_session_timeout` so that a frozen consumer cannot block its
  * keys, and make it longer than the slowest handler's duration. PgBouncer's transaction mode is supported.
  *
  * Limits: a rollback does not undo a handler's external side effects, such as sending email. Messages that follow a gap
- * in the sequence stay pending in the stream. So does a message whose key is too long for a Postgres index (about 2,700
- * bytes). A key or payload with a NUL byte is stored as JSON prefixed with `jsonPrefix`, but handlers and this module's
- * functions use the original text.
+ * in the sequence stay pending in the stream. The same applies to a message whose key is too long for a Postgres index
+ * (about 2,700 bytes). A key or payload with a NUL byte is stored as JSON prefixed with `jsonPrefix`, but handlers and
+ * this module's functions use the original text.
  */
 import { inspect } from 'node:util';
 
@@ -77,7 +77,7 @@ export interface InboxOptions {
  * SQL that creates the receiver's inbox tables and functions. Never delete a key's newest `inbox` row, because it
  * determines which message comes next.
  *
- * A message is ready when its predecessor has been handled and neither it nor an earlier message is parked.
+ * A message is ready if its predecessor has been handled, unless the message itself or an earlier one is parked.
  * `inbox_receive` inserts rows for the ready messages and returns their zero-based positions in its input arrays. Using
  * functions lets Postgres cache the query plans and process a batch in one statement.
  */
@@ -123,7 +123,7 @@ ON CONFLICT (key, number) DO UPDATE SET parked = true`;
 const forgetTries = 'DELETE FROM inbox_trouble WHERE key = $1 AND number = $2';
 const unpark = `${forgetTries} AND parked`;
 
-// A message taken over from a crashed consumer may have caused the crash, so count the attempt before making it.
+// Records an attempt before it is made. A message taken over from a crashed consumer may crash this consumer too.
 const countTry = `
 INSERT INTO inbox_trouble AS t (key, number, payload, tries, error, parked)
 SELECT $1, $2, $3, 2, 'its consumer ended', false
@@ -131,7 +131,7 @@ WHERE inbox_turn($1, $2) AND NOT EXISTS (SELECT FROM inbox WHERE key = $1 AND nu
 ON CONFLICT (key, number) DO UPDATE SET tries = t.tries + 1
 RETURNING tries`;
 
-// $5 is 1 if this attempt has not been counted yet, and 0 otherwise.
+// Records a failure. Parameter $5 is 1 if this attempt has not been counted yet, and 0 otherwise.
 const noteFailure = `
 INSERT INTO inbox_trouble AS t (key, number, payload, tries, error, parked)
 SELECT $1, $2, $3, 1, $4, false
@@ -139,24 +139,24 @@ WHERE NOT EXISTS (SELECT FROM inbox WHERE key = $1 AND number = $2)
 ON CONFLICT (key, number) DO UPDATE SET tries = t.tries + $5, error = $4
 RETURNING tries`;
 
-// Runs after `receive`, and deletes the row that `receive` inserted, which served only as a lock.
+// Parks a message. The inbox row that `receive` just inserted served only as a lock, so it is deleted again.
 const park = `
 WITH unlocked AS (DELETE FROM inbox WHERE key = $1 AND number = $2)
 UPDATE inbox_trouble SET parked = true WHERE key = $1 AND number = $2`;
 
 /** SQLSTATEs and Node.js error codes for transient failures that are not caused by the message. */
 const transientCodes: ReadonlySet<unknown> = new Set([
-  // Connection failures. 08P01 is excluded: a wrong number of parameters causes it.
+  // Connection failures. 08P01 is excluded because passing the wrong number of parameters also causes that error.
   ...['08000', '08001', '08003', '08004', '08006', '08007'],
-  // Serialization failure, unknown outcome, deadlock.
+  // A serialization failure, a statement with an unknown outcome, or a deadlock.
   ...['40001', '40003', '40P01'],
-  // The server lacks resources, is restarting, or has become read-only.
+  // The server is out of resources, is restarting, or has become read-only.
   ...['53000', '53100', '53200', '53300', '57P01', '57P02', '57P03', '57P05', '25006'],
   ...['ECONNABORTED', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE', 'ETIMEDOUT'],
   ...['EAI_AGAIN', 'EHOSTUNREACH', 'ENETDOWN', 'ENETUNREACH'],
 ]);
 
-/** One call of the handler. */
+/** The state of a single call to the handler. */
 interface Try {
   /** Errors from the handler's queries, including those that it caught. */
   readonly errors: unknown[];
@@ -168,7 +168,7 @@ interface Try {
  * PgBouncer have severity FATAL.
  */
 function isStatementError(error: unknown): boolean {
-  // pg could not serialize a parameter.
+  // The `pg` driver throws these errors when it cannot serialize a parameter.
   if (error instanceof TypeError || error instanceof RangeError) return true;
   const { code, severity } = (error ?? {}) as { code?: unknown; severity?: unknown };
   return typeof code === 'string' && /^[0-9A-Z]{5}$/.test(code) && !transientCodes.has(code) && severity !== 'FATAL';
@@ -178,7 +178,7 @@ function isStatementError(error: unknown): boolean {
 function countsAsFailure(tried: Try | undefined, error: unknown): boolean {
   if (!tried || tried.state === 'running' || !tried.errors.every(isStatementError)) return false;
   if (tried.state === 'threw') return !transientCodes.has((error as { code?: unknown } | null)?.code);
-  // COMMIT failed because of a deferred constraint, an error that the handler caught, or the connection.
+  // COMMIT failed. The cause is a deferred constraint, a lost connection, or a SQL error that the handler caught.
   return isStatementError(error) || tried.errors.length > 0;
 }
 
@@ -192,7 +192,7 @@ function countsAsFailure(tried: Try | undefined, error: unknown): boolean {
 export type Fate = 'handled' | 'again' | 'parked' | 'early';
 
 /**
- * Handles a message and records it in the inbox if it is next in its key's sequence. Call it inside a transaction.
+ * Handles and records a message if it is next in its key's sequence. Call this function inside a transaction.
  * @param noted whether an earlier attempt may have been recorded. If true, that record is deleted on success.
  * @throws the error from `handle` or from the database. The caller must then roll back the transaction.
  */
@@ -211,7 +211,7 @@ async function receive(session: Session, messages: readonly Omit<Message, 'paylo
 }
 
 /**
- * Runs the handler if the inbox accepted the message. Otherwise, determines why it did not.
+ * Runs the handler if the inbox accepted the message. Otherwise, determines why the message was not accepted.
  * @param received whether this transaction inserted the message's inbox row.
  */
 async function handleReceived(
@@ -310,7 +310,7 @@ export class Inbox {
    * transactions. This function never rejects.
    */
   readonly take = async (deliveries: readonly Delivery[]): Promise<Outcome[]> => {
-    // Isolate messages that may crash the process, so that a crash does not count against the rest of the batch.
+    // Handle redelivered messages one at a time, so that a crash uses up an attempt for only one message.
     if (deliveries.length > 1 && deliveries.some(({ tried }) => tried === 'perhaps')) return this.#oneByOne(deliveries);
     let at = -1;
     let last: Try | undefined;
@@ -345,7 +345,7 @@ export class Inbox {
       });
     } catch (error) {
       this.#failed(error);
-      // An SQL error that one handler caught makes the next handler fail.
+      // A SQL error aborts the transaction even if a handler catches it, so an earlier message may be at fault.
       if (caughtError && deliveries.length > 1) return this.#oneByOne(deliveries);
       // If a batch fails at COMMIT, the failure cannot be attributed to any one message.
       const guilty = deliveries.length === 1 ? deliveries[0] : deliveries[at];
@@ -355,7 +355,7 @@ export class Inbox {
   };
 
   /**
-   * Handles each message in its own transaction. Once a message fails to complete, later messages with the same key are
+   * Handles each message in its own transaction. If a message is not completed, later messages with the same key are
    * reported as 'early'.
    * @param known the outcome of a delivery that has already been attempted.
    */
@@ -383,7 +383,7 @@ export class Inbox {
     if (delivery?.tried !== 'perhaps') return false;
     const { key, number, payload } = delivery.message;
     const { rows } = await this.#database.query<{ tries: number }>(countTry, [encode(key), number, encode(payload)]);
-    // The first redelivery is always tried: the previous consumer may never have called the handler.
+    // Always attempt the first redelivery, because the previous consumer may never have called the handler.
     return (rows[0]?.tries ?? 0) > Math.max(2, this.#tries) && this.#park(delivery.message);
   }
 
@@ -401,8 +401,8 @@ export class Inbox {
   }
 
   /**
-   * Parks a message unless it has been handled. `receive` waits for any transaction that is still handling or committing it;
-   * parking such a message would block its key although nothing had failed.
+   * Parks a message unless it has been handled. The call to `receive` waits for any transaction that is still handling
+   * the message. Without that wait, a successful message could be parked and would block its key.
    */
   #park(message: Message): Promise<boolean> {
     return this.#database.transaction(async (session) => {
@@ -428,7 +428,7 @@ function remembering(session: Session, errors: unknown[]): Session {
 
 const jsonPrefix = '\x01json:';
 
-/** Encodes text that contains NUL bytes, which Postgres cannot store, or that already looks encoded. */
+/** Encodes text as JSON if it starts with `jsonPrefix` or contains a NUL byte, which Postgres cannot store. */
 function encode(text: string): string {
   // JavaScript callers may pass a numeric key.
   const needsEncoding = typeof text === 'string' && (text.includes('\0') || text.startsWith(jsonPrefix));
@@ -439,13 +439,13 @@ function decode(stored: string): string {
   return stored.startsWith(jsonPrefix) ? JSON.parse(stored.slice(jsonPrefix.length)) : stored;
 }
 
-/** Converts any thrown value to text that Postgres can store, which excludes NUL bytes. */
+/** Converts any thrown value to text, escaping NUL bytes because Postgres cannot store them. */
 function errorText(error: unknown): string {
   const message = (error as { message?: unknown } | null)?.message ?? error;
   return (typeof message === 'string' ? message : inspect(error)).replaceAll('\0', '\\0');
 }
 
-/** Calls the error callback. If it throws or rejects, that becomes a process warning and does not interrupt recovery. */
+/** Calls the error callback. Errors from the callback itself become process warnings, so recovery can continue. */
 function report(failed: (error: unknown) => void, error: unknown): void {
   new Promise((resolve) => resolve(failed(error))).catch((thrown: unknown) =>
     process.emitWarning(`The 'failed' callback threw ${inspect(thrown)}`),

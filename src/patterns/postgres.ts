@@ -10,13 +10,13 @@
  * back before its connection is reused. Aborting the signal interrupts every wait. Works behind PgBouncer in
  * transaction mode.
  *
- * Requirements: a callback queries only through the session it receives, because using the database itself would wait
- * for a second connection. A `transaction` callback does not send COMMIT or ROLLBACK. While a session is using a single
- * client, no other code queries that client directly.
+ * Requirements: a callback must send its queries through the session that it receives. A query on the `Database` object
+ * would wait for a second connection. A `transaction` callback must not send COMMIT or ROLLBACK. If you wrap a single
+ * client, do not query that client directly while a session is open.
  *
  * Limits: a COMMIT or a single statement that was already sent may still commit after a connection error or an abort. A
  * single client does not reconnect, and keeps its session settings and advisory locks after an abort. If `pg` is too
- * old to have `getTransactionStatus`, a `session` callback that returns without ending its transaction is not detected.
+ * old to have `getTransactionStatus`, the adapter cannot detect that a `session` callback has left a transaction open.
  */
 
 /** A Postgres session, which runs one query at a time. */
@@ -68,7 +68,7 @@ export function databaseOfPool(pool: PgPool, signal?: AbortSignal): Database {
     signal?.throwIfAborted();
     const connecting = pool.connect();
     const client = await unlessAborted(signal, connecting).catch((error) => {
-      // Release a connection that arrives after the abort.
+      // If the pool provides a connection after the signal has aborted, return the connection to the pool.
       connecting.then(
         (late) => late.release(),
         () => {},
@@ -92,7 +92,10 @@ export function databaseOfPool(pool: PgPool, signal?: AbortSignal): Database {
   };
 }
 
-/** Each client's last queued task and last cleanup. Databases that wrap the same client share them. */
+/**
+ * The most recently queued task and the most recent rollback for each client. All `Database` objects that wrap the same
+ * client share this state.
+ */
 const queues = new WeakMap<PgClient, { task: Promise<unknown>; rollback: Promise<unknown> }>();
 
 /**
@@ -111,7 +114,8 @@ export function databaseOfClient(client: PgClient, signal?: AbortSignal): Databa
   };
   const enqueue = <T>(task: () => Promise<T>): Promise<T> => {
     const result = queue.task.then(async () => {
-      // Until a ROLLBACK succeeds, a write could join the abandoned transaction and be lost with it.
+      // Wait for a successful ROLLBACK. Otherwise, the next write could run inside the abandoned transaction and be
+      // rolled back with it.
       await queue.rollback.catch(rollBack);
       signal?.throwIfAborted();
       return task();
@@ -128,8 +132,9 @@ export function databaseOfClient(client: PgClient, signal?: AbortSignal): Databa
 }
 
 /**
- * Runs `use` on the client, and rolls back any transaction that it leaves open.
- * @param abandon called, before the caller sees the outcome, if the connection may be busy or in a transaction.
+ * Runs `use` on the client, and rolls back any transaction that the callback leaves open.
+ * @param abandon called if the connection may still be busy or in a transaction. The call happens before this function
+ * settles.
  */
 async function runSession<T>(
   client: PgClient,
@@ -141,7 +146,7 @@ async function runSession<T>(
   let broken = false;
   /** `pg` reports an error before it updates the status, so after a failed 'BEGIN; …' the client may still appear idle. */
   let mayHaveBegun = false;
-  /** Statements are sent one at a time. Resolves with whether the latest one succeeded. */
+  /** Resolves to whether the latest statement succeeded. Each statement waits for this promise before it is sent. */
   let last = Promise.resolve(true);
   const query = <Row>(statement: string, values?: readonly unknown[]): Promise<Result<Row>> => {
     const reply = last.then(() => {
@@ -192,8 +197,8 @@ async function runSession<T>(
 }
 
 /**
- * Gives `use` a session that rejects queries once `use` settles. This matters with `Promise.all`, where the other
- * branches keep running after one has thrown.
+ * Calls `use` with a session that rejects queries after `use` has settled. Late queries can occur with `Promise.all`,
+ * which rejects on the first error while the other tasks keep running.
  */
 async function withScope<T>(session: Session, use: (session: Session) => Promise<T>): Promise<T> {
   let over = false;
@@ -236,7 +241,10 @@ function isAnswer(error: unknown): boolean {
   return typeof code === 'string' && /^(?!08|57P|E[A-Z])[0-9A-Z]{5}$/.test(code);
 }
 
-/** Why a connection ended, such as a server timeout. Afterwards, `pg` only reports that the client is "not queryable". */
+/**
+ * The error that ended each connection, such as a server timeout. It is saved because `pg` rejects later queries with
+ * only a generic "not queryable" error.
+ */
 const firstErrors = new WeakMap<object, Error>();
 
 /** Adds an 'error' listener if there is none, because an unhandled 'error' event would crash the process. */

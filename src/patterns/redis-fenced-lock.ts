@@ -13,15 +13,15 @@
  * (`fenced-write.ts`).
  *
  * Requirements: the client's and the server's clocks run at the same rate. Redis does not lose data, fail over or evict
- * the keys, because any of these can make it reissue a token. For tokens that survive these failures, use
- * `store-issued-fence.ts`.
+ * the keys, because any of these events can cause a token to be issued twice. If you need to tolerate these failures,
+ * use `store-issued-fence.ts`.
  *
  * Limits: when a process freezes, its watchdog freezes too, so a holder can lose the lock well before it is notified.
  * Only the store can reject that holder's writes.
  *
  * Upgrades: an early version (70e1d91) kept the counter in `{key}:fence` even when the key had a hash tag. For such
- * keys, each acquisition continues from the higher of the two counters and updates both, so old and new processes can
- * run together.
+ * keys, each acquisition continues from the higher of the two counters and updates both. Old and new versions can
+ * therefore run together.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -87,7 +87,7 @@ const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|N
 /** The longest delay that `setTimeout` supports, in ms. A longer one fires immediately. */
 const maxDelay = 2 ** 31 - 1;
 
-/** Matches a name with a hash tag: the text in its first braces, from which Redis Cluster computes the slot. */
+/** Matches a key name that has a hash tag, such as '{orders}:1'. Redis Cluster computes the slot from the tag. */
 const hashTag = /^[^{]*\{[^}]+\}/;
 
 /** An acquired Redis lock with a fencing token and a watchdog that renews its lease. */
@@ -220,7 +220,7 @@ export async function acquireFencedLock(
       const asked = redis.eval(acquireScript, keys.length, ...keys, token, String(ttl));
       // Wait for at most one lease duration. A later response could only grant a lease that has already expired.
       const answer = await within(ttl, asked, signal).catch((error) => {
-        // If the server rejects the legacy name, the early version could not use it either.
+        // If Redis rejects the legacy key, retry without it. The early version cannot have used that key either.
         if (keys.length > 2 && error instanceof Error && /CROSSSLOT|NOPERM/.test(error.message)) rejected = keys.pop();
         else unlessPassing(error);
       });
@@ -231,7 +231,7 @@ export async function acquireFencedLock(
       await pause(retry * (0.5 + Math.random() / 2), undefined, signal ? { signal } : {});
     }
   } catch (error) {
-    // A request that is still in flight may yet acquire the lock, so queue a release behind it.
+    // An in-flight request may still acquire the lock. Send a release, which Redis will run after that request.
     redis.eval(releaseScript, 1, key, token).catch(() => {});
     throw signal?.aborted ? signal.reason : explainCrossSlot(error, key);
   }
@@ -246,7 +246,7 @@ export function fenceKey(key: string): string {
   return hashTag.test(key) ? `${key}:fence` : `{${key}}:fence`;
 }
 
-/** Returns whether the legacy names of `key` differ from the current ones and can be in the same cluster slot. */
+/** Returns whether this lock has separate legacy keys that one script can access together with its current keys. */
 function hasLegacyNames(redis: object, key: string): boolean {
   const { isCluster, options } = redis as { isCluster?: boolean; options?: { keyPrefix?: string } };
   return hashTag.test(key) && (!isCluster || hashTag.test(options?.keyPrefix ?? ''));
@@ -261,8 +261,8 @@ function explainCrossSlot(cause: unknown, key: string): unknown {
 let unused = '';
 
 /**
- * Returns a random owner token. Random bytes are generated in bulk, because generating them costs more than the rest of
- * the client-side work.
+ * Returns a random owner token. Random bytes are generated in bulk, because a separate `randomBytes` call per token
+ * would take longer than all the other client-side work.
  */
 function newToken(): string {
   unused ||= randomBytes(20 * 100).toString('hex');

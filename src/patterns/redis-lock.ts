@@ -97,7 +97,7 @@ export async function acquireRedisLock(redis: RedisCommands, key: string, option
       await pause(retry * (0.5 + Math.random() / 2), undefined, signal ? { signal } : {});
     }
   } catch (error) {
-    // A request that is still in flight may yet acquire the lock, so queue a release behind it.
+    // An in-flight request may still acquire the lock. Send a release, which Redis will run after that request.
     redis.eval(releaseScript, 1, key, token).catch(() => {});
     throw signal?.aborted ? signal.reason : error;
   }

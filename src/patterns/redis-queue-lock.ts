@@ -11,8 +11,8 @@
  *   https://zookeeper.apache.org/doc/current/recipes.html#sc_recipes_Locks
  *
  * Guarantees: until `validUntil`, no other client holds the same lock. Ownership depends only on the key in Redis, not
- * on notifications. A lost notification only causes a delay, because each waiter retries once the leases ahead of it
- * should have expired. A key's fencing token increases with every acquisition.
+ * on notifications. A lost notification only causes a delay, because each waiter retries when the leases of the clients
+ * ahead of it are due to expire. A key's fencing token increases with every acquisition.
  *
  * Requirements: Redis does not lose data, fail over or evict the keys. The client's and the server's clocks run at the
  * same rate. In Redis Cluster, or if the subscriber is connected to a replica, the server that hands over the lock
@@ -24,9 +24,9 @@
  * lose its position in the queue.
  *
  * Upgrades: an early version (70e1d91) used `{key}:fence` and `{key}:queue` even when the key had a hash tag. For such
- * keys, each acquisition continues from the higher of the two counters and updates both, and waiters in the legacy
- * queue are served first. A holder that runs the early version does not notify waiters in the current queue, so they
- * may wait until its lease would have expired.
+ * keys, each acquisition continues from the higher of the two counters and updates both. Waiters in the legacy queue
+ * are served first. A holder that runs the early version does not notify waiters in the current queue. Those waiters
+ * may be delayed until the end of the holder's lease period.
  */
 import { createHash, randomBytes } from 'node:crypto';
 
@@ -75,8 +75,8 @@ interface Script {
 
 /**
  * Builds a Lua script for one lock's keys. ARGV contains the caller's token and lease duration.
- * @param alone the uncontended fast path. It runs before the queue helpers are defined, because Redis recreates those
- * functions on every call.
+ * @param alone the Lua code for the uncontended fast path. It runs before the queue's helper functions are defined,
+ * which avoids the cost of recreating those functions on every call.
  */
 function script(alone: string, body: string): Script {
   const code = `
@@ -221,7 +221,7 @@ const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|N
 /** The longest delay that `setTimeout` supports, in ms. A longer one fires immediately. */
 const maxDelay = 2 ** 31 - 1;
 
-/** Matches a name with a hash tag: the text in its first braces, from which Redis Cluster computes the slot. */
+/** Matches a key name that has a hash tag, such as '{orders}:1'. Redis Cluster computes the slot from the tag. */
 const hashTag = /^[^{]*\{[^}]+\}/;
 
 /** The state of one acquisition, from the first request until the lock is granted. */
@@ -231,13 +231,13 @@ class Wait {
   readonly ttl: number;
   /** The lock, once it has been granted. */
   lock: QueueLock | undefined;
-  /** Whether the acquisition was canceled or the lock released. Any later grant must be passed to the next waiter. */
+  /** True after a cancellation or release. If the lock is granted afterward, it must be passed to the next waiter. */
   abandoned = false;
   /** A Redis error that a retry cannot fix. */
   failure: unknown;
   /** The earliest possible start of this acquisition's lease, in milliseconds on the local clock. */
   readonly #began = performance.now();
-  /** A reading of the Redis clock and a local reading taken no later than that, both in milliseconds. */
+  /** The Redis time in the last response and the local time when its request was sent, both in milliseconds. */
   #clocks: { readonly redis: number; readonly ours: number } | undefined;
   #event = Promise.withResolvers<void>();
   #timer: NodeJS.Timeout | undefined;
@@ -264,15 +264,15 @@ class Wait {
     this.#timer = setTimeout(() => this.wake(), Math.min(ms, maxDelay));
   }
 
-  /** Schedules a retry for the time when the holder and every waiter ahead would have used up their leases. */
+  /** Schedules a retry, assuming that the holder and all earlier waiters each keep the lock for a full lease. */
   queued(sent: number, ahead: number, left: number, clock: number): void {
     this.#clocks = { redis: clock, ours: sent };
     this.wakeIn(left + ahead * this.ttl + grace());
   }
 
   /**
-   * Handles a notification that the lock is granted until `till`, in milliseconds on the Redis clock. The deadline is
-   * converted to local time using the last response, so a delayed notification is not mistaken for a fresh lease.
+   * Handles a notification that the lock was granted. `till` is the lease deadline in milliseconds on the Redis clock.
+   * Converting it to local time with `#clocks` ensures that a delayed notification does not extend the lease.
    */
   handed(fence: number, till: number): void {
     const now = performance.now();
@@ -283,7 +283,7 @@ class Wait {
 
   granted(fence: number, validUntil: number): void {
     const { key, token } = this;
-    // Ignore a lease that has already expired. Waking without a lock triggers a retry.
+    // Ignore a lease that has already expired. The waiter then wakes up without the lock and retries.
     if (performance.now() < validUntil) this.lock = { key, token, fence, validUntil };
     this.wake();
   }
@@ -363,7 +363,7 @@ export class QueueLocks {
     wait.wakeIn(wait.ttl);
     try {
       const answer = await this.#run(acquireScript, wait.key, wait.token, String(wait.ttl));
-      // In a cluster, this request may have run after the release, so undo it.
+      // In Redis Cluster, this request may have run after the release. Leave the queue again to undo the request.
       if (wait.abandoned) return this.#leave(wait);
       if (wait.lock) return;
       if (!Array.isArray(answer)) return wait.granted(Number(answer), sent + wait.ttl);
@@ -401,7 +401,7 @@ export class QueueLocks {
     this.#subscriber.subscribe(this.#channel).then(asking, () => {});
   }
 
-  /** Leaves the queue. If that fails, the waiter stays registered locally so that a later grant can be passed on. */
+  /** Leaves the queue. If the request fails, the waiter stays in `#waits` so it can hand over a lock granted later. */
   #leave(wait: Wait): void {
     wait.abandoned = true;
     // This script runs after all earlier requests on the same connection.
@@ -417,14 +417,14 @@ export class QueueLocks {
 
   async #run(script: Script, key: string, ...args: string[]): Promise<unknown> {
     const base = hashTag.test(key) ? key : `{${key}}`;
-    // The locks `a` and `{a}` have the same base. They may share a counter, but never a queue.
+    // Locks named `a` and `{a}` have the same base name. Sharing a counter is safe, but they need separate queues.
     const queue = key.startsWith('{') && key.endsWith('}') ? `${base}:waiters` : `${base}:queue`;
     const keys = [key, `${base}:fence`, queue];
     if (hasLegacyNames(this.#commands, key)) {
       try {
         return await this.#evaluate(script, [...keys, `{${key}}:fence`, `{${key}}:queue`], args);
       } catch (error) {
-        // If the server rejects the legacy names, the early version could not use them either.
+        // If Redis rejects the legacy keys, retry without them. The early version cannot have used them either.
         if (!(error instanceof Error && /CROSSSLOT|NOPERM/.test(error.message))) throw error;
       }
     }
@@ -441,7 +441,7 @@ export class QueueLocks {
   }
 }
 
-/** Returns whether the legacy names of `key` differ from the current ones and can be in the same cluster slot. */
+/** Returns whether this lock has separate legacy keys that one script can access together with its current keys. */
 function hasLegacyNames(redis: object, key: string): boolean {
   const { isCluster, options } = redis as { isCluster?: boolean; options?: { keyPrefix?: string } };
   return hashTag.test(key) && (!isCluster || hashTag.test(options?.keyPrefix ?? ''));

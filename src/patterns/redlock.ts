@@ -55,7 +55,7 @@ export interface Votes {
   readonly silent: number;
 }
 
-/** The tally for one request, and the masters that responded. */
+/** The vote tally for one request, together with the set of masters that responded. */
 interface Answers {
   readonly votes: Votes;
   readonly heard: ReadonlySet<RedlockNode>;
@@ -135,21 +135,21 @@ export class Redlock {
     this.#asked += 1;
     const nth = this.#asked;
     const validUntil = sent + ttl - drift(ttl);
-    // A master applies a shorter lease even if its response is lost, so lower the deadline before sending.
+    // The new lease may be shorter, and it applies even if the responses are lost. Shorten the local deadline first.
     this.#validUntil = Math.min(this.#validUntil, validUntil);
     const extend = (node: RedlockNode): Promise<boolean> =>
       node.eval(extendScript, 1, this.key, this.token, String(ttl)).then((answer) => Number(answer) === 1);
     const { votes } = await majority(this.#nodes, extend, this.#limit);
     if (votes.granted < quorum(this.#nodes) || performance.now() >= this.#validUntil) return false;
-    // If extensions overlap, the last one determines the lease on the masters.
+    // If calls to `extend` overlap, only the latest call sets the deadline, because the masters apply it last.
     if (nth === this.#asked) this.#validUntil = validUntil;
     return true;
   }
 
   /**
-   * Releases the lock on all masters, including those that did not respond during acquisition. It waits for a majority
-   * to confirm, or otherwise for all masters that responded during acquisition. If a master is unreachable, or receives
-   * the original `SET` after the release, its key remains until the lease expires.
+   * Releases the lock on all masters, including those that did not respond during acquisition. The call returns once a
+   * majority confirm, or once every master that responded during acquisition has replied. If a master is unreachable,
+   * or receives the original `SET` after the release, its key remains until the lease expires.
    * @returns whether this client still held the lock on a majority of the masters.
    */
   async release(): Promise<boolean> {
@@ -225,7 +225,7 @@ function majority(
   const heard = new Set<RedlockNode>();
   let [granted, refused, failed] = [0, 0, 0];
   const count = (): void => resolve({ votes: { granted, refused, silent: nodes.length - granted - refused }, heard });
-  // If this process was paused, `setImmediate` lets it read the responses that arrived before it counts the votes.
+  // After a process pause, unread responses may be waiting. `setImmediate` delays the count until they are read.
   const timer = setTimeout(() => setImmediate(count), limit);
   signal?.addEventListener('abort', count);
   const look = (): void => {
@@ -256,8 +256,8 @@ function majority(
 
 /**
  * Sends a release to all masters and returns the number that confirmed deleting the key. Resolves as soon as a majority
- * have confirmed, all masters in `heard` have responded, or the timeout elapses. It does not wait for the other
- * masters, because one frozen master would delay every release by the full timeout.
+ * have confirmed, all masters in `heard` have responded, or the timeout elapses. The remaining masters are not awaited,
+ * because one frozen master would then delay every release by the full timeout.
  */
 async function releaseOnAll(
   nodes: readonly RedlockNode[],

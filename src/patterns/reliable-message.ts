@@ -14,12 +14,12 @@
  * of checks through each pending entry's delivery count. Committing moves the entry to the stream `topic` in one atomic
  * script.
  *
- * Guarantees: a message is delivered, at least once, if and only if its local transaction committed. A check that finds
- * no transaction records a rollback, so that a slow producer cannot commit afterward.
+ * Guarantees: a message is delivered, at least once, if and only if its local transaction committed. If a status check
+ * finds no transaction, it records a rollback, so that a slow producer cannot commit afterward.
  *
- * Requirements: the broker keeps its data, and can reach the producer by the last check. No transaction ID is used
- * twice, not even for a retry. Do not use both 'a' and '{a}' as topics, because they share their half messages.
- * PgBouncer's transaction mode is supported.
+ * Requirements: the broker does not lose data, and can reach the producer before it runs out of checks. No transaction
+ * ID is used twice, not even for a retry. Do not use both 'a' and '{a}' as topics, because they share their half
+ * messages. PgBouncer's transaction mode is supported.
  *
  * Limits: messages are not ordered, and may be delivered more than once. The receiver detects duplicates by key
  * (`message-inbox.ts`).
@@ -113,14 +113,14 @@ CREATE TABLE message_transaction (
   decided_at timestamptz NOT NULL DEFAULT now()
 );`;
 
-/** The error thrown when a transaction cannot start because a status check rolled it back or its ID was reused. */
+/** The error thrown when a transaction ID has already been used, or a status check has marked it as rolled back. */
 export class TransactionRefused extends Error {
   constructor(id: string) {
     super(`Transaction ${id} is already decided: a status check rolled it back, or its ID was reused.`);
   }
 }
 
-/** SQL for the ID of the advisory lock that a transaction holds until it commits or rolls back. */
+/** A SQL expression for a transaction's advisory lock ID. The lock is held until the transaction ends. */
 const lockOf = 'hashtextextended($1, 1684828781)';
 
 const beginStatement = `
@@ -153,7 +153,7 @@ export async function sendInTransaction<T>(
     result = await database.transaction(async (session) => {
       if ((await session.query(beginStatement, [id])).rowCount === 0) throw new TransactionRefused(id);
       const made = await work(session);
-      // An abort can reject `transaction` while `work` is still running. The half message is gone by then.
+      // If `transaction` was aborted while `work` was running, the half message was rolled back, so do not commit.
       if (abandoned) throw new Error(`Transaction ${id} was abandoned before its work finished.`);
       worked = true;
       return made;
@@ -177,8 +177,8 @@ export async function sendInTransaction<T>(
  */
 export function checkTransaction(database: Database, id: string): Promise<TransactionState> {
   return database.transaction(async (session) => {
-    // Use separate statements so that each gets a new snapshot. Statements that start after the lock is acquired can
-    // see whether its previous holder committed.
+    // Use separate statements, because each statement gets a new snapshot. Only a snapshot taken after the lock is
+    // acquired is sure to show whether the lock's previous holder committed.
     const { rows } = await session.query<{ over: boolean }>(`SELECT pg_try_advisory_xact_lock(${lockOf}) AS over`, [
       id,
     ]);
@@ -211,8 +211,8 @@ end
 redis.call('xack', KEYS[1], ARGV[2], ARGV[1])
 return 1`;
 
-// Adds a half message whose sequence number is too high to equal an ID in the legacy stream, where an older producer may still
-// be writing. An ID therefore identifies one message across both streams.
+// Adds a half message with an ID that is unique across the current and legacy streams. An older producer may still be
+// writing to the legacy stream, so the ID's sequence part is set higher than any that the legacy stream will use.
 const prepareScript = `
 local id = redis.call('xadd', KEYS[1], '*', unpack(ARGV))
 local time, sequence = string.match(id, '(%d+)-(%d+)')
@@ -220,7 +220,7 @@ if tonumber(sequence) >= 1000000000 then return id end
 redis.call('xdel', KEYS[1], id)
 return redis.call('xadd', KEYS[1], time .. '-1000000000', unpack(ARGV))`;
 
-// Returns the length of the legacy stream, and creates its group only if it has entries.
+// Returns the length of the legacy stream. If the stream is not empty, the script also creates its consumer group.
 const openLegacyScript = `
 local length = redis.call('xlen', KEYS[1])
 if length > 0 then redis.pcall('xgroup', 'CREATE', KEYS[1], ARGV[1], '0') end
@@ -341,8 +341,8 @@ export class TransactionBroker {
 
   async #checkStore(store: Store, ask: Ask, options: CheckOptions): Promise<void> {
     const { name, first = 6000, interval = 30_000, signal } = options;
-    // A half message's age is measured from this read. Stop at the first partial page, because a busy topic may never
-    // return an empty one.
+    // Reading a half message starts the timer for its first check. Stop at the first page that is not full, because a
+    // busy topic may never return an empty page.
     for (let received = page; received === page && !signal?.aborted; ) {
       const reply = await this.#streams.xreadgroup('GROUP', group, name, 'COUNT', page, 'STREAMS', store.half, '>');
       received = (reply as [string, unknown[]][] | null)?.[0]?.[1].length ?? 0;
@@ -371,7 +371,7 @@ export class TransactionBroker {
     const { name, first = 6000, interval = 30_000, checks = 15, patience = 3000 } = options;
     const claimed = await this.#streams.xclaim(store.half, group, name, nth === 1 ? first : interval, half);
     const fields = (claimed as [string, string[]][])[0]?.[1];
-    // Another process claimed the message first, or it has already been decided.
+    // Another process claimed the message first, or the message has already been committed or rolled back.
     if (!fields) return;
     const limit = new AbortController();
     const silence = pause(patience, 'unknown' as const, limit).catch(() => 'unknown' as const);
@@ -395,7 +395,7 @@ export class TransactionBroker {
     } catch (error) {
       if (store !== this.#legacy || !isReply(error, 'CROSSSLOT')) throw error;
     }
-    // On Redis Cluster the legacy keys are not in the topic's slot. Copy, then delete: an interruption only causes a duplicate.
+    // The legacy keys are in another cluster slot. Copy before deleting, so that a crash causes at worst a duplicate.
     if (what === 'commit') {
       const [entry] = (await this.#streams.eval(readScript, 1, store.half, half)) as [string, string[]][];
       if (!entry) return false;
@@ -404,7 +404,7 @@ export class TransactionBroker {
     return run(store.half, what === 'park' ? 'park' : 'rollback');
   }
 
-  /** Runs `use` on the legacy keys, unless the topic has none or the user's ACL excludes them. */
+  /** Calls `use` with the topic's legacy keys. Returns undefined if there are none or the Redis ACL denies access. */
   async #inLegacy<T>(use: (legacy: Store) => Promise<T>): Promise<T | undefined> {
     try {
       return this.#legacy && (await use(this.#legacy));
@@ -429,8 +429,8 @@ async function orElse<T>(fallback: T, call: () => Promise<T>): Promise<T> {
 }
 
 /**
- * Waits for `work`, but for at most `ms` milliseconds after the signal aborts, because a server may never respond.
- * @throws the signal's reason if that grace period ends first.
+ * Waits for `work`. Once the signal aborts, the wait is limited to `ms` milliseconds in case a server never responds.
+ * @throws the signal's reason if `work` does not finish within that grace period.
  */
 function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promise<T>): Promise<T> {
   if (!signal) return work;
@@ -449,7 +449,7 @@ function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promis
   });
 }
 
-/** Calls the error callback. If it throws or rejects, that becomes a process warning and does not interrupt recovery. */
+/** Calls the error callback. Errors from the callback itself become process warnings, so recovery can continue. */
 function report(failed: (error: unknown) => void, error: unknown): void {
   new Promise((resolve) => resolve(failed(error))).catch((thrown: unknown) =>
     process.emitWarning(`The 'failed' callback threw ${inspect(thrown)}`),

@@ -122,8 +122,8 @@ export async function runStatement(
     );
     return rowCount === 1 ? { state: 'done' } : await refuse(database, id, refusal);
   } catch (error) {
-    // A duplicate fails on the step's row, or earlier on data that the first run changed: with a data exception (class 22),
-    // a constraint (23) or a trigger (P0). Only the stored outcome distinguishes that from a first run that failed.
+    // A duplicate request can cause a data exception (class 22), a constraint violation (23) or a trigger error (P0). A
+    // first request can fail with the same errors, so look for a stored outcome to tell the two cases apart.
     const mayBeDuplicate = /^(22|23|P0)/.test(String((error as { readonly code?: unknown } | null)?.code));
     const [outcome] = mayBeDuplicate ? await outcomes(database, id) : [];
     if (!outcome) throw error;
@@ -178,8 +178,8 @@ async function outcomeOf(session: Session, id: StepId): Promise<StepOutcome> {
 }
 
 /**
- * Returns a step's outcome as a list of zero or one elements. It locks the row so that two concurrent compensations
- * cannot both undo the step.
+ * Returns a step's outcome in an array, which is empty if no outcome is recorded. The row is locked so that two
+ * concurrent compensations cannot both undo the step.
  */
 async function outcomes(session: Session, { saga, step }: StepId): Promise<StepOutcome[]> {
   const { rows } = await session.query<{ outcome: StepOutcome }>(

@@ -10,7 +10,7 @@
  * - Compensating a step that never ran, and blocking it if it arrives later: DTM's "sub-transaction barrier",
  *   https://github.com/dtm-labs/dtm
  *
- * The log records that a saga began and that it started compensating, but not each step. Services store their own
+ * The log records the start of a saga and of its compensation, but not individual steps. Services store their own
  * outcomes, so a resumed saga repeats its requests from the first step. Once the pivot is done, its service prevents
  * compensation. If no pivot is declared, the orchestrator logs that point of no return itself.
  *
@@ -22,7 +22,7 @@
  * steps takes less than 64 lease periods, or else orchestrators can keep taking the saga over from each other.
  *
  * Limits: there is no isolation. Other transactions see each step's changes before the saga is decided. `lockFor` in
- * `saga-step.ts` only mitigates that.
+ * `saga-step.ts` reduces this problem but does not eliminate it.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 
@@ -47,7 +47,7 @@ export type Call = (service: string, operation: string, request: Json) => Promis
  * A saga step, which consists of a service operation and an optional compensation.
  *
  * The last step that has a compensation can be the pivot, which decides the saga's outcome. The pivot's compensation
- * can only block the step, and returns 'done' if the step has already run.
+ * never undoes the step. It blocks a step that has not run yet, and returns 'done' if the step has already run.
  *
  * Steps without a compensation must come last and must never be refused. They are retried until they succeed or the
  * saga is parked.
@@ -57,13 +57,13 @@ export interface SagaStep {
   readonly operation: string;
   readonly compensation?: string;
   /**
-   * Whether this step is the pivot. Only the last step with a compensation can be, and its service must never undo it.
-   * Declaring the pivot saves a durable log write.
+   * Whether this step is the pivot. Only the last step with a compensation can be the pivot, and its service must never
+   * undo the step. Declaring the pivot saves a durable log write.
    */
   readonly pivot?: boolean;
 }
 
-/** The outcome that a service returns for a step or its compensation. It changes only in response to a request. */
+/** The outcome that a service returns for a step or compensation. A service never changes an outcome on its own. */
 export type StepOutcome =
   | { readonly state: 'done' }
   | { readonly state: 'refused'; readonly reason: string }
@@ -74,9 +74,9 @@ export interface Orchestrator {
   readonly log: Log;
   readonly call: Call;
   /**
-   * Lease duration in milliseconds, during which no other orchestrator takes over the saga (default: 10,000). The lease
-   * is renewed for each retry. From the second takeover on, it doubles each time, up to 64 times this value, so that a
-   * slow saga can finish.
+   * Lease duration in milliseconds (default: 10,000). No other orchestrator takes over the saga during the lease, which
+   * is renewed for each retry. To let a slow saga finish, the duration doubles with every takeover after the first, up
+   * to 64 times this value.
    */
   readonly lease?: number;
   /** Maximum number of attempts for a compensable step before the saga starts compensating (default: 4). */
@@ -120,14 +120,14 @@ CREATE INDEX IF NOT EXISTS saga_open ON saga (claimed_until) WHERE state IN ('ru
 const defaults = { lease: 10_000, tries: 4, parkAfter: 10, backoff: 100, longestPause: 30_000 };
 type Driver = Required<Orchestrator>;
 
-/** A saga that this orchestrator owns for as long as `epoch` matches the log. */
+/** A saga claimed by this orchestrator. The claim is valid as long as `epoch` matches the epoch in the log. */
 interface Claimed {
   readonly id: string;
   readonly steps: readonly SagaStep[];
   readonly request: Json;
   readonly epoch: number;
   readonly state: 'running' | 'compensating';
-  /** The first step to undo while compensating. While running, it is -1 once the saga can no longer be compensated. */
+  /** The index of the first step to compensate. For a running saga, -1 means that it can no longer be compensated. */
   readonly undo_from: number | null;
 }
 
@@ -140,7 +140,7 @@ const renewal = `claimed_until = now() + ($3 * ${leaseFactor('epoch')} + $4) * i
 
 /** The error thrown when another orchestrator has taken over the saga. */
 class TakenOver extends Error {}
-/** The error thrown to park a saga when an operation that must succeed does not. */
+/** The error thrown when an operation fails and compensation is not an option. It causes the saga to be parked. */
 class Stuck extends Error {}
 
 /**
@@ -249,21 +249,21 @@ async function drive(by: Driver, saga: Claimed): Promise<SagaState> {
 
 /**
  * Runs the steps in order, starting at index `first`.
- * @returns the logged index of the first step to compensate, or null if all steps are done.
+ * @returns the index of the first step to compensate, as recorded in the log, or null if all steps are done.
  */
 async function forward(by: Driver, saga: Claimed, first: number): Promise<number | null> {
   const last = lastCompensable(saga);
   for (const [i, { service, operation, compensation }] of saga.steps.entries()) {
     if (i < first) continue;
-    // Log the point of no return. Otherwise, an orchestrator that takes over and cannot reach an earlier service would
-    // compensate a saga whose irreversible steps have already run.
+    // Log that the saga can no longer be compensated. Otherwise, another orchestrator could take over, fail to reach an
+    // earlier step's service, and start compensating after irreversible steps have already run.
     if (!compensation && isReversible(saga.steps[i - 1])) await note(by, saga, 'undo_from = -1');
     const outcome = await ask(by, saga, i, operation, compensation ? by.tries : by.parkAfter);
     if (outcome.state === 'done') continue;
     const reason = `${service} ${operation}: ${outcome.state === 'compensated' ? 'it was compensated' : outcome.reason}`;
     if (!compensation) throw new Stuck(reason);
-    // No orchestrator can have run past a refused step. In any other case, another orchestrator may have run later
-    // steps, so those must be compensated too.
+    // If the step was refused, no orchestrator can have run any later step. After any other failure, another
+    // orchestrator may have run later steps, so those steps must be compensated too.
     const undoFrom = outcome.state === 'refused' ? i - 1 : last;
     await note(by, saga, `state = 'compensating', undo_from = $3, reason = $4`, undoFrom, reason);
     return undoFrom;
@@ -317,7 +317,7 @@ async function ask(
     }
     const longest = Math.min(by.backoff * 2 ** (failures - 1), by.longestPause);
     const delay = longest * (0.5 + Math.random() / 2);
-    // The renewal covers the pause too, which can be longer than the lease.
+    // Add the retry delay to the renewed lease, because the delay can be longer than the lease itself.
     await note(by, { id, epoch }, renewal, by.lease, delay);
     await pause(delay);
   }
@@ -349,8 +349,8 @@ async function note(
 }
 
 /**
- * Records the saga's final state. It waits for a disk flush only if losing this write could make the resumed saga end
- * differently.
+ * Records the saga's final state. If a crash loses this write, the saga is resumed. The commit therefore waits for a
+ * disk flush only if resuming the saga could produce a different result.
  */
 async function end(by: Driver, { id, epoch, steps }: Claimed, state: 'done' | 'compensated'): Promise<SagaState> {
   const mustBeDurable = state === 'done' && isReversible(steps.at(-1));

@@ -1,5 +1,5 @@
 /**
- * A Redis lock whose fencing tokens are issued by the protected store, so that they survive a Redis failover.
+ * A Redis lock whose fencing tokens are issued by the protected store, so that they remain safe after a Redis failover.
  *
  * A counter in Redis can go backward when a lagging replica is promoted, so this pattern keeps the counter in the
  * store. A client acquires the lock in three steps:
@@ -7,9 +7,9 @@
  * 2. Acquire the Redis lock, as in `redis-lock.ts`.
  * 3. Increment the token with a compare-and-set, as in optimistic locking. If the token has changed, start over.
  *
- * The compare-and-set fails for a client that has been overtaken, whether the client was slow or Redis lost its lock.
- * Because each token is read before the lock is acquired and incremented afterward, tokens always follow acquisition
- * order.
+ * The compare-and-set fails if another client has incremented the token first, which can happen if this client was slow
+ * or Redis lost its lock. Each client reads the token before acquiring the lock and increments it afterward, so tokens
+ * are always issued in acquisition order.
  *
  * Source: Martin Kleppmann, "How to do distributed locking",
  * https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
@@ -135,7 +135,7 @@ async function take(
   token: string,
   { ttl, retry = 50, signal }: StoreFencedLockOptions,
 ): Promise<Taken> {
-  /** The token read before the first request with an unknown outcome. That request may have acquired the lock. */
+  /** The fencing token to reuse after a request with an unknown outcome, which may have acquired the lock. */
   let unsure: number | undefined;
   for (;;) {
     const holder = await within(ttl, redis.get(key), signal).catch(unlessPassing);

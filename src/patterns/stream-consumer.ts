@@ -6,15 +6,15 @@
  * Source: consumer groups, https://redis.io/docs/latest/develop/data-types/streams/
  *
  * Guarantees: a message is acknowledged only after `take` has reported it as done, and concurrent calls to `take` never
- * share a key. A blocked key cannot fill the consumer's buffer. After one second, its backlog is left pending in Redis
- * and reread later.
+ * share a key. A blocked key cannot fill the consumer's buffer. Once a key has been blocked for one second, its backlog
+ * is left pending in Redis and reread later.
  *
  * Requirements: Redis is version 6.2 or later, and keeps each message until it is acknowledged. If the response to a
  * read is lost, its messages are redelivered after `idle` milliseconds.
  *
  * Limits: another consumer may hold a key's next message, or take over a message that has been in progress for longer
- * than `idle`. `take` must detect both cases. A slow call to `take` delays all keys in that call. Reading pauses while
- * `most` different keys are blocked, for example during a database outage.
+ * than `idle`. `take` must detect both cases. A slow call to `take` delays all keys in that call. Reading pauses if the
+ * number of blocked keys reaches the `most` option, as in a database outage.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { inspect } from 'node:util';
@@ -100,20 +100,20 @@ export interface ConsumerOptions {
   readonly idle?: number;
   /** Maximum number of concurrent calls to `take` (default: 8). Messages with the same key go to the same call. */
   readonly parallel?: number;
-  /** The number of buffered messages at which reading pauses, not counting stuck calls to `take` (default: 100). */
+  /** Reading pauses at this many buffered messages (default: 100). A key stuck in `take` counts as one message. */
   readonly most?: number;
   /**
-   * A callback that receives errors from Redis and `take`, except any error that `turn` throws. The consumer continues
-   * after an error.
+   * A callback that receives errors from Redis and from `take`. An error that `turn` throws to its caller is not also
+   * passed to this callback. The consumer continues after an error.
    */
   readonly failed?: (error: unknown) => void;
 }
 
 /** Grace period for work in progress after an abort, in milliseconds. */
 const patience = 1000;
-/** Interval between checks on running calls to `take`, in milliseconds. */
+/** Polling interval in milliseconds while calls to `take` are running. */
 const pollInterval = 50;
-/** Time in milliseconds without progress after which a key must make room for other keys. */
+/** A key is considered blocked after this many milliseconds without progress. Its backlog can then be evicted. */
 const blockedAfter = 1000;
 
 /** A buffered message. */
@@ -132,7 +132,7 @@ interface Lane {
   due: number;
   /** The number of unsuccessful attempts for the lane's first message. */
   vain: number;
-  /** The entries that `take` is working on. */
+  /** The entries that the `take` callback is currently processing. */
   active: readonly Entry[];
   /** Time when the lane was created or last completed a message, in milliseconds on the `performance.now()` clock. */
   progressed: number;
@@ -147,7 +147,7 @@ export class StreamConsumer {
   readonly #options: Required<ConsumerOptions>;
   readonly #lanes = new Map<string, Lane>();
   readonly #inHand = new Set<string>();
-  /** The next read position. It moves through this consumer's pending messages, then becomes '>' for new messages. */
+  /** The stream ID for the next read. It becomes '>' (new messages) once this consumer's pending messages are read. */
   #from = '0-0';
   /** Whether the next read must start again at this consumer's first pending message. */
   #rewind = false;
@@ -174,7 +174,7 @@ export class StreamConsumer {
         await untilAfter(signal, patience, this.open());
         while (!signal.aborted) {
           await this.#startWork(1000, signal, this.#options.failed);
-          // Slow calls keep running while the next round serves other keys.
+          // Slow calls to `take` continue in the background while the next iteration processes other keys.
           await waitAtMost(pollInterval, this.#running);
           await this.#acknowledge(signal);
         }
@@ -218,13 +218,13 @@ export class StreamConsumer {
     }
   }
 
-  /** Reads messages and distributes the due keys across new calls to `take`, up to the concurrency limit. */
+  /** Reads messages and starts calls to `take` for the keys that are ready, up to the concurrency limit. */
   async #startWork(wait: number, signal: AbortSignal | undefined, failed: (error: unknown) => void): Promise<void> {
     const { stream, group, parallel } = this.#options;
     const gone = performance.now() >= this.#claimDue ? await untilAfter(signal, patience, this.#claim()) : [];
     const ms = Math.max(0, Math.ceil(Math.min(wait, this.#nextDue() - performance.now())));
     const room = this.#room();
-    // Redis assigns the messages to this consumer, so wait for the reply even after an abort.
+    // A read assigns messages to this consumer, so wait for the response even if the signal has aborted.
     if (room > 0) gone.push(...(await untilAfter(signal, ms + patience, this.#read(ms, room))));
     else if (this.#running.size === 0) await pause(ms, undefined, { signal }).catch(() => {});
     if (gone.length > 0) await untilAfter(signal, patience, this.#streams.xack(stream, group, ...gone));
@@ -268,7 +268,7 @@ export class StreamConsumer {
     return count;
   }
 
-  /** Keeps only the first message of each blocked key, and those that `take` is working on. */
+  /** Evicts each blocked key's messages from the buffer, except for the first message and any being processed. */
   #evictBacklogs(now: number): void {
     for (const lane of this.#lanes.values()) {
       const attempted = lane.vain > 0 || lane.active.length > 0;
@@ -328,7 +328,7 @@ export class StreamConsumer {
     return entries.flatMap(([id, fields]) => (fields === null ? [id] : []));
   }
 
-  /** Passes the messages of some lanes to `take`, and schedules the unfinished ones. It never rejects. */
+  /** Passes the given lanes' messages to `take`, and schedules retries for unfinished messages. Never rejects. */
   async #goThrough(lanes: readonly Lane[], failed: (error: unknown) => void): Promise<void> {
     for (const lane of lanes) lane.active = [...lane.entries];
     const entries = lanes.flatMap((lane) => lane.active);
@@ -340,7 +340,7 @@ export class StreamConsumer {
       report(failed, error);
       for (const entry of entries) if (entry.tried === 'never') entry.tried = 'perhaps';
       if (lanes.length > 1) {
-        // Retry each key alone, so that one bad message does not fail the others.
+        // Retry each key separately, so that one bad message does not cause other keys to fail.
         for (const lane of lanes) await this.#goThrough([lane], failed);
         return;
       }
@@ -350,7 +350,7 @@ export class StreamConsumer {
       const left = lane.entries.filter((entry) => fateOf.get(entry) !== 'done');
       if (left.length < lane.entries.length) {
         this.#rewind ||= lane.evicted;
-        // Later messages would only take up the room that the evicted ones need. The rewind reads them again too.
+        // Drop later messages to make room for the evicted messages. All of them are reread after the rewind.
         if (lane.evicted) for (const { id } of left.splice(1)) this.#inHand.delete(id);
         Object.assign(lane, newLane(lane.key));
       }
@@ -381,7 +381,7 @@ function newLane(key: string): Lane {
 /** A stream entry as Redis returns it. The fields are null for a pending entry that has been deleted. */
 type RawEntry = readonly [id: string, fields: readonly string[] | null];
 
-/** Parses a stream entry. Without a valid key and sequence number, it uses the entry ID as the key. */
+/** Parses a stream entry. If the entry lacks a valid key or sequence number, its ID is used as the key. */
 function messageOf(id: string, list: readonly string[]): Message {
   const fields = new Map<string, string>();
   for (let i = 0; i + 1 < list.length; i += 2) fields.set(list[i] ?? '', list[i + 1] ?? '');
@@ -392,8 +392,8 @@ function messageOf(id: string, list: readonly string[]): Message {
 }
 
 /**
- * Waits for `work`, but for at most `ms` milliseconds after the signal aborts, because a server may never respond.
- * @throws the signal's reason if that grace period ends first.
+ * Waits for `work`. Once the signal aborts, the wait is limited to `ms` milliseconds in case a server never responds.
+ * @throws the signal's reason if `work` does not finish within that grace period.
  */
 function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promise<T>): Promise<T> {
   if (!signal) return work;
@@ -420,7 +420,7 @@ function waitAtMost(ms: number, tasks: Iterable<Promise<unknown>>): Promise<void
   });
 }
 
-/** Calls the error callback. If it throws or rejects, that becomes a process warning and does not interrupt recovery. */
+/** Calls the error callback. Errors from the callback itself become process warnings, so recovery can continue. */
 function report(failed: (error: unknown) => void, error: unknown): void {
   new Promise((resolve) => resolve(failed(error))).catch((thrown: unknown) =>
     process.emitWarning(`The 'failed' callback threw ${inspect(thrown)}`),

@@ -1,7 +1,7 @@
 /**
  * A TCC (Try-Confirm-Cancel) coordinator. It sends Try to every branch of a transaction. If all branches reserve their
- * resources, it logs the decision in a single row and sends Confirm. Otherwise it sends Cancel. The participant side is
- * in `tcc-participant.ts`.
+ * resources, the coordinator logs the decision in a single row and sends Confirm. Otherwise it sends Cancel. The
+ * participant side is in `tcc-participant.ts`.
  *
  * Unlike Seata's coordinator, this one does not log a transaction before starting it. Recovery queries the services for
  * their open branches, and cancels any transaction that has no logged decision. This is the same approach as presumed
@@ -16,11 +16,11 @@
  * Works behind PgBouncer in transaction mode.
  *
  * Requirements: the log is durable, the services behave like `tcc-participant.ts`, and every call has a timeout.
- * Recovery runs periodically. Its `olderThan` must exceed the duration of a normal transaction, because it cancels
- * slower ones.
+ * Recovery runs periodically. The `olderThan` argument to `recover` must exceed the duration of a normal transaction,
+ * because recovery cancels undecided transactions that are older than that.
  *
  * Limits: there is no isolation. Between the first and the last Confirm, other transactions see only some of the
- * changes, but none that will be undone.
+ * changes. However, a confirmed change is never undone.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -160,9 +160,9 @@ export class TccCoordinator {
   }
 
   /**
-   * Completes open transactions according to the log, and cancels those that have no logged decision. It is safe to run
-   * at any time, even concurrently with other recovery runs and active coordinators, although it may cancel their
-   * undecided transactions. Unreachable services are left to the next run.
+   * Completes open transactions according to the log, and cancels those that have no logged decision. Recovery is safe
+   * to run at any time, even while other coordinators are running or recovering transactions. However, it may cancel
+   * transactions that they have not decided yet. Unreachable services are retried in the next recovery run.
    * @param olderThan the minimum time since a branch's Try, in milliseconds on the service's clock. Newer branches are
    * left to their coordinator.
    * @throws the database's error if a query on the log fails.
@@ -247,8 +247,8 @@ export class TccCoordinator {
    */
   async #decided(id: string): Promise<TccOutcome> {
     try {
-      // If the response is lost, do what recovery would do. Proposing 'cancel' either returns the logged 'confirm' or
-      // prevents it from being logged later.
+      // If the response is lost, try to log 'cancel', as recovery would. If 'confirm' was already logged, that decision
+      // is returned. Otherwise, the 'cancel' row prevents 'confirm' from being logged later.
       return await this.#decide(id, 'confirm').catch(() => this.#decide(id, 'cancel'));
     } catch (cause) {
       throw new TccInDoubt(`${id} is in doubt because the decision log is unavailable. Run recover().`, { cause });

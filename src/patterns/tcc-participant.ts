@@ -8,7 +8,7 @@
  * - Seata's TCC fence, which handles duplicates, empty rollbacks and suspension (a late Try):
  *   https://seata.apache.org/blog/seata-tcc-fence
  *
- * Guarantees: whatever requests arrive, a branch is reserved at most once, and is then either confirmed once or
+ * Guarantees: for any sequence of requests, a branch is reserved at most once, and is then either confirmed once or
  * canceled once. A Cancel that arrives before its Try (an empty rollback) leaves a tombstone, so the late Try is
  * rejected. Works behind PgBouncer in transaction mode.
  *
@@ -18,8 +18,8 @@
  * Limits: only the coordinator can complete a branch (`tcc-coordinator.ts`). Until then, the reserved resources are
  * unavailable, but other transactions do not block on them as they would on a lock.
  *
- * Confirm does not wait for a disk flush. If a server crash loses the commit, the branch is open again, and the next
- * recovery run confirms it from the coordinator's log.
+ * Confirm does not wait for a disk flush. If the commit is lost in a server crash, the branch becomes open again. The
+ * next recovery run then confirms the branch according to the coordinator's log.
  */
 
 /** A Postgres session, which runs one query at a time. */
@@ -66,9 +66,9 @@ export interface Resource<Request> {
 export class TccRefused extends Error {}
 
 /**
- * A participant's response, which reports the branch's state after an operation. An earlier request may have produced
- * that state. The operation was rejected if a Try or Confirm returns 'cancelled', a Cancel returns 'confirmed', or a
- * Confirm returns 'absent' because there was no Try.
+ * A participant's response, which reports the branch's current state, even if an earlier request set that state. A
+ * rejected Try or Confirm returns 'cancelled', and a rejected Cancel returns 'confirmed'. A Confirm without a preceding
+ * Try is also rejected, and returns 'absent'.
  */
 export interface TccReply {
   readonly state: 'tried' | 'confirmed' | 'cancelled' | 'refused' | 'absent';
@@ -177,8 +177,8 @@ export class TccParticipant<Request> {
   async open({ coordinator, olderThan }: { readonly coordinator: string; readonly olderThan: number }): Promise<{
     readonly branches: readonly string[];
   }> {
-    // The coordinator may delete the decision for a branch that is not listed, so its confirmation must be on disk first.
-    // Locking any row writes to the WAL, which makes this statement's commit flush all earlier commits.
+    // Earlier Confirms must be on disk, because the coordinator may delete the decision for any branch not listed here.
+    // Locking a row writes to the WAL, so committing this statement flushes all earlier commits to disk.
     const { rows } = await this.#database.query<{ branches: string[] }>(
       `SELECT ARRAY(
          SELECT branch FROM tcc_fence

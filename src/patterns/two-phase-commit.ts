@@ -13,8 +13,8 @@
  * database crashed. Works behind PgBouncer in transaction mode.
  *
  * Requirements: `max_prepared_transactions` is above its default of 0. Sessions have a `lock_timeout`, because Postgres
- * cannot detect a deadlock across servers. The log is durable. Recovery runs periodically, because a PREPARE whose
- * connection was lost can finish after its transaction was aborted.
+ * cannot detect a deadlock across servers. The log is durable. Recovery runs periodically, because a PREPARE can still
+ * complete after its connection is lost and the coordinator has aborted the transaction.
  *
  * Limits: a prepared branch holds its locks until it receives the decision. If the coordinator crashes, the locks stay
  * held until the next recovery run. Branches do not commit at the same instant, so a client that reads two databases
@@ -122,8 +122,8 @@ export class TwoPhaseCommit {
     const votes = await Promise.allSettled(Object.entries(work).map(([branch, act]) => this.#prepare(id, branch, act)));
     const against = votes.find((vote) => vote.status === 'rejected');
     if (against) {
-      // With presumed abort, no log write is needed. Roll back every branch, because one that did not respond may still
-      // have prepared. If its PREPARE completes after this rollback, recovery cleans it up.
+      // With presumed abort, no log write is needed. Roll back all branches, because a branch may have prepared without
+      // responding. If a PREPARE completes after this rollback, recovery rolls that branch back.
       await this.#tell(id, branches, 'abort');
       throw new TransactionAborted(`${id} was aborted: ${describe(against.reason)}`, { cause: against.reason });
     }
@@ -134,9 +134,9 @@ export class TwoPhaseCommit {
   }
 
   /**
-   * Completes prepared transactions according to the log, and aborts those that have no logged decision. It is safe to
-   * run at any time, even concurrently with other recovery runs and active coordinators, although it may abort their
-   * undecided transactions. Unreachable databases are left to the next run.
+   * Completes prepared transactions according to the log, and aborts those that have no logged decision. Recovery is
+   * safe to run at any time, even while other coordinators are running or recovering transactions. However, it may
+   * abort transactions that they have not decided yet. Unreachable databases are retried in the next recovery run.
    * @param olderThan the minimum time since a branch was prepared, in milliseconds on the database's clock. Newer
    * branches are left to their coordinator.
    * @throws the database's error if a query on the log fails.
@@ -230,8 +230,8 @@ export class TwoPhaseCommit {
    */
   async #decided(id: string): Promise<Outcome> {
     try {
-      // If the response is lost, do what recovery would do. Proposing 'abort' either returns the logged 'commit' or
-      // prevents it from being logged later.
+      // If the response is lost, try to log 'abort', as recovery would. If 'commit' was already logged, that decision
+      // is returned. Otherwise, the 'abort' row prevents 'commit' from being logged later.
       return await this.#decide(id, 'commit').catch(() => this.#decide(id, 'abort'));
     } catch (cause) {
       throw new TransactionInDoubt(`${id} is in doubt because the decision log is unavailable. Run recover().`, {
@@ -254,8 +254,8 @@ export class TwoPhaseCommit {
         return;
       } catch (error) {
         const { code } = error as { code?: unknown };
-        // Every branch is prepared before a decision to commit, so a missing branch has already committed. For an
-        // abort, there is nothing to roll back.
+        // If the decision is to commit, every branch was prepared, so a missing branch must already have committed. If
+        // the decision is to abort, a missing branch has nothing to roll back.
         if (code === notThere) return;
         if (code !== busy || left <= 0) throw error;
         await pause(10);
@@ -271,11 +271,11 @@ export class TwoPhaseCommit {
 }
 
 /**
- * Runs a branch, and throws if it leaves its transaction in a failed state.
+ * Runs a branch, and throws if the branch leaves its transaction in a failed state.
  *
  * In Postgres, a failed statement aborts the transaction even if the branch catches the error. `PREPARE TRANSACTION`
- * then rolls back without reporting an error. A later statement can succeed only after a rollback to a savepoint, so a
- * success clears the failure.
+ * then rolls back without reporting an error. If a later statement succeeds, the branch must have rolled back to a
+ * savepoint, so the earlier failure is ignored.
  */
 async function withoutFailure(session: Session, act: Branch): Promise<void> {
   let failure: { readonly error: unknown } | undefined;
@@ -292,7 +292,7 @@ async function withoutFailure(session: Session, act: Branch): Promise<void> {
   const replies: Promise<unknown>[] = [];
   let over = false;
   const query: Session['query'] = <Row>(statement: string, values?: readonly unknown[]) => {
-    // After PREPARE or ROLLBACK, a statement would commit on its own.
+    // A statement sent after PREPARE or ROLLBACK would run outside the transaction, in autocommit mode.
     if (over) return Promise.reject(new Error('This branch has ended. Await every query before it returns or throws.'));
     const reply = send<Row>(statement, values);
     replies.push(reply);

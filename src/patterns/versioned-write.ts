@@ -1,6 +1,6 @@
 /**
- * Versioned writes, which tolerate duplicated and reordered requests. The sender numbers each key's changes from 1, and
- * the store accepts a write only if its version is higher than the stored one, whichever instance delivers it.
+ * Versioned writes, which tolerate duplicated and reordered requests. The sender numbers each key's changes from 1. The
+ * store accepts a write only if its version is higher than the stored one, no matter which instance sends it.
  *
  * A delete leaves a tombstone, which is a row with a version but no value. Without the tombstone, a delayed insert
  * would find no newer version and would resurrect the deleted data.
@@ -16,7 +16,7 @@
  * versions, and timestamps are unsafe because clocks can go backward.
  *
  * Limits: `writeNewer` skips late writes, so each write must carry the whole value. For relative changes, use
- * `writeNext`, where a missing version blocks its key.
+ * `writeNext`. With that function, a missing version blocks all later changes to the same key.
  */
 
 /** A Postgres session, which runs one query at a time. */
@@ -46,8 +46,8 @@ export interface Write {
  * SQL that creates the `entry` table, which stores each key's value and version. A row without a value is either a
  * tombstone or a key that has not been written yet.
  *
- * Tombstones from {@link writeNext} have `written_at = 'infinity'` and are never purged, because the next change needs
- * the previous version no matter how late it arrives.
+ * Tombstones from {@link writeNext} have `written_at = 'infinity'` and are never purged. The key's next change may
+ * arrive at any time, and it can be applied only if the previous version is still stored.
  */
 export const entryTable = `
 CREATE TABLE entry (
@@ -112,8 +112,8 @@ export async function readEntry(session: Session, key: string): Promise<unknown>
  * Deletes old tombstones, except those written by {@link writeNext}. If an older write arrives after its key's
  * tombstone is purged, it resurrects the deleted data.
  *
- * Early versions of `writeNext` did not mark their tombstones. Before purging such a table, run this statement for the
- * keys that they wrote:
+ * Early versions of `writeNext` did not mark their tombstones. If an early version wrote to your table, run this
+ * statement for the affected keys before purging:
  * `UPDATE entry SET written_at = 'infinity' WHERE value IS NULL AND key = ANY($1)`
  * @param age the minimum age in milliseconds. It must exceed the longest possible write delay, including retries.
  * @returns the number of tombstones deleted.

@@ -45,8 +45,8 @@ export interface LockClient {
    */
   get?(path: string, watch?: () => void): Promise<unknown>;
   /**
-   * Waits for the server to catch up with its leader. Without this method, a lagging server may omit a node that this
-   * client created, and the resulting extra node remains until the lock is released.
+   * Waits for the server to catch up with its leader. Without this method, a lagging server may not list this client's
+   * node. The client then creates a duplicate node, which remains until the lock is released.
    */
   sync?(path: string): Promise<void>;
 }
@@ -59,7 +59,7 @@ export interface ZooKeeperLockOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The error thrown when the session has ended or its node is gone. It has the same code as the client's own error. */
+/** The error thrown when the session has ended or its node is gone. The code matches the ZooKeeper client's code. */
 class SessionOver extends Error {
   readonly code = 'SessionExpired';
 }
@@ -74,8 +74,8 @@ class Place {
   readonly path: string;
   readonly #session: string;
   /**
-   * The unique prefix of this position's node name. It differs for each session, because the previous session's node
-   * may not have been deleted yet.
+   * The unique name prefix for this queue position's node. Each session uses a new prefix, because the previous
+   * session's node may not have been deleted yet.
    */
   readonly #name = `${us}-${places++}-lock-`;
   /** Whether a response to `create` was lost, in which case this client may own more than one node. */
@@ -146,7 +146,7 @@ class Place {
     }
   }
 
-  /** Deletes all of this position's nodes from the queue, including any whose `create` response was lost. */
+  /** Deletes all nodes created for this queue position, including nodes whose `create` response was lost. */
   async abandon(): Promise<void> {
     const names = await this.#listAll().catch((error) => {
       // If the parent node or the session is gone, there is nothing to clean up.
@@ -161,7 +161,7 @@ class Place {
     for (;;) {
       if (this.#unsure) {
         const names = await this.#listAll(signal).catch((error) => {
-          // The parent node does not exist, so the earlier `create` cannot have succeeded.
+          // 'NoNode' means that the parent node does not exist, so the earlier `create` cannot have succeeded.
           if (codeOf(error) !== 'NoNode') throw error;
           return [];
         });
@@ -181,7 +181,7 @@ class Place {
     }
   }
 
-  /** Waits until a node is deleted, or until a session state change means that the event may have been missed. */
+  /** Waits until a node is deleted or the session state changes, in which case the watch event may never arrive. */
   async #change(node: string, signal?: AbortSignal): Promise<void> {
     const { promise: woken, resolve: wake } = Promise.withResolvers<void>();
     const deaf = onChange(this.client, signal, wake);

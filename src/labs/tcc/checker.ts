@@ -43,7 +43,10 @@ const transactions: Transactions = {
   },
 };
 
-/** Blames the account service instead of its caller when an order was confirmed elsewhere but not in `accounts`. */
+/**
+ * Attributes a violation to the account service, instead of the coordinator, if an order was confirmed in another
+ * database but not in `accounts`.
+ */
 function blameService(events: readonly HistoryEvent[], result: CheckResult): CheckResult {
   const half = transactionOutcomes(events, transactions).find(
     ({ done, undone }) => done.length > 0 && undone.includes('accounts'),
@@ -112,7 +115,10 @@ export function checkOrders(events: readonly HistoryEvent[]): CheckResult {
   );
 }
 
-/** Also checks that order `id` was placed. A service that refuses every Try passes all other checks. */
+/**
+ * Runs {@link checkOrders} and also checks that order `id` was placed. Without this extra check, a service could pass
+ * by refusing every Try.
+ */
 export function checkOrderCompleted(events: readonly HistoryEvent[], id: string): CheckResult {
   const sentence = text(
     `${id} was canceled even though it could have been fulfilled.`,

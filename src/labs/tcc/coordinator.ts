@@ -10,9 +10,9 @@ interface Order {
 
 type Outcome = 'confirm' | 'cancel';
 
-/** The participants in notification order. The order service is last, so an order is paid before it is placed. */
+/** Participants are notified in this sequence, so that an order is paid for before it is marked as placed. */
 const services = ['account-service', 'stock-service', 'order-service'] as const;
-/** Maximum attempts at a Confirm or Cancel before it is left to the next recovery. */
+/** Maximum number of attempts per Confirm or Cancel. If all attempts fail, the next recovery run retries the call. */
 const attempts = 8;
 
 export const coordinator = ({ database, call, pause }: ServiceTools) => {
@@ -49,7 +49,7 @@ export const coordinator = ({ database, call, pause }: ServiceTools) => {
     return (rows[0] as { state: Outcome }).state;
   }
 
-  /** Notifies every service, even one that refused or did not respond, because its Try may still be in flight. */
+  /** Notifies all services, even those that refused or did not respond, because a Try may still be in flight. */
   async function end(order: Order, outcome: Outcome): Promise<void> {
     const acknowledged: boolean[] = [];
     for (const service of services) acknowledged.push(await notify(service, outcome, order));

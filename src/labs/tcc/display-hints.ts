@@ -1,6 +1,6 @@
 /**
- * Annotations that the panel uses to display this lab's rows. If a service writes no fence rows, its state is inferred
- * from its reservations and payments.
+ * Annotations that the panel uses to display this lab's rows. If a service writes no fence rows, the panel infers each
+ * branch's state from the service's reservations and payments.
  */
 import type { DataAnnotations } from '../../protocol/lab-data-annotations.ts';
 

@@ -27,7 +27,8 @@ const coordinator = part('coordinator', {
   operations: ['order', 'recover'],
   reaches: ['orders'],
   calls: services.map(({ name }) => name),
-  // Long enough for a slow machine. Scenes make a call fail by dropping its connection, not by letting it time out.
+  // This timeout is long enough for a slow machine. Scenes do not rely on the timeout, because they make a call fail by
+  // dropping its connection.
   callLimit: 5000,
 });
 const link = 'coordinator>account-service';
@@ -50,7 +51,8 @@ const refused: Scene = {
   expect: { naive: 'violated', recorded: 'holds', reference: 'holds' },
   async run(stage) {
     const decided = await stage.crashPoint('coordinator', beforeConfirm);
-    // Each order needs 75.00 of Ann's 100.00, so the second is refused while the first holds its reservation.
+    // Ann has 100.00, and each order costs 75.00. The second order is refused because the first has already reserved
+    // the money.
     const first = order(stage, 'order-1', 3);
     await decided.reached(first);
     await order(stage, 'order-2', 3).ok();

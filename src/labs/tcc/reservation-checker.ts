@@ -28,7 +28,7 @@ export function moneyIn(state: ServerState): number | undefined {
   return account && account.balance + account.reserved;
 }
 
-/** Checks the observed server states for any point at which more money was paid or released than was reserved. */
+/** Checks that the amount paid or released never exceeds the amount reserved in any observed server state. */
 export function checkReservations(events: readonly HistoryEvent[]): CheckResult {
   const changes = changesOf(events).filter(({ state }) => accountIn(state));
   const short = changes.find(({ state }) => reservedIn(state) < 0);
@@ -65,7 +65,10 @@ interface Taken {
   readonly amount: number;
 }
 
-/** Finds the first change that took more than its branch had reserved. Skips changes with no known branch. */
+/**
+ * Finds the first change in which a branch paid or released more money than it had reserved. Changes that cannot be
+ * attributed to a branch are skipped.
+ */
 function firstOverdraw(operations: Operations, changes: readonly Change[]): Taken | undefined {
   const held = new Map<string, number>();
   for (const change of changes) {

@@ -31,7 +31,7 @@ import { rowOf } from '../../workloads/services/table-rows.ts';
 import { checkOrderCompleted, checkOrders } from './checker.ts';
 import { branchOf, checkReservations } from './reservation-checker.ts';
 
-/** Number of command boundaries in two orders. */
+/** The number of command boundaries at which a fault can be injected while two orders are processed. */
 const boundaries = 40;
 
 /** No fault targets the coordinator's log, because recovery needs the log to find open transactions. */
@@ -71,8 +71,9 @@ export function tccSearch(
         if (event.type === 'invoke' && event.process === 'account-service' && event.operation === 'try') tried += 1;
       });
       /**
-       * Pauses a new order before the call `end` and returns a function that resumes it. If the order times out too
-       * early on a busy machine, another order takes its place.
+       * Starts an order and pauses the coordinator before it calls the operation named by `end`. Returns a function
+       * that resumes the coordinator. On a busy machine, the order may time out too early, in which case a new order is
+       * started.
        */
       const decided = async (end: string): Promise<() => Promise<unknown>> => {
         for (let i = 1; ; i += 1) {
@@ -97,7 +98,10 @@ export function tccSearch(
       await run(stage, [[]]);
     },
   });
-  /** Runs recovery while an order is paused at `where`, so that the same Confirm or Cancel is sent twice. */
+  /**
+   * Runs recovery while the coordinator is paused at the crash point `where`, so that the same Confirm or Cancel is
+   * sent twice.
+   */
   const concurrentDuplicate = (end: 'confirm' | 'cancel', where: CrashPointFilter): Scenario => ({
     id: `concurrent-duplicate-${end}`,
     description: text(
@@ -228,8 +232,8 @@ function begunIn(state: ServerState): string | undefined {
 }
 
 /**
- * Checks the orders. If an order is still open because the account service's response never arrived, only an overdrawn
- * reservation counts as a violation, since a later retry could fix anything else.
+ * Checks the orders. An order may still be open because the account service's response never arrived. In that case,
+ * only an overdrawn reservation is reported as a violation, because a later retry could fix any other problem.
  */
 function check(events: readonly HistoryEvent[]): CheckResult {
   const result = checkOrders(events);

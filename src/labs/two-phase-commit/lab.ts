@@ -29,13 +29,14 @@ const base = {
   check: checker.atomic,
 } as const;
 
-/** The point at which all three databases have prepared, just before the code receives the last response. */
+/** The crash point after all three databases have prepared, just before the coordinator receives the last response. */
 const allPrepared = { side: 'after', words: 'prepare transaction', nth: shopServices.length } as const;
 
 /**
- * Places an order and kills the coordinator after one database has acknowledged the statement that matches `words`, but
- * before any other database receives it. This works whether the code calls the databases in parallel or in sequence.
- * Returns false if the coordinator never reaches that point.
+ * Places an order and kills the coordinator partway through sending the statement that matches `words`. At that moment,
+ * one database has acknowledged the statement and the others have not received it. The coordinator may call the
+ * databases in parallel or in sequence.
+ * @returns false if the coordinator never reaches the crash point.
  */
 async function killedHalfway(stage: Stage, words: string, id: string): Promise<boolean> {
   const first = await stage.crashPoint('coordinator', { side: 'after', words });
@@ -94,7 +95,8 @@ const halfTold: Scene = {
   expect: { naive: 'violated', logged: 'holds', reference: 'holds' },
   async run(stage) {
     const killed = await killedHalfway(stage, 'commit prepared', 'order-1');
-    // Code that skips the prepare phase still sends a plain COMMIT, so kill it there during a second order.
+    // A coordinator that skips the prepare phase sends a plain COMMIT instead. Place a second order, and kill the
+    // coordinator after its first COMMIT.
     if (!killed && !stage.faultless) await killedHalfway(stage, 'commit', 'order-2');
     await restartAndRecover(stage);
   },

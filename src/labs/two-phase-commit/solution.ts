@@ -47,7 +47,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
     });
   }
 
-  /** Logs a decision unless one exists, and returns the logged one. The first writer wins. */
+  /** Logs a decision unless one already exists, and returns whichever was logged first. */
   async function decide(id: string, outcome: Outcome): Promise<Outcome> {
     await databases.orders.query('INSERT INTO decisions (id, outcome) VALUES ($1, $2) ON CONFLICT DO NOTHING', [
       id,

@@ -60,7 +60,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
     await query(`XA PREPARE ${xid}`);
   }
 
-  /** Logs a decision unless one exists, and returns the logged one. The first writer wins. */
+  /** Logs a decision unless one already exists, and returns whichever was logged first. */
   /**zh-cn 谁先写下谁算数；后来的人，包括协调者自己，读到什么就照什么办。 */
   async function decide(id: string, outcome: Outcome): Promise<Outcome> {
     await databases.orders.query('INSERT IGNORE INTO decisions VALUES (?, ?)', [id, outcome]);

@@ -31,7 +31,7 @@ function order(stage: Stage, id: string, quantity = 1): Operation {
   return stage.client('coordinator').ask('order', { id, customer: 'ann', amount: quantity * shop.price });
 }
 
-/** Makes the cashier charge Ann. Resolves when the charge has finished or is blocked on her account's row lock. */
+/** Asks the cashier to charge Ann's account. Resolves when the charge has finished or is waiting for a row lock. */
 async function charge(stage: Stage): Promise<Operation> {
   const waiting = waitUntilBlocked(stage, 'cashier');
   const charging = stage.client('cashier').ask('charge', { customer: 'ann', amount: 300 });
@@ -39,7 +39,7 @@ async function charge(stage: Stage): Promise<Operation> {
   return charging;
 }
 
-/** The point at which both databases have prepared, just before the code receives the last response. */
+/** The crash point after both databases have prepared, just before the coordinator receives the last response. */
 const allPrepared = { side: 'after', words: 'xa prepare', nth: databases.length } as const;
 
 const allOrNone: Scene = {
@@ -106,7 +106,8 @@ const coordinatorHangs: Scene = {
     const charging = await charge(stage);
     await recover(stage, 'standby');
     await stage.refreshState();
-    // If recovery left a branch prepared, the cashier stays blocked for as long as the coordinator hangs.
+    // If a branch is still prepared after recovery, do not wait for the cashier. The branch's locks block the cashier
+    // for as long as the coordinator hangs.
     if (left.size > 0) return;
     await charging.ok();
     point.release();

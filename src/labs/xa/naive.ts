@@ -23,7 +23,7 @@ const branches = ({ id, customer, amount }: Order): Record<Name, Statement[]> =>
 /** MariaDB's error code for an unknown branch ("Unknown XID"). */
 const notFound = 'ER_XAER_NOTA';
 
-/** Recovers the Postgres way: resolves each prepared branch, and assumes that an unknown one is already resolved. */
+/** Uses Postgres-style recovery, which assumes that a branch reported as unknown has already been resolved. */
 export const coordinator = ({ databases }: DatabasesTools<Name>) => {
   const names = ['orders', 'accounts'] as const;
 
@@ -37,7 +37,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
     await query(`XA PREPARE ${xid}`);
   }
 
-  /** Logs a decision unless one exists, and returns the logged one. The first writer wins. */
+  /** Logs a decision unless one already exists, and returns whichever was logged first. */
   async function decide(id: string, outcome: Outcome): Promise<Outcome> {
     await databases.orders.query('INSERT IGNORE INTO decisions VALUES (?, ?)', [id, outcome]);
     const { rows } = await databases.orders.query<{ outcome: Outcome }>('SELECT outcome FROM decisions WHERE id = ?', [

@@ -23,7 +23,7 @@ const branches = ({ id, customer, amount }: Order): Record<Name, Statement[]> =>
 /** MariaDB's error code for an unknown branch ("Unknown XID"). */
 const notFound = 'ER_XAER_NOTA';
 
-/** Tags each branch's connection with a named lock, so that recovery can find and kill it. */
+/** Takes a named lock for each branch, so recovery can find and kill the branch's connection. */
 export const coordinator = ({ databases, pause }: DatabasesTools<Name>) => {
   const names = ['orders', 'accounts'] as const;
 
@@ -39,7 +39,7 @@ export const coordinator = ({ databases, pause }: DatabasesTools<Name>) => {
     await query(`XA PREPARE ${xid}`);
   }
 
-  /** Logs a decision unless one exists, and returns the logged one. The first writer wins. */
+  /** Logs a decision unless one already exists, and returns whichever was logged first. */
   async function decide(id: string, outcome: Outcome): Promise<Outcome> {
     await databases.orders.query('INSERT IGNORE INTO decisions VALUES (?, ?)', [id, outcome]);
     const { rows } = await databases.orders.query<{ outcome: Outcome }>('SELECT outcome FROM decisions WHERE id = ?', [
@@ -61,7 +61,7 @@ export const coordinator = ({ databases, pause }: DatabasesTools<Name>) => {
     return rows.map(({ data }) => data);
   }
 
-  /** Resolves another process's branch. If it is still listed, kills its owner and retries. */
+  /** Resolves another process's branch, killing the connection that owns it if necessary. */
   async function takeOver(name: Name, xid: string, outcome: Outcome): Promise<void> {
     const { query } = databases[name];
     await end({ query }, xid, outcome);

@@ -13,15 +13,15 @@ const key = '/order-42';
 /** Session timeout in milliseconds (three ZooKeeper ticks). */
 const sessionTimeout = 1500;
 /**
- * Time allowed for the next client to acquire the lock after the session timeout, in milliseconds. Covers ZooKeeper's
- * rounding up to the next tick and the waiter's own requests.
+ * Time allowed for the next client to acquire the lock after the session timeout, in milliseconds. The margin is needed
+ * because ZooKeeper rounds the expiration time up to the next tick, and the waiter's requests also take time.
  */
 const slack = 1000;
 /** Work duration per holder in milliseconds. It is just long enough for state sampling to observe every holder. */
 const task = 80;
 /** Placeholder TTL, because ZooKeeper locks have no lease. */
 const noLease = 0;
-/** Number of requests after which a client that polls instead of setting a watch counts as waiting. */
+/** A client that polls instead of setting a watch is considered to be waiting after this many requests. */
 const polls = 6;
 
 /** The first holder, A, and twenty waiters. */
@@ -47,7 +47,7 @@ function waiting(stage: Stage, begin: () => readonly Operation[]): Promise<reado
     if (all?.every(({ op }) => ready.has(op))) resolve();
   });
   all = begin();
-  // Also stop waiting if all the operations complete. Their outcomes report any errors.
+  // Also stop waiting if all the operations complete. Any errors are reported through the operations' results.
   return Promise.race([settled, Promise.all(all.map(({ done }) => done))]).then(() => {
     unlisten();
     return all;
@@ -65,11 +65,12 @@ const herd: Scene = {
     const [a, ...others] = stage.clients;
     if (!a) return;
     await a.invoke('acquire', key, noLease).ok();
-    // A holds the lock for only a few round trips. Sample the state so that A appears in the timeline.
+    // Client A holds the lock for only a few round trips. Sample the server state now, so that the timeline shows A as
+    // the holder.
     await stage.refreshState();
     const acquiring = await waiting(stage, () => others.map((client) => client.invoke('acquire', key, noLease)));
     await a.invoke('release', key).ok();
-    // Each waiter uses the lock once, in any order.
+    // Each waiter acquires and releases the lock once. The waiters may acquire it in any order.
     await Promise.all(
       others.map(async (client, i) => {
         await acquiring[i]?.ok();

@@ -73,9 +73,10 @@ const middleWaiter: Scene = {
     await stage.queued(key, 'D');
 
     await stage.fault('kill', 'C');
-    // D sends nothing while it waits, so its next request is its reaction to the deletion of C's node.
+    // Client D sends no requests while it waits. Its next request therefore shows that D has detected the deletion of
+    // C's node.
     const reaction = last.asked();
-    // C cannot close its session, so its node remains until the session expires.
+    // Client C was killed without closing its session, so its node remains until the session expires.
     await stage.owned(middle, null);
     await reaction;
 
@@ -103,13 +104,14 @@ const lostReply: Scene = {
     another.catch(() => {});
     const next = acquire(b);
     await stage.queued(key, 'B');
-    // A either finds its node or creates a second one. In the latter case, give A time to detect the duplicate.
+    // Client A either finds its existing node or creates a duplicate. If A creates a duplicate, give it time to detect
+    // the mistake.
     const found = (await Promise.race([over, another])) || (await Promise.race([over, delay(cleanupTimeout, false)]));
     if (found) {
       await asking.ok();
       await use(a);
     } else {
-      // The orphaned node blocks the queue until A's session ends.
+      // The orphaned node blocks the queue for as long as client A's session is alive, so kill A.
       await stage.fault('kill', 'A');
     }
     await next.ok();

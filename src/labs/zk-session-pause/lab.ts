@@ -21,9 +21,9 @@ const key = `/${order}`;
 const sessionTimeout = 1500;
 /** Duration of the work done while holding the lock, in milliseconds. */
 const taskLength = 200;
-/** Maximum number of consecutive tasks. Together they take longer than the session timeout. */
+/** Maximum number of consecutive tasks, chosen so that their total duration exceeds the session timeout. */
 const tasks = 30;
-/** Delay between release attempts in milliseconds. `maxAttempts` attempts outlast the session timeout. */
+/** Delay between release attempts in milliseconds. `retry * maxAttempts` must exceed the session timeout. */
 const retry = 50;
 const maxAttempts = 40;
 /** Placeholder TTL, because ZooKeeper locks have no lease. */
@@ -66,13 +66,14 @@ const cutOff: Scene = {
     });
     entered.catch(() => {});
     await stage.queued(key, 'B');
-    // A is partitioned only from ZooKeeper. It keeps running and can still reach the store.
+    // Client A is partitioned only from ZooKeeper. It keeps running and can still reach the store.
     await stage.fault('cut', 'A>zookeeper');
     let working = true;
     for (let done = 0; working && !hasEntered && done < tasks; done++) {
       working = (await a.invoke('work', key, taskLength).ok()).value !== false;
     }
-    // If A stopped or finished its work, it releases the lock. The result shows whether A believes it still held it.
+    // Client A releases the lock if it has stopped or finished its work. The return value shows whether A believed that
+    // it still held the lock.
     const leaving = working && hasEntered ? undefined : a.invoke('release', key);
     await entered;
     await b.invoke('write', key, 'shipped by B').ok();
@@ -103,12 +104,12 @@ const blink: Scene = {
     const acquiring = b.invoke('acquire', key, noLease);
     await stage.queued(key, 'B');
     const work = a.invoke('work', key, taskLength);
-    // Drop the connection. A can reconnect immediately, so its session survives.
+    // Drop the connection. Client A can reconnect immediately, so its session does not expire.
     await stage.fault('sever', 'A>zookeeper');
-    // A either finishes the work or stops when the session is suspended.
+    // Client A either finishes the work or stops when its session is suspended.
     await work.ok();
     await a.invoke('write', key, 'packed by A').ok();
-    // The release fails until A has reconnected, so retry it.
+    // Retry the release, because it fails until client A has reconnected.
     for (let tries = 0; tries < maxAttempts && (await a.invoke('release', key).ok()).value === false; tries++) {
       await delay(retry);
     }

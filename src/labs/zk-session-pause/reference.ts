@@ -10,7 +10,7 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
     async acquire(key) {
       held = await acquireZooKeeperLock(zookeeper, key, { data: name });
       fence = await held.fence();
-      // Stop working as soon as the session is suspended, even though the lock may turn out to be still held.
+      // Stop working as soon as the session is suspended, even though this client may still hold the lock.
       const stop = new AbortController();
       const unsubscribe = zookeeper.onState(() => {
         stop.abort();

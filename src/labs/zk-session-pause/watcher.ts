@@ -45,7 +45,7 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
     },
 
     async write(key, value) {
-      // Write only while connected, according to the local clock, and in the session that acquired the lock.
+      // Write only if the session that acquired the lock is still connected, judging by the local clock.
       // A suspended session either reconnects or is lost within the session timeout.
       while (zookeeper.state === 'suspended') await pause(20);
       if (zookeeper.state !== 'connected' || zookeeper.session !== session) return false;

@@ -10,14 +10,14 @@
  * - An INSERT waits for an uncommitted transaction that has inserted the same key:
  *   https://www.postgresql.org/docs/current/transaction-iso.html#XACT-READ-COMMITTED
  *
- * Guarantees: each key takes effect once, no matter how often the request arrives or which instances receive it. An
- * instance that crashes before COMMIT has changed nothing. If an instance sends no statement for `lease` milliseconds,
- * Postgres terminates its session, so its request fails and a retry can proceed. Works behind PgBouncer in transaction
- * mode.
+ * Guarantees: a request takes effect once per key, no matter how often the request arrives or which instances receive
+ * it. An instance that crashes before COMMIT has changed nothing. If an instance sends no statement for `lease`
+ * milliseconds, Postgres terminates its session. The request then fails, and a retry can proceed. Works behind
+ * PgBouncer in transaction mode.
  *
  * Requirements: retries arrive before `forget` deletes the key. Keys are scoped by `account` or are unguessable,
- * because anyone who sends the same key and request gets the stored response. Pass `account` on every call that shares
- * a table, or on none. It is part of the stored key, so a retry that adds it is treated as a new request.
+ * because anyone who sends the same key and request gets the stored response. Calls that share a table must all pass
+ * `account` or all omit it. The account is part of the stored key, so adding it makes a retry look new.
  *
  * Limits: only changes in this database are covered. An email or a card payment needs an outbox
  * (`local-message-table.ts`), or an idempotency key in the other system.

@@ -71,7 +71,8 @@ const keepTestcontainersLazy: Plugin = {
 };
 
 /**
- * Returns a chain of static imports from an entry point to an output that contains a matching input, if there is one.
+ * Finds a chain of static imports from an entry point to a bundle that contains a matching source file. Returns
+ * undefined if there is no such chain.
  */
 function eagerPath(
   { outputs }: Metafile,
@@ -113,7 +114,7 @@ const redisStubs: Readonly<Record<string, string>> = {
   assert: lazily('assert'),
 };
 
-/** Cuts ioredis's load time, a large part of client startup, to a third. */
+/** Reduces ioredis's load time by two thirds. Loading ioredis accounts for much of a client's startup time. */
 const lightRedis: Plugin = {
   name: 'light-redis',
   setup(build) {
@@ -131,8 +132,8 @@ const lightRedis: Plugin = {
       const adding = 'commands.forEach(';
       if (!source.includes(adding))
         throw new Error(`${path} no longer registers its commands as expected. Update the light-redis plugin.`);
-      // V8 copies the property list for each of the 500 methods added, unless a property has been deleted from the
-      // object.
+      // ioredis adds 500 methods to this prototype, and V8 copies the property list for each addition. Deleting a
+      // property first prevents the copying.
       const first = 'Commander.prototype.a = Commander.prototype.b = 0; delete Commander.prototype.a;';
       return { contents: source.replace(adding, `${first} delete Commander.prototype.b; ${adding}`) };
     });
@@ -210,13 +211,13 @@ const programs: BuildOptions = {
 };
 
 /**
- * The client process. It is CommonJS because an ES import of a built-in module loads everything that the module
- * exports.
+ * Build options for the client process. The bundle uses CommonJS, because importing a built-in module from an ES module
+ * eagerly loads all of the built-in module's exports.
  */
 const client: BuildOptions = {
   ...common,
   ...oldestNode,
-  // V8 finds a command's source line faster when the bundle has fewer lines.
+  // Minify the bundle, because V8 looks up a command's source location faster in a file with fewer lines.
   minifySyntax: true,
   minifyWhitespace: true,
   entryPoints: {
@@ -310,7 +311,7 @@ async function keepBuilding(): Promise<void> {
   const announce: Plugin = {
     name: 'announce',
     setup(build) {
-      // The background task in .vscode/tasks.json matches these messages.
+      // The background task in .vscode/tasks.json watches for these exact messages.
       build.onStart(() => {
         if (building++ === 0) console.log('[watch] build started');
       });

@@ -24,8 +24,8 @@ const failures: string[] = [];
 let runCount = 0;
 
 /**
- * Records a client or a sample solution, stopping at the first unexpected verdict. Returns the runs whose recordings
- * should be kept.
+ * Records the runs of a client or sample solution, and stops at the first unexpected verdict. Returns the runs whose
+ * recordings should be kept.
  */
 async function recordCode(bench: SessionContext, lab: Lab, code: Code): Promise<Run[]> {
   for (let run = firstStaleRun(lab, code); run; run = firstStaleRun(lab, code)) {
@@ -49,7 +49,8 @@ async function record({ session, signal }: SessionContext, lab: Lab, run: Run): 
     retryInfrastructureFailures(() => session.runInBackground({ scene: scene.id, client, mine: own }, signal)),
   );
   const { outcome, reason = '', name = reason, sentence } = verdict;
-  // An abort counts as detecting an incorrect solution only if the solution was called and caused the abort.
+  // Accept an aborted run as an expected failure only if the incorrect solution was actually called and caused the
+  // abort.
   const wasCalled = readFileSync(file, 'utf8').includes('"type":"invoke"');
   const isExpected = wasCalled && isAsClaimed(run, outcome) && (outcome !== 'aborted' || isFailure(verdict));
   const line = `${lab.id} · ${scene.id} · ${code.id} · ${outcome} ${name} · ${(duration / 1000).toFixed(1)} s`;

@@ -1,6 +1,7 @@
 /**
- * `npm run test:schedules -- <lab> <count> [seed]` runs a lab's reference under seeded fault schedules and lists the inconclusive
- * runs. It exits with code 1 if a run fails, or aborts for any reason other than an infrastructure failure.
+ * `npm run test:schedules -- <lab> <count> [seed]` runs a lab's reference implementation under seeded fault schedules
+ * and lists the inconclusive runs. The exit code is 1 if a run fails or is aborted. Aborts caused by infrastructure
+ * failures do not affect the exit code.
  */
 import { labs } from '../src/labs/index.ts';
 import { runSchedules } from '../test/support/search-runs.ts';

@@ -1,9 +1,10 @@
 /**
- * `npm run test:places -- <lab> [--seconds 60] [--brief] [file…]` runs the fault search on the given files, or on a
- * lab's solution, reference and sample solutions, and prints the injection points at which each fails. `--brief` skips
- * random schedules and stops at the first failure. Files in a `wrong` or `searched` folder must fail and all others
- * must pass; otherwise the exit code is 1.
- * Pass `reference` instead of a file to search the lab's reference client.
+ * `npm run test:places -- <lab> [--seconds 60] [--brief] [file…]` runs the fault search on the given files and prints
+ * the injection points at which each file fails. By default, it tests the lab's solution, reference implementation and
+ * sample solutions. To test the reference implementation alone, pass `reference` instead of a file.
+ * `--brief` skips random schedules and stops at the first failure.
+ * Files in a `wrong` or `searched` folder are expected to fail, and all other files are expected to pass. The exit code
+ * is 1 if any result is unexpected.
  */
 import { basename, resolve } from 'node:path';
 import { parseArgs } from 'node:util';

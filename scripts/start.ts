@@ -23,8 +23,8 @@ const next = text(
 );
 
 /**
- * Ensures that labs have a container engine or local servers. If neither is available, installs the servers, which are
- * smaller.
+ * Ensures that a container engine or local servers are available for the labs. If neither is available, installs the
+ * servers, because they are smaller than a container engine.
  */
 async function provideRuntime(): Promise<void> {
   const found = await installedRuntimes();

@@ -25,7 +25,7 @@ sweepWhenInterrupted();
 
 const times: Time[] = [];
 const takeTurn = outputQueue((text) => process.stdout.write(text));
-// Each test file uses about half a core.
+// Run up to two test files per core, because each file uses about half a core.
 const laneOf = lanes(Math.min(2 * thisMachine.processors, 6), {
   count: 3,
   async isIdle() {

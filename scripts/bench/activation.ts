@@ -1,7 +1,8 @@
 /**
- * Measures the extension's activation time in a real VS Code, as reported by the extension host: loading the code plus
- * running `activate`. The benchmark waits for the host to settle and then clicks the flask icon. During startup, all
- * extensions share one thread, so the figure would mostly reflect the others. Run `npm run package` first.
+ * Measures the extension's activation time in a real VS Code. The extension host reports this time, which covers
+ * loading the code and running `activate`. All extensions share one thread, so a measurement during startup would
+ * mostly reflect other extensions. The benchmark therefore waits for startup to finish before it clicks the flask icon.
+ * Run `npm run package` first.
  * Usage: npm run bench:activation [-- <times>]
  */
 import { CodeServer } from '../../test/support/code-server.ts';
@@ -14,7 +15,8 @@ const browser = await launchChromium();
 try {
   const measured: number[] = [];
   for (let i = 0; i < times; i++) {
-    // The list renders only visible rows, so the window must be tall enough to show them all.
+    // The list of running extensions renders only its visible rows, so the window must be tall enough to show every
+    // row.
     const window = await Window.open(browser, server.url, { height: 2400 });
     await window.ready();
     const row = (name: string) =>

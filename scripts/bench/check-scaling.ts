@@ -8,7 +8,7 @@ import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { type CheckerCase, checkerCases, repeated } from '../../test/support/repeated-history.ts';
 import { root } from '../setup/project-paths.ts';
 
-/** With fewer events, startup takes most of the time and hides the growth. */
+/** Number of events in the smaller history. With fewer events, process startup would dominate the measurement. */
 const smallSize = 50_000;
 const maxRatio = 12;
 /** Preloaded into `dlab`: writes the process's CPU usage to descriptor 3 at exit. */
@@ -39,7 +39,10 @@ function commandTime({ history, name }: CheckerCase, events: readonly HistoryEve
   return milliseconds(JSON.parse(output[3]));
 }
 
-/** Times every case of a lab at the smaller size, where quadratic work already dominates. */
+/**
+ * Returns the lab's recording that takes longest to check. Recordings are timed at the smaller size, which is large
+ * enough to reveal quadratic behavior.
+ */
 function slowestCase(lab: Lab): CheckerCase {
   const timed = checkerCases(lab).map((one) => ({ one, time: checkerTime(one, enlarged(one, 1)) }));
   return timed.reduce((slowest, next) => (next.time > slowest.time ? next : slowest)).one;

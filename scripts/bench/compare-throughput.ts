@@ -8,10 +8,10 @@ export const batchSize = 500;
 
 export interface Variant {
   readonly name: string;
-  /** The target throughput, as a fraction of the first variant's. */
+  /** The target throughput, as a fraction of the first variant's throughput. */
   readonly goal?: number | undefined;
   request(): Promise<void>;
-  /** Waits for background work at the end of a batch. The wait counts toward throughput. */
+  /** Waits for background work at the end of a batch. The wait is included in the measured time. */
   drain?(): Promise<void> | undefined;
 }
 

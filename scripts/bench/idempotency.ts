@@ -140,7 +140,8 @@ async function count(
   sent: () => number,
 ): Promise<void> {
   const written = async (): Promise<{ flushes: number; bytes: number }> => {
-    // This query reuses the worker's session, which otherwise reports its WAL statistics only periodically.
+    // A session normally reports its WAL statistics only periodically. This query runs in the worker's session and
+    // forces an immediate report.
     await database.query('SELECT pg_stat_force_next_flush()');
     const { rows } = await database.query<{ flushes: number; bytes: number }>(
       'SELECT wal_sync::float8 AS flushes, wal_bytes::float8 AS bytes FROM pg_stat_wal',

@@ -81,8 +81,8 @@ try {
 }
 
 /**
- * Waits until the machine is idle. A full Chromium keeps loading its own windows for several seconds, whereas a real
- * editor has finished loading long before a scene runs.
+ * Waits until the machine is idle. A full Chromium build spends several seconds loading its own UI after launch. That
+ * work would distort the results, because a real editor finishes loading long before a scene runs.
  */
 async function waitUntilIdle(): Promise<void> {
   const idle = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;

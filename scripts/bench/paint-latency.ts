@@ -2,7 +2,7 @@
 import { quantile } from './statistics.ts';
 
 export interface Painted {
-  /** The number of events drawn by each paint, and its time in epoch milliseconds. */
+  /** One entry per paint: the total number of events drawn so far, and the paint time in epoch milliseconds. */
   readonly seen: readonly (readonly [count: number, at: number])[];
   readonly longTasks: readonly number[];
   readonly frames: number;

@@ -12,7 +12,7 @@ import { viewOf } from '../../test/support/panel-views.ts';
 import { latencySummary, type Painted, paintLatencies } from './paint-latency.ts';
 
 const seconds = Number(process.argv[2] ?? 20);
-/** Events per second. `frame` is the interval between batches, in milliseconds. */
+/** `rate` is the number of events per second. `frame` is the interval between batches, in milliseconds. */
 const rate = 1000;
 const frame = 16;
 const processes = ['A', 'B', 'C'];

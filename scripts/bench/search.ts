@@ -33,8 +33,8 @@ function build(folder: string): void {
 }
 
 /**
- * Runs a fault search for the given time. The shell's `times` reports the CPU time of its children, including all
- * descendants that they waited for.
+ * Runs a fault search for the given duration. CPU time comes from the shell's `times` builtin, which includes every
+ * descendant process whose parent waited for it.
  */
 function measure(folder: string, lab: string, client: string, seconds: number): Measured {
   const call = [join(folder, 'dist', 'dlab.mjs'), 'break', lab, '--client', client, '--seed', '1'];

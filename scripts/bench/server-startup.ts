@@ -15,7 +15,10 @@ import { median } from './statistics.ts';
 const rounds = 3;
 const options = { signal: new AbortController().signal, progress: () => {}, log: () => {} };
 
-/** Returns the server IDs to start: a single server, or a whole group if labs use this kind only in groups. */
+/**
+ * Returns the IDs of the servers to start. If labs always run this kind of server in a group, the whole group is
+ * started. Otherwise, one server is started.
+ */
 function membersOf(kind: ServerKind): string[] {
   const used = labs.flatMap(({ services }) => services).filter((service) => service.kind === kind);
   return used.every(({ group }) => group) ? [...new Set(used.map(({ id }) => id))] : [kind];
@@ -47,11 +50,11 @@ async function timeStart(settings: Settings, kinds: readonly ServerKind[]): Prom
   }
 }
 
-/** Interleaves the cases so that other load on the machine affects them equally. */
+/** Benchmarks one runtime. The server combinations alternate so that other load on the machine affects them equally. */
 async function bench(runtime: RuntimeKind): Promise<void> {
   const settings = parseSettings({ runtime, images: standInImages });
   const cases = [...allKinds.map((kind) => [kind]), commonKinds];
-  // The first start initializes data, downloads JARs and loads libraries.
+  // Discard the first measurement, because it includes initializing data, downloading JARs and loading libraries.
   await timeStart(settings, allKinds);
   const results = cases.map(() => [] as Awaited<ReturnType<typeof timeStart>>[]);
   for (let round = 0; round < rounds; round += 1) {

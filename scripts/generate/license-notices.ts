@@ -42,7 +42,10 @@ export async function noticesFor(files: readonly string[], base: string = root):
   return `${[introduction, ...[...notices].sort()].join(`\n\n${'='.repeat(80)}\n`)}\n`;
 }
 
-/** @param subfolders the folders of the included files, where vendored code may have a license of its own */
+/**
+ * @param subfolders the folders that contain the bundled files. Vendored code in these folders may have its own
+ * license.
+ */
 async function noticeOf(folder: string, subfolders: readonly string[]): Promise<string> {
   const manifest = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8')) as Manifest;
   const license = manifest.license ?? manifest.licenses?.map(({ type }) => type).join(' OR ') ?? 'see below';

@@ -24,7 +24,8 @@ export interface Module {
 }
 
 /**
- * Reads modules of the project that `tsconfig` defines. All paths are absolute.
+ * Reads the declarations in `files`, which must belong to the TypeScript project defined by `tsconfig`. All paths are
+ * absolute.
  * @throws Error if a file is not part of the project or has an unsupported kind of export.
  */
 export function readModules(tsconfig: string, files: readonly string[]): Module[] {

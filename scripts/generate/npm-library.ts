@@ -8,7 +8,10 @@ import { root } from '../setup/project-paths.ts';
 const lib = join(root, 'lib');
 const polyfillModule = join(lib, 'platform', 'node', 'polyfills.js');
 
-/** Functions that Node 20 lacks, and their replacements. A library must not patch globals such as `Promise`. */
+/**
+ * Maps functions that Node 20 lacks to their replacements. The calls are rewritten because a library must not patch
+ * globals such as `Promise`.
+ */
 const polyfills = { 'Promise.withResolvers': 'withResolvers', 'Map.groupBy': 'groupBy' };
 
 export async function writeLibrary(): Promise<void> {
@@ -38,7 +41,7 @@ function importPolyfills(code: string, file: string): string {
 function rewriteDeclarations(code: string, file: string): string {
   const portable = code.replace(/(from '\.[^']*)\.ts'/g, "$1.js'");
   if (!basename(file).startsWith('deprecated-')) return portable;
-  // TypeScript ignores the tag on an export statement, so each exported name needs its own.
+  // TypeScript ignores a deprecation tag on an export statement, so tag each exported name individually.
   const tag = '/** @deprecated Internal to Distributed Lab. See docs/package.md for the supported exports. */';
   return portable.replace(/(?<=^export (?:type )?\{)[^}]+/gm, (names) => names.replace(/\w[^,]*/g, `\n${tag}\n$&`));
 }

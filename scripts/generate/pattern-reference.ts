@@ -52,7 +52,10 @@ function tagSentence({ tag, parameter, text }: Doc['tags'][number]): string {
   return `${label} ${prose(text).join(' ').replace(/\.?$/, '.')}`;
 }
 
-/** Converts comment text to Markdown, with the running text on the first line and each bullet on its own line. */
+/**
+ * Converts a comment to Markdown lines. The first line contains the text before any bullet list, and each later line
+ * contains one bullet.
+ */
 function prose(comment: string): string[] {
   return comment
     .replace(/\{@link\s+([^}]+?)\s*\}/g, '`$1`')

@@ -93,7 +93,7 @@ export const schemaTables: Readonly<Record<string, Readonly<Record<string, strin
   'docs/settings.md': { settings: settingsReference('en') },
   'docs/settings.zh-cn.md': { settings: settingsReference('zh-cn') },
   'docs/pattern-api.md': {
-    // A getter, so that importing this module does not start the compiler.
+    // Use a getter so that importing this module does not start the compiler.
     get modules(): string {
       return patternReference();
     },

@@ -42,7 +42,8 @@ async function shownOf(lab: Lab, client: string, scene: Scene): Promise<Shown> {
 }
 
 /**
- * Picks a representative run: the first scene that the lab's first client fails, or the last scene if it fails none.
+ * Picks a representative run of the lab's first client. Uses the first scene in which that client fails. If the client
+ * never fails, uses the last scene.
  */
 function example(lab: Lab): Promise<Shown> {
   const client = lab.clients[0]?.id ?? '';

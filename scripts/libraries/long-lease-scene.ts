@@ -6,7 +6,9 @@ import { clients } from '../../src/engine/processes/process-spec.ts';
 import { type Text, text } from '../../src/protocol/text.ts';
 
 const key = 'lock:order-42';
-/** Lease duration in milliseconds. The longest response timeout is Redisson's, at 3 s. */
+/**
+ * Lease duration in milliseconds. It exceeds every library's response timeout, the longest of which is 3 s (Redisson).
+ */
 const lease = 8000;
 /** Duration of the client's work, in milliseconds. */
 const task = 400;

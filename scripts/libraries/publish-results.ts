@@ -31,7 +31,7 @@ if (wanted.length < positionals.length || !(times >= 1) || !(seconds >= 1)) {
 
 const out = join(root, 'out', 'libraries');
 
-/** Worst first. A table cell shows the worst of its runs. */
+/** Outcomes from worst to best. Each table cell shows the worst outcome among its runs. */
 const severity: readonly Verdict['outcome'][] = ['violated', 'aborted', 'unknown', 'holds'];
 
 function cellOf(library: Library, scene: string, runs: readonly SavedRun[]): Cell {

@@ -32,8 +32,8 @@ export async function installCodeServer(): Promise<void> {
 }
 
 /**
- * Follows code-server's install script without compiling native addons. The terminal and file watcher addons are
- * prebuilt, the logger is replaced with JavaScript, and the rest are optional.
+ * Performs the same steps as code-server's install script, but compiles no native addons. The terminal and file watcher
+ * addons are prebuilt, and the logging addon is replaced with JavaScript. All other addons are optional.
  * @returns the folder that contains VS Code itself
  */
 export async function installCodeServerIn(dir: string, release: string, detail: Detail): Promise<string> {
@@ -41,8 +41,8 @@ export async function installCodeServerIn(dir: string, release: string, detail: 
   await npm(dir, ['install', ...installFlags, `code-server@${release}`], detail);
   const vscode = join(dir, 'node_modules', 'code-server', 'lib', 'vscode');
   await Promise.all([
-    // `npm uninstall` installs every other dependency. These two make up half the size and are used only by AI
-    // features, which are disabled.
+    // As a side effect, `npm uninstall` installs all remaining dependencies. The two excluded packages account for half
+    // of the installation's size. Only the AI features use them, and those features are disabled.
     npm(vscode, ['uninstall', ...installFlags, '@github/copilot-sdk', '@microsoft/mxc-sdk'], detail),
     npm(join(vscode, 'extensions'), ['install', ...installFlags], detail),
   ]);
@@ -59,7 +59,7 @@ const settings = {
   'telemetry.telemetryLevel': 'off',
   'extensions.ignoreRecommendations': true,
   'git.openRepositoryInParentFolders': 'never',
-  // A lab opens dozens of ports, none of which serves a web page.
+  // Disable automatic port forwarding, because a lab opens dozens of ports and none of them serves a web page.
   'remote.autoForwardPorts': false,
   'update.showReleaseNotes': false,
 };
@@ -85,9 +85,9 @@ export async function installExtension(vsix: string, vsixId: string, home: strin
 }
 
 /**
- * Sets VS Code's display language. Without an explicit locale, a choice that the user made in VS Code is preserved, and
- * non-Chinese systems follow the browser's language.
- * @param machine the requested language, or the system language by default
+ * Sets VS Code's display language. An explicitly requested locale takes precedence over the language that the user
+ * chose in VS Code. If neither is set, Chinese systems use Chinese and other systems use the browser's language.
+ * @param machine the requested language, which defaults to the system language
  * @param named the explicitly requested locale, if any
  */
 export async function setLocale(home: string, machine: Language = language, named = locale): Promise<void> {
@@ -154,8 +154,8 @@ export async function serve(workspace: string, home: string, password: string): 
 }
 
 /**
- * Sends SIGTERM to the whole process tree, because code-server would keep its extension hosts alive while a page is
- * open. Lab processes get 3 s to clean up, after which any remaining process is killed.
+ * Sends SIGTERM to the whole process tree. Signaling only code-server would leave its extension hosts running while a
+ * page is open. Lab processes have 3 s to clean up, and then any remaining processes are killed.
  */
 async function stopGracefully(pid: number | undefined, ended: Promise<void>): Promise<void> {
   if (pid === undefined) return;

@@ -43,7 +43,7 @@ async function fetchConsul(detail: Detail): Promise<void> {
       'Dir::Cache': join(dir, 'cache'),
       // When run as root, apt would otherwise download as an unprivileged user that cannot write to this folder.
       'APT::Sandbox::User': 'root',
-      // The metadata of an old release is no longer re-signed, so it may have expired.
+      // Debian stops re-signing the repository metadata for old releases, so the metadata may have expired.
       'Acquire::Check-Valid-Until': 'false',
     };
     const options = Object.entries(settings).flatMap(([name, value]) => ['-o', `${name}=${value}`]);

@@ -27,8 +27,8 @@ export async function startEngine(): Promise<void> {
   const logFile = join(folder, 'dockerd.log');
   rmSync(logFile, { force: true });
   const log = openSync(logFile, 'a');
-  // Assign the socket to the user's current group so that the tests do not need root. The systemd service would use a
-  // separate group, and joining a group takes effect only at the next login.
+  // Assign the Docker socket to the user's current group so that the tests do not need root. Docker's systemd service
+  // is unsuitable because it uses a separate group. After joining that group, the user would have to log in again.
   const daemon = ['dockerd', '--group', String(process.getgid?.() ?? 0)];
   const [program = '', ...args] = process.getuid?.() === 0 ? daemon : ['sudo', '-n', ...daemon];
   // Run the daemon in its own session, so that Ctrl+C stops the tests before the daemon.

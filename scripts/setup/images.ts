@@ -76,7 +76,7 @@ async function importBase(image: string, detail: Detail): Promise<void> {
     const part = file.replace(/\.tar$/, `.${process.pid}.tar`);
     const consul = (await consulExecutable.find()).path;
     const args = [
-      // Extracting the packages takes a third as long as installing them.
+      // Extracting the packages is three times as fast as installing them.
       ...['--variant=extract', `--include=${packages.join(',')}`],
       // The current Debian release has no Consul package.
       ...[

@@ -35,7 +35,8 @@ export function npm(
     limit: 30 * 60_000,
     env: {
       npm_config_dangerously_allow_all_scripts: 'true',
-      // These are inherited from `npm start` and would make packages detect the wrong Node version and project folder.
+      // Unset two variables inherited from `npm start`. They would cause packages to detect the wrong Node version and
+      // project folder.
       npm_config_user_agent: undefined,
       npm_config_local_prefix: undefined,
       ...env,

@@ -9,7 +9,9 @@ import { step } from './progress.ts';
 
 export const oldestEditor = { codeServer: '4.104.0', node: '22.18.0' } as const;
 
-/** Newer versions of two addons, because the versions in that release have no prebuilt binaries on npm. */
+/**
+ * Newer versions of two addons. The versions that this code-server release requires have no prebuilt binaries on npm.
+ */
 const prebuilt = { pty: '1.2.0-beta.15', argon2: '0.44.0' } as const;
 
 const folder = (): string => join(cacheFolder(), 'code-server', oldestEditor.codeServer);

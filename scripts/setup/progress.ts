@@ -30,7 +30,7 @@ interface Display {
   readonly done: (mark: string, line: string) => void;
 }
 
-/** The steps in progress. The terminal shows only the first. */
+/** The steps in progress. Only the first step is shown in the terminal. */
 const activeSteps: symbol[] = [];
 
 /** Prints a message, clearing any progress line first. */
@@ -38,7 +38,7 @@ export function printMessage(lines: string): void {
   process.stdout.write(`${process.stdout.isTTY ? '\r\x1b[2K' : ''}${lines}\n`);
 }
 
-/** Hides progress while `work` runs, so that it can prompt the user. */
+/** Hides the progress display so that `work` can prompt the user. */
 export async function withoutSteps<T>(work: () => Promise<T>): Promise<T> {
   const self = Symbol('question');
   activeSteps.unshift(self);

@@ -22,8 +22,8 @@ const [english, chinese] = ['README.md', 'README.zh-cn.md'].map((name) =>
 ) as [string, string];
 
 /**
- * Returns both READMEs by file name. The one in the user's language is named `README.md`, because VS Code opens that
- * file.
+ * Returns the English and Chinese READMEs, keyed by file name. VS Code opens `README.md` at startup, so the README in
+ * the user's language gets that name.
  */
 function readmes(first: Language): Readonly<Record<string, string>> {
   if (first === 'en') return { 'README.md': english, 'README.zh-cn.md': chinese };
@@ -61,7 +61,7 @@ function addDrivers(modules: string): void {
 
 function addSampleProgram(folder: string): void {
   const shop = join(folder, 'shop');
-  // Something else named 'shop' belongs to the user.
+  // If 'shop' exists but is not the sample program, it belongs to the user and must not be changed.
   if (existsSync(shop) && !existsSync(join(shop, 'shop.mjs'))) return;
   for (const file of ['shop/shop.mjs', '.vscode/launch.json']) {
     cpSync(join(root, 'sample', file), join(folder, file), { force: false });
@@ -70,8 +70,10 @@ function addSampleProgram(folder: string): void {
 }
 
 /**
- * Lets npm's tools find this checkout's `dlab`, and activates the extension, which adds the command to terminals. It is a
- * script because npm would treat a dangling link as absent and download an unrelated package of the same name.
+ * Adds a launcher so that npm and npx can find this checkout's `dlab`. The launcher's presence also activates the
+ * extension, which makes `dlab` available in terminals.
+ * The launcher is a script rather than a symbolic link. If a link broke, npm would treat the command as missing and
+ * download an unrelated package with the same name.
  */
 function addLauncher(folder: string): void {
   const bin = join(folder, 'node_modules', '.bin');

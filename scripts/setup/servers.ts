@@ -17,13 +17,13 @@ const packages: Readonly<Record<string, readonly string[]>> = {
 export interface InstalledRuntimes {
   /** Whether a container engine is running and either has the images or can pull them. */
   readonly containers: boolean;
-  /** The doctor's finding for each server that is not installed. */
+  /** The `dlab doctor` finding for each server that is not installed. */
   readonly missing: readonly DoctorFinding[];
 }
 
 /** Detects the available runtimes. Takes a few seconds if an engine or registry does not respond. */
 export async function installedRuntimes(): Promise<InstalledRuntimes> {
-  // Imported lazily so that a bug in the code under test cannot prevent the tests from starting.
+  // Import this module lazily so that a bug in the code under test cannot prevent the tests from starting.
   const { diagnose } = await import('../../src/runtimes/doctor.ts');
   const settings = parseSettings({});
   const [findings, containers] = await Promise.all([

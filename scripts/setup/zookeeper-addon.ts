@@ -34,7 +34,8 @@ export async function installZooKeeperAddon(): Promise<void> {
 }
 
 async function compileIn(dir: string, detail: Detail): Promise<void> {
-  // The node-gyp in Debian's npm always links addons against Debian's Node, regardless of the target version.
+  // Install a separate node-gyp. The copy in Debian's npm always links addons against Debian's Node, regardless of the
+  // target version.
   await npm(dir, ['install', '--ignore-scripts', 'node-gyp@13.1.0', `zookeeper@${addonVersion}`], detail);
   const modules = join(dir, 'node_modules');
   applyPatches(modules);

@@ -6,7 +6,8 @@ import { interrupted, onExit } from '../setup/cleanup-on-exit.ts';
 const limit = 30_000;
 
 /**
- * Registers the cleanup. Call this before starting any suite, so that it runs last, after all suites have been killed.
+ * Registers the server cleanup. Call this function before starting any suite. Cleanup tasks run in reverse order, so
+ * the servers are then cleaned up after all suites have been killed.
  */
 export function sweepWhenInterrupted(): void {
   onExit(async () => {

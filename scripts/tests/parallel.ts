@@ -9,8 +9,8 @@ export interface OutputSlot {
 }
 
 /**
- * Returns a function that reserves an output slot. The oldest open slot prints immediately. Later slots buffer their
- * output until all earlier ones have ended.
+ * Returns a function that reserves an output slot. Text written to the oldest open slot is printed immediately. Text
+ * written to any other slot is buffered until all earlier slots are closed.
  */
 export function outputQueue(print: Write): () => OutputSlot {
   const queue: { readonly kept: string[]; ended: boolean }[] = [];
@@ -43,8 +43,8 @@ interface Waiting {
 }
 
 /**
- * Extra lanes to use when the CPU is idle. Tests wait for leases and elections just as long on a fast machine as on a
- * slow one.
+ * Extra lanes for running more tests while the CPU is idle. A fast machine is often idle, because waiting for leases
+ * and leader elections takes the same time on any hardware.
  */
 export interface SpareLanes {
   readonly count: number;
@@ -57,7 +57,7 @@ export function lanes(count: number, spare?: SpareLanes): (rank: number) => Lane
   const waiting: Waiting[] = [];
   let free = count;
   let isWatching = false;
-  // Narrower tasks must not overtake the next task while it is waiting for enough lanes.
+  // If the next task is waiting for enough free lanes, tasks that need fewer lanes must not start ahead of it.
   const begin = (room: number): boolean => {
     const [next] = waiting.sort((a, b) => a.rank - b.rank);
     if (!next || next.width > room) return false;

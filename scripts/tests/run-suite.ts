@@ -22,7 +22,7 @@ interface SuiteOptions {
   /** Receives the suite's output. */
   readonly write?: Write;
   readonly lane?: Lane;
-  /** Runs only tests whose full title matches this pattern. A suite without such a test does not fail. */
+  /** A pattern that selects tests by their full title. It is not a failure if a suite has no matching tests. */
   readonly grep?: string;
 }
 
@@ -50,7 +50,7 @@ export async function runSuite(suite: Suite, options: SuiteOptions = {}): Promis
   return (await Promise.all(files.map((file) => lane(() => runFile(file), widthOf(file))))).reduce(add, none);
 }
 
-/** Adds a failure for the suite itself. */
+/** Records a failure of the suite as a whole, rather than of an individual test. */
 function addSuiteFailure(tally: Tally, { name }: Suite, why: string, { write }: SuiteOptions): Tally {
   write?.(`\n  ✘ ${why}\n\n`);
   return add(tally, oneFailed(`the suite ${name}`, why));
@@ -75,7 +75,7 @@ async function runFiles(suite: Suite, files: readonly string[], options: SuiteOp
 }
 
 interface Ending {
-  /** The reason Mocha was killed, if it was. */
+  /** The reason for killing Mocha, or undefined if Mocha exited on its own. */
   readonly stopped: string | undefined;
   /** Mocha's exit code or signal. */
   readonly exit: string;
@@ -89,8 +89,8 @@ function runMocha(
   { folder: cwd = root, grace = 10_000, write, grep }: SuiteOptions,
 ): Promise<Ending> {
   const args = [
-    // Give the young generation room for the modules loaded at startup. Other V8 flags would force Node to recompile
-    // its built-in modules.
+    // Enlarge V8's young generation so that it can hold the modules loaded at startup. Avoid other V8 flags, which
+    // would force Node to recompile its built-in modules.
     '--min-semi-space-size=16',
     join(root, 'node_modules', 'mocha', 'bin', 'mocha.js'),
     '--no-config',

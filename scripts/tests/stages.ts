@@ -49,7 +49,8 @@ export const titlePattern = (labs: readonly string[]): string => `(?<![\\w-])(${
  * Returns an error message for an unknown name.
  */
 export function selectStages(names: readonly string[]): readonly Stage[] | string {
-  // The labs are not imported, so that an error in one of them cannot prevent the runner from starting.
+  // Read the lab IDs from folder names. If the labs were imported, an error in one lab would prevent the runner from
+  // starting.
   const labIds = globSync('*/lab.ts', { cwd: join(root, 'src', 'labs') }).map(dirname);
   const stageNames = [...checks, ...suites].map(({ name }) => name);
   const unknown = names.find((name) => !stageNames.includes(name) && !labIds.includes(name));

@@ -18,7 +18,10 @@ export interface Suite {
   readonly wide?: string;
   /** Name of a suite that must finish first. It must be listed before this suite. */
   readonly after?: string;
-  /** Starts only after all earlier suites have finished. Such suites are listed last, so each has the machine to itself. */
+  /**
+   * Whether the suite waits for all earlier suites to finish. Exclusive suites are listed last, so no other suite runs
+   * at the same time.
+   */
   readonly exclusive?: boolean;
   /** Additional environment variables for the tests. */
   readonly env?: Readonly<Record<string, string>>;
@@ -34,7 +37,7 @@ const libraries: Suite = {
   exclusive: true,
 };
 
-/** Slow single-process suites start first, so that none is left running alone at the end. */
+/** The suites in start order. Slow single-process suites start first so that they do not delay the end of the run. */
 export const suites: readonly Suite[] = [
   {
     name: 'unit',
@@ -73,7 +76,8 @@ export const suites: readonly Suite[] = [
     wide: '**',
     after: 'containers',
   },
-  // These tests mostly wait, so they add little time alongside the editor tests but a lot if they run last.
+  // The contract tests spend most of their time waiting. Running them alongside the editor tests adds little to the
+  // total time, whereas running them last would add a lot.
   {
     name: 'contract',
     files: ['test/contract/**/{zookeeper*,published-clients}.test.ts', 'test/contract/**/*.test.ts'],

@@ -41,7 +41,7 @@ function printHelp(name: CommandName | undefined): void {
 
 const argv = process.argv.slice(2);
 const json = hasFlag(argv, 'json');
-// Scripts that merge stderr into the JSON output expect only results in it.
+// With `--json`, progress is off by default, because scripts that merge stderr into stdout expect to read only results.
 openOutput({ json, progress: !hasFlag(argv, 'quiet') && (!json || hasFlag(argv, 'progress')) });
 let request: Request | undefined;
 try {

@@ -12,7 +12,7 @@ type Tree = Record<string, unknown>;
 
 const prefix = 'distributedLab';
 
-/** A backslash, with the rest of its escape sequence if it starts one. */
+/** Matches a valid escape sequence or a lone backslash. */
 const backslashes = /\\(?:u[\da-fA-F]{4}|x[\da-fA-F]{2}|["'\\/bfnrtv\n])?/g;
 const backslashAdvice = text(
   'In JSON, a backslash starts an escape sequence. Write it as \\\\, or use / in paths.',
@@ -32,10 +32,13 @@ export async function readSettings(file: string | undefined, runtime: string | u
   return settings;
 }
 
-/** Expands dotted names and returns the `distributedLab` settings, or all settings if none has that prefix. */
+/**
+ * Expands dotted names into nested objects and returns the settings under `distributedLab`. If no setting has that
+ * prefix, returns all settings.
+ */
 export function ownSettings(all: Tree, file = 'settings.json'): Tree {
   const put = (into: Tree, [head = '', ...rest]: string[], value: unknown, depth: number): void => {
-    // Each dot in a name counts as a nesting level.
+    // Each dot in a setting name adds one level of nesting.
     if (depth + rest.length > maxNesting) throw fileTooDeep(file);
     if (head === '__proto__') return;
     if (rest.length > 0 || isTree(value)) {
@@ -51,7 +54,10 @@ export function ownSettings(all: Tree, file = 'settings.json'): Tree {
   return isTree(own) ? own : nested;
 }
 
-/** @param settings the parsed settings, which contain every valid name */
+/**
+ * Warns about unknown setting names in `raw`.
+ * @param settings the parsed settings, whose keys define the valid names
+ */
 function warnAboutUnknown(raw: Tree, settings: Tree, above = ''): void {
   for (const [name, value] of Object.entries(raw)) {
     const known = settings[name];
@@ -93,8 +99,7 @@ async function readOwnSettings(file: string): Promise<Tree> {
     // VS Code accepts an empty settings.json.
     if (json.trim() === '') return {};
     checkNesting(json, file);
-    // JSON5 silently drops a backslash that is not part of an escape sequence, so "data\history" would refer to the
-    // wrong folder.
+    // Detect lone backslashes, which JSON5 silently drops. For example, "data\history" would be read as "datahistory".
     const literal = json.replace(backslashes, (found) => (found === '\\' ? '\\\\' : found));
     if (literal === json) return parse(json);
     const intended = parse(literal);

@@ -4,7 +4,10 @@ import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
 
 export const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-/** npm forwards a signal that the terminal has already delivered, so a quick repeat is the same request. */
+/**
+ * Signals within this interval are treated as one request. A single Ctrl+C can arrive twice: once from the terminal and
+ * once from npm.
+ */
 const duplicateMs = 1000;
 
 export class Interrupted extends HumanError {
@@ -32,7 +35,7 @@ export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>
   const stop = (name: NodeJS.Signals): void => {
     firstAt ??= performance.now();
     if (name === 'SIGHUP') {
-      // Cleanup must continue although the terminal is gone.
+      // The terminal has been closed. Ignore write errors so that cleanup can finish.
       hungUp = true;
       for (const stream of [process.stdout, process.stderr]) stream.removeAllListeners('error').on('error', () => {});
     } else if (!hungUp && performance.now() - firstAt > duplicateMs) {

@@ -1,6 +1,7 @@
 /**
- * Starts a client from the packaged bundle, using a V8 code cache saved by a similar client after it had run. Node's
- * own compile cache omits functions that first run after their file has loaded, which is nearly all of them.
+ * Starts a client from the packaged bundle. Startup uses a V8 code cache that a similar client saved after running its
+ * code. Node's own compile cache is of little use here, because it contains only the few functions that run while a
+ * file is loading.
  */
 import { isAscii } from 'node:buffer';
 import { createHash } from 'node:crypto';
@@ -78,6 +79,6 @@ function saveCache(path: string, data: Buffer): void {
     writeFileSync(`${path}.${process.pid}`, data);
     renameSync(`${path}.${process.pid}`, path);
   } catch {
-    // The next client will compile the bundle again.
+    // The cache is optional. Without it, the next client simply compiles the bundle again.
   }
 }

@@ -22,9 +22,12 @@ import { waitUntilIdle } from './wait-until-idle.ts';
 
 /** Hooks provided by the entry point that started the process. */
 export interface ClientHost {
-  /** Calls `import()` on behalf of this module, which cannot do so itself when it is loaded from a code cache. */
+  /** Imports a file dynamically. This module cannot call `import()` directly when it is loaded from a code cache. */
   importFile(url: string): Promise<unknown>;
-  /** Called after an operation or command completes, by which time most of the client's code has run. */
+  /**
+   * Called after an operation or command completes. Most of the client's code has run by then, so the code cache can be
+   * saved.
+   */
   warm?(): void;
 }
 let start: ClientHost;
@@ -49,8 +52,8 @@ let loads = 0;
 /** The clients in this process, by name. There is usually only one. */
 const members = new Map<string, { readonly tracer: Tracer; role: Role }>();
 
-// Make writes blocking, so that code that prints endlessly waits for the reader instead of filling memory with buffered
-// output. The streams are created lazily, because most clients never print.
+// Use blocking writes. Otherwise, code that prints in an infinite loop would fill memory with buffered output. Create
+// the streams lazily, because most clients never print.
 for (const name of ['stdout', 'stderr'] as const) {
   const { get } = Object.getOwnPropertyDescriptor(process, name) ?? {};
   const open = (): unknown => {
@@ -78,8 +81,8 @@ let lagMonitor: LagMonitor | undefined;
 let prepared: Promise<void> | undefined;
 
 /**
- * Loads the connectors, then registers the TypeScript loader. Modules loaded later report source-mapped locations, so
- * the connectors would otherwise be mistaken for the client's code.
+ * Loads the connectors, then registers the TypeScript loader. The order matters because modules loaded after
+ * registration report source-mapped locations. A connector with such locations would be mistaken for client code.
  */
 async function prepare(links: RoleContext['links']): Promise<void> {
   await Promise.all(Object.values(links).map(({ kind }) => loadConnector(kind)));
@@ -109,8 +112,8 @@ async function load(message: Extract<ToClient, { type: 'load' }>): Promise<void>
     member.role = await roleOf(message.runs, { ...context, ...loaded });
     const port = calling.serves ? await serveCalls(member.role, calling.token, tracer) : undefined;
     send({ type: 'loaded', client: name, ...(port === undefined ? {} : { port }) });
-    // Flush early, because most clients are killed before they can exit. This has no effect unless NODE_COMPILE_CACHE
-    // is set.
+    // Flush the compile cache early, because most clients are killed and never exit normally. The call has no effect
+    // unless NODE_COMPILE_CACHE is set.
     flushCompileCache();
   } catch (error) {
     const why = error instanceof InvalidClientError ? 'shape' : isCompileError(error) ? 'compile' : 'threw';

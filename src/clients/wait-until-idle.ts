@@ -1,7 +1,10 @@
 /** Detects when this process has no pending work. */
 import { setTimeout as pause } from 'node:timers/promises';
 
-/** Resource types of the channels to the lab process, which stay open. */
+/**
+ * Matches the resource types used to communicate with the lab process. These resources are ignored because they always
+ * stay open.
+ */
 const channels = /^(PipeWrap|TTYWrap)$/;
 
 /**

@@ -15,7 +15,8 @@ const memoryUsage = process.memoryUsage.rss;
 const channel = new Socket({ fd: descriptor, readable: true, writable: true });
 channel.resume();
 const end = (): boolean => process.kill(process.pid, 'SIGKILL');
-// Once the lab process has exited, only this thread can terminate a client whose main thread is blocked.
+// Kill this process when the lab process exits. The main thread may be blocked, in which case only this thread can
+// terminate the client.
 for (const event of ['end', 'close', 'error']) channel.once(event, end);
 
 const watch = new HealthCheck((line) => channel.write(`${line}\n`, line === controlLine.memory ? end : undefined));

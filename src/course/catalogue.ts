@@ -72,8 +72,8 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
 }
 
 /**
- * Estimates a lab's duration to the nearest five minutes, assuming 200 words per minute and one minute per scene for
- * each of two clients.
+ * Estimates a lab's duration to the nearest five minutes. The estimate assumes a reading speed of 200 words per minute.
+ * Each scene adds two minutes, because it runs with two clients.
  */
 function minutesOf({ words }: Guide, scenes: number): number {
   return Math.max(5, 5 * Math.round((words / 200 + 2 * scenes) / 5));

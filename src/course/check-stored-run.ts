@@ -9,7 +9,7 @@ import type { Lab, Scene } from './lab.ts';
 import { scheduledScene } from './lab-plan.ts';
 import { findScene } from './lookup.ts';
 
-/** Each attempt checks the whole history. */
+/** Maximum number of words to try masking one at a time. Each attempt runs the checker on the whole history. */
 const maxAttempts = 10;
 
 /**
@@ -30,8 +30,8 @@ function checkResultOf(lab: Lab, { header, events }: History): unknown {
 }
 
 /**
- * Returns the words that can be masked in a history file without changing its verdict, except where the verdict quotes
- * them.
+ * Returns the words that can be masked in a history file without changing the verdict. If the verdict quotes a word,
+ * masking that quotation is not considered a change.
  */
 export async function maskableWords(lab: Lab, file: string, words: readonly string[]): Promise<readonly string[]> {
   const { history } = await readHistory(file);

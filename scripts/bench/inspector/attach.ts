@@ -15,11 +15,11 @@ const roundMs = 3000;
 
 interface Round {
   readonly perSecond: number;
-  /** Requests per second of server CPU time, which is less sensitive to other load on the machine. */
+  /** Requests per second of server CPU time. Other load on the machine affects this rate less than `perSecond`. */
   readonly perCpuSecond: number;
   /**
-   * Redis time spent on the Inspector's commands, as a fraction of the round. The next field is the same for the
-   * Inspector's CPU time.
+   * `serverShare` is the time that Redis spent on the Inspector's commands, and `inspectorShare` is the Inspector's own
+   * CPU time. Both are fractions of the round's duration.
    */
   readonly serverShare: number;
   readonly inspectorShare: number;
@@ -30,7 +30,10 @@ async function cpuSeconds(admin: Redis): Promise<number> {
   return times.reduce((sum, [, seconds]) => sum + Number(seconds), 0);
 }
 
-/** Pipelined GETs keep the server busy, so that any time taken from it shows in the throughput. */
+/**
+ * Measures one round. Pipelined GETs saturate the server, so any time that it spends on the Inspector's commands
+ * reduces throughput.
+ */
 async function measure(admin: Redis, url: string): Promise<Round> {
   const serverCpuBefore = await cpuSeconds(admin);
   await admin.config('RESETSTAT');

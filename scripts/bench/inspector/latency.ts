@@ -1,6 +1,7 @@
 /**
- * Command-to-pixel latency in a real VS Code (code-server in Chromium): from sending a Redis command until the Inspector has
- * painted a frame that includes its reply. Every command acquires or releases a lock, and the event window is full.
+ * Measures command-to-pixel latency in a real VS Code (code-server in Chromium). Timing starts when a Redis command is
+ * sent, and ends when the Inspector paints a frame that shows the reply. Every command acquires or releases a lock, and
+ * the Inspector's window of recent events is full.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
@@ -15,7 +16,10 @@ import { provideExtension } from '../../setup/vsix.ts';
 
 const commandsPerSecond = 1000;
 const lockCount = 5;
-/** Measuring the heap forces a garbage collection that disturbs the next round, so the first round omits it. */
+/**
+ * Each round's name and command count. The heap is not measured after the first round, because measuring it forces a
+ * garbage collection that would distort the second round.
+ */
 const rounds = [
   ['cold start', windowLimits.changes],
   ['full window', 30_000],
@@ -25,7 +29,10 @@ const release = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call
 
 type Paint = readonly [command: number, time: number];
 
-/** The panel renders in an animation frame, so a message posted during the change arrives after that frame's paint. */
+/**
+ * A page script that records paint times. The panel updates the DOM in an animation frame callback, so a message posted
+ * during the update is delivered after that frame is painted.
+ */
 const recordPaints = `{
   window.paints = [];
   const { port1, port2 } = new MessageChannel();
@@ -52,7 +59,8 @@ export async function run(): Promise<void> {
   cleanup.defer(() => server.close());
   const browser = await startBrowser();
   cleanup.defer(() => browser.close());
-  // The panel is as wide as it would be beside an editor, and shows the locks, the timeline and the commands together.
+  // At this window size, the panel is as wide as it would be next to an editor. The locks, timeline and commands are
+  // all visible.
   const window = await Window.open(browser, server.url, { width: 1000, height: 1100 });
   await window.ready();
   const editor = new InspectorEditor(window);

@@ -50,7 +50,10 @@ async function throughProxy(): Promise<string[]> {
   }
 }
 
-/** The proxy skips commands at this rate, so the analysis is also measured alone, with every command. */
+/**
+ * Measures the analysis without the proxy. At this command rate the proxy skips decoding some commands, whereas this
+ * measurement analyzes every command.
+ */
 function analysisAlone(): Promise<string[]> {
   const inspector = new Inspector({ mode: 'sandbox', runtime: '', patterns: { lockKeys: [], ignoreKeys: [] } });
   const connection: Connection = { server: 'redis', kind: 'redis', client: { id: 'bench' }, clientPort: 0 };

@@ -1,4 +1,7 @@
-/** Runs one contender of the throughput benchmark in its own process: `plain <target port>`, or a sandbox of one `<kind>`. */
+/**
+ * Runs one proxy for the throughput benchmark in a separate process. Pass `plain <target port>` for a plain TCP relay,
+ * or `<kind>` for a sandbox with one server of that kind.
+ */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import type { InspectedKind } from '../../../src/protocol/inspector/records.ts';
@@ -9,7 +12,7 @@ import { testSandbox } from '../../../test/support/sandbox.ts';
 
 export interface Listening {
   readonly port: number;
-  /** The server behind the contender. */
+  /** The server that the proxy forwards to. */
   readonly server: Endpoint;
 }
 

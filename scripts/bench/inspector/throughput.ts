@@ -12,7 +12,10 @@ import type { Listening } from './throughput-relay.ts';
 interface Contender {
   readonly name: string;
   readonly port: number;
-  /** After a pause, the sandbox proxy decodes a burst of commands in full. That run is reported separately. */
+  /**
+   * Whether to report the first run separately. After an idle period, the sandbox proxy fully decodes an initial burst
+   * of commands.
+   */
   readonly hasBurst?: boolean;
   cpuMicroseconds?(): Promise<number>;
   stop(): void;
@@ -43,7 +46,7 @@ function redisWorkload(test: string, pipeline: number, count: number): Workload 
 }
 
 async function pgbench({ host, port, user, password, database }: Endpoint, options: string): Promise<string> {
-  // Waiting for the disk would hide the cost of a proxy.
+  // Disable synchronous commit, because disk latency would mask the proxy's overhead.
   const env = {
     ...process.env,
     PGUSER: user,

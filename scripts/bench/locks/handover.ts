@@ -8,7 +8,8 @@ import { type Contender, connect } from './contenders.ts';
 import type { Done, Task } from './worker.ts';
 
 /**
- * Time per contender in each round, followed by the extra time allowed for pending acquisitions, both in milliseconds.
+ * Each contender runs for `length` milliseconds per round. Pending acquisitions then have `timeout` milliseconds to
+ * finish.
  */
 const length = 700;
 const timeout = 6000;
@@ -28,11 +29,11 @@ const bare: Contender = {
 };
 
 /**
- * Prints each lock's handover cost for the given number of waiters, along with the cost of a bare message among the
- * same number of processes. Latency is also shown as a multiple of the idle round-trip time from the same run.
- *
- * A process wakes slowly after many others have run, so the bare message is the real lower bound. The round trip,
- * measured in a single process, serves only as a unit.
+ * Prints each lock's handover cost for the given number of waiters. For comparison, also prints the cost of passing a
+ * plain message among the same number of processes.
+ * The plain message is the real lower bound, because a process takes longer to wake up after many other processes have
+ * run. Latency is also shown as a multiple of the idle round-trip time from the same run. That time is measured in a
+ * single process and serves only as a unit.
  */
 export async function handover(
   endpoint: Endpoint,
@@ -111,7 +112,7 @@ async function measure(
 ): Promise<Measured | undefined> {
   const redis = await connect(endpoint);
   try {
-    // Clear any keys left by other contenders, then warm up so that the lock's scripts are loaded.
+    // Delete any keys left by other contenders. Then do a warm-up run, which loads the lock's Lua scripts into Redis.
     await redis.flushall();
     if (!(await runTask(workers, { contender: contender.name, ms: 50 }))) return undefined;
     await redis.config('RESETSTAT');

@@ -106,8 +106,8 @@ const faults = [
 ] as const;
 
 /**
- * Acquire/release pairs per batch, enough for the median to reflect JIT-compiled code. The timeout below is in
- * milliseconds.
+ * `pairs` is the number of acquire/release pairs per batch. It is large enough that the median reflects JIT-compiled
+ * code. `timeout` is in milliseconds.
  */
 const pairs = 400;
 const timeout = 2000;

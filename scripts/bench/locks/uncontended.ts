@@ -4,12 +4,16 @@ import { digits, median, printTable } from '../statistics.ts';
 import { type Acquire, type Contender, connect, raw, rawFenced } from './contenders.ts';
 
 /**
- * Acquire/release pairs per batch. Batches are short so that changes in machine speed affect all contenders equally.
+ * Number of acquire/release pairs per batch. Batches are short so that changes in machine load affect all contenders
+ * equally.
  */
 const pairs = 100;
 const batchesPerRound = 12;
 
-/** Prints each lock's time per pair and its speed relative to the raw commands, where 1 is the best possible. */
+/**
+ * Prints each lock's time per acquire/release pair and its speed relative to raw commands. The best possible relative
+ * speed is 1.
+ */
 export async function uncontended(endpoint: Endpoint, locks: readonly Contender[], rounds: number): Promise<void> {
   const all = [raw, rawFenced, ...locks];
   const opened = await Promise.all(

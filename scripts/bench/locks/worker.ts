@@ -4,8 +4,9 @@ import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import { type Acquire, connect, contenders } from './contenders.ts';
 
 /**
- * A task to run for `ms` milliseconds. `contender` is the name of a lock, 'idle' to measure idle round trips, or
- * 'message' to pass a bare message around a ring of workers, which gives the lower bound for a handover.
+ * A task to run for `ms` milliseconds. `contender` is a lock name, 'idle' or 'message'. The 'idle' task measures round
+ * trips on an idle connection. The 'message' task passes a plain message around a ring of workers, which gives a lower
+ * bound on handover latency.
  */
 export interface Task {
   readonly contender: string;

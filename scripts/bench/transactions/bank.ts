@@ -20,7 +20,8 @@ export interface Transfer {
 export type Side = 'north' | 'south';
 
 /**
- * The fill factor leaves room in each page for new row versions, so index growth does not distort the cost of commits.
+ * The schema and initial data. The fill factor leaves room in each page for new row versions. Otherwise, updates would
+ * grow the index and distort the measured commit cost.
  */
 const content = `
 CREATE TABLE accounts (

@@ -20,7 +20,10 @@ export const saga = contender('saga', 0.58, (north, south) => ({
   give: (id, { to, cents }) => runStatement(south, id, given, [to, cents], 'no such account'),
 }));
 
-/** For comparison, runs each step as a multi-statement transaction, as any step that makes several changes must. */
+/**
+ * A variant for comparison that runs each step as a multi-statement transaction. A step that makes several changes
+ * requires such a transaction.
+ */
 export const longerSaga = contender('saga, multi-statement steps', undefined, (north, south) => ({
   take: (id, transfer) => runStep(north, id, (session) => debit(session, transfer)),
   give: (id, transfer) => runStep(south, id, (session) => credit(session, transfer)),

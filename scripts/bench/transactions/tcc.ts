@@ -22,7 +22,10 @@ const leaving: Resource<Part> = {
     ]),
 };
 
-/** The credit side. There is nothing to reserve, so Try only writes the fence row. */
+/**
+ * The participant that credits the account. It has nothing to reserve, so Try only inserts a row in the TCC fence
+ * table.
+ */
 const arriving: Resource<Part> = {
   confirm: `UPDATE accounts SET balance = balance + (request->>'cents')::bigint FROM tried WHERE id = (request->>'account')::int`,
 };

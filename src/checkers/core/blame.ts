@@ -7,7 +7,7 @@ import { lineOf, type Operation, type Operations, operationsOf } from './operati
 /** The cause of a violation and, if known, the operation responsible for it. */
 export interface Explanation {
   readonly cause: Text;
-  /** The `op` to blame. */
+  /** The ID of the operation that caused the violation. */
   readonly guilty?: number;
   readonly line?: SourceLine;
 }
@@ -18,7 +18,10 @@ export function blame(operations: Operations, op: number): Omit<Explanation, 'ca
   return line === undefined ? { guilty: op } : { guilty: op, line };
 }
 
-/** Blames the last of the commands, and cites the operations that sent them. A command is undefined if it is unknown. */
+/**
+ * Attributes a violation to the last command in `commands`, and lists the operations that sent the commands. Pass
+ * undefined for a command that could not be identified.
+ */
 export function blameCommands(
   operations: Operations,
   ...commands: readonly (Operation | undefined)[]

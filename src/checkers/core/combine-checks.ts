@@ -4,8 +4,9 @@ import type { CheckResult, LockChecker } from './check-result.ts';
 import { joinSentences } from './message-formatting.ts';
 
 /**
- * Returns the first violation or, if there is none, the first inconclusive result. If every check passes, joins their
- * sentences and uses the first result's name, so list the scene's main check first.
+ * Returns the first violation. If there is no violation, returns the first inconclusive result. If every check passed,
+ * returns one result that contains all of their sentences. The combined result takes its name from the first argument,
+ * so pass the scene's main check first.
  */
 export function allOf(...results: readonly [CheckResult, ...CheckResult[]]): CheckResult {
   const [first] = results;

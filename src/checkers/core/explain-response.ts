@@ -6,7 +6,10 @@ import { blame, type Explanation } from './blame.ts';
 import { commandPhrase } from './message-formatting.ts';
 import { lastCommandOf, type Operations } from './operations.ts';
 
-/** Blames an operation's last command. Also gives a cause if the response was negative or no command was sent. */
+/**
+ * Attributes a violation to an operation's last command. The explanation includes a cause if that command received a
+ * negative response or if the operation sent no commands.
+ */
 export function explainResponse(operations: Operations, op: number): Partial<Explanation> {
   const last = lastCommandOf(operations, op);
   const blamed = blame(operations, last);

@@ -1,4 +1,6 @@
-/** Indexes that several checkers need. Each takes a pass over the history, so build it outside of loops. */
+/**
+ * Indexes shared by several checkers. Building an index scans the whole history, so do not build indexes inside loops.
+ */
 
 import type { Fault, HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { faultIntervalsOf, type Interval } from './fault-intervals.ts';

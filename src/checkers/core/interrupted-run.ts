@@ -1,7 +1,10 @@
 import { text } from '../../protocol/text.ts';
 import type { CheckResult } from './check-result.ts';
 
-/** Violations that later events cannot undo. Any other violation may only mean that work was still in progress. */
+/**
+ * Violations that later events cannot undo. In an interrupted run, any other violation might have been resolved if the
+ * run had continued.
+ */
 const irreversibleViolations: ReadonlySet<string> = new Set([
   'held-by-two',
   'stale-write',
@@ -13,7 +16,10 @@ const irreversibleViolations: ReadonlySet<string> = new Set([
   'reservation-overdrawn',
 ]);
 
-/** Makes the result of a killed run inconclusive, unless its incomplete history shows an irreversible violation. */
+/**
+ * Returns the result for a run that was killed. The result is inconclusive unless the partial history already shows an
+ * irreversible violation.
+ */
 export function checkInterruptedRun(soFar: CheckResult): CheckResult {
   if (soFar.outcome === 'violated' && irreversibleViolations.has(soFar.name)) return soFar;
   return {

@@ -1,15 +1,15 @@
 /** Range queries for checkers, so that examining one operation does not scan the whole history. */
 
-/** Both ends are inclusive. A missing end is unbounded. */
+/** An inclusive range. If a bound is omitted, the range is unlimited in that direction. */
 export interface Bounds {
   readonly from?: number | undefined;
   readonly to?: number | undefined;
 }
 
 /**
- * Searches a list like the array methods of the same names, but visits only items with `start <= to` and `end >= from`.
- * Results are exact for any order of items. Each visit costs O(log n) if the list is sorted by start or by end, or if only
- * one bound is given.
+ * An index of intervals. Its methods work like the corresponding array methods, but visit only items with `start <= to`
+ * and `end >= from`. The results are correct even if the items are unsorted. Visiting an item takes O(log n) time if
+ * the items are sorted by start or end, or if the query has only one bound.
  */
 export class IntervalIndex<T> {
   readonly #items: readonly T[];
@@ -18,7 +18,7 @@ export class IntervalIndex<T> {
   readonly #latestEnd: number[];
   readonly #firstLeaf: number;
 
-  /** @param endOf omit it for items that are points */
+  /** @param endOf returns an item's end. By default, an item ends where it starts. */
   constructor(items: readonly T[], startOf: (item: T) => number, endOf: (item: T) => number = startOf) {
     const leaves = 2 ** Math.ceil(Math.log2(Math.max(1, items.length)));
     const starts = new Array<number>(2 * leaves).fill(Number.POSITIVE_INFINITY);

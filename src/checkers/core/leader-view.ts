@@ -1,8 +1,12 @@
-/** Views a replicated group through its leader, because a replica's copy of a key may be stale. */
+/**
+ * Restricts a replicated group's states to those observed on the leader, because a replica's copy of a key may be
+ * stale.
+ */
 import type { HistoryEvent } from '../../protocol/history.ts';
 
 /**
- * Returns the history without the replicas' state events. The leader is the first member until another is promoted.
+ * Returns the history without the replicas' state events. The first server in `members` is the leader until another
+ * server is promoted.
  * @param members IDs of the group's servers, in the order that the lab declares them
  */
 export function byLeader(events: readonly HistoryEvent[], members: readonly string[]): HistoryEvent[] {

@@ -24,7 +24,9 @@ export function formatList(names: readonly string[]): Text {
   return text(`${before.join(', ')} and ${last}`, `${before.join('、')} 和 ${last}`);
 }
 
-/** Formats the ID of a database or broker in English, such as 'Redis', 'the broker' or 'the orders database'. */
+/**
+ * Returns the English display name for a database or broker, such as 'Redis', 'the broker' or 'the orders database'.
+ */
 export function formatStore(id: string): string {
   if (serverName(id) !== id) return serverName(id);
   return id === 'broker' ? 'the broker' : `the ${id} database`;

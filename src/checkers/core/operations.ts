@@ -65,7 +65,7 @@ export function isWrite(operation: string): boolean {
 
 /** Returns the source line of an operation, or of its nearest ancestor that has a line. */
 export function lineOf(operations: Operations, op: number): SourceLine | undefined {
-  // The parents in a damaged history can form a cycle.
+  // Limit the number of steps, because parent references in a corrupted history can form a cycle.
   let steps = operations.size;
   for (let at = operations.get(op); at !== undefined && steps-- > 0; at = parentOf(operations, at)) {
     const line = at.invoke.line ?? at.completion?.line;
@@ -74,7 +74,7 @@ export function lineOf(operations: Operations, op: number): SourceLine | undefin
   return undefined;
 }
 
-/** Caches an index for each map of operations. The index is rebuilt if the caller has added operations since. */
+/** Caches one index per operations map. The index is rebuilt if operations have been added to the map. */
 export function cachedIndex<T>(build: (operations: Operations) => T): (operations: Operations) => T {
   const cache = new WeakMap<Operations, { readonly size: number; readonly index: T }>();
   return (operations) => {
@@ -103,14 +103,20 @@ export function parentOf(operations: Operations, { invoke }: Operation): Operati
   return invoke.parent === undefined ? undefined : operations.get(invoke.parent);
 }
 
-/** Returns an operation's key. A command inherits its parent's key if it has none or only adds a prefix to that key. */
+/**
+ * Returns an operation's key. For a command, returns the parent operation's key if the command has no key or uses a
+ * prefixed form of the parent's key.
+ */
 export function keyOf(operations: Operations, operation: Operation): string | undefined {
   const { key } = operation.invoke;
   const parentKey = parentOf(operations, operation)?.invoke.key;
   return key === undefined || (parentKey && key.endsWith(parentKey)) ? parentKey : key;
 }
 
-/** An observer has its own connection, so it can report a change this much later than a client does, in ns. */
+/**
+ * Allowed delay between a client seeing a change and the observer reporting it, in ns. The delay arises because the
+ * observer uses a separate connection.
+ */
 export const observerLag = 250e6;
 
 /** Returns the observed server states of a key, in order. */

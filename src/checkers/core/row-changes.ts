@@ -37,7 +37,7 @@ export function lastStates(events: readonly HistoryEvent[]): ServerState[] {
   for (const event of events) {
     if (event.type !== 'state') continue;
     const id = rowId(event);
-    // A repeated report of the same value must not change the order.
+    // Skip repeated reports of the same value, so that keys stay ordered by their last actual change.
     if (last.get(id)?.value === event.value) continue;
     last.delete(id);
     if (event.value !== null) last.set(id, event);
@@ -50,7 +50,10 @@ export function rowId({ service, key }: Pick<ServerState, 'service' | 'key'>): s
   return `${service} ${key}`;
 }
 
-/** Possible writes to each table, indexed by process, service and the period in which they could have taken effect. */
+/**
+ * The commands that could have written to each table. They are indexed by process, by service and by the period in
+ * which they could have taken effect.
+ */
 const writesByTable = cachedIndex((operations) =>
   memoized((table: string) =>
     indexByGroup(

@@ -85,7 +85,10 @@ function wasMissedByObserver(
   return `${node}/`.startsWith(`${key}/`) && !seen;
 }
 
-/** Returns whether a process's lock is tied to its session, which the client can give up on before the server does. */
+/**
+ * Returns whether a process's lock is tied to a session. A client may abandon its session before the server expires the
+ * session.
+ */
 function isTiedToSession(events: readonly HistoryEvent[], key: string, process: string): boolean {
   return events.some(
     (event) =>
@@ -140,8 +143,8 @@ function checkReleased(
 }
 
 /**
- * Returns the last time that a grant existed on the server, or 0 if it was explicitly removed.
- * @param again supplies the result if the grant ended without expiring, as when another value replaced it
+ * Returns the latest time at which a grant existed on the server, or 0 if the grant was explicitly removed.
+ * @param again computes the result if the grant ended without expiring, for example because the key was overwritten
  */
 function keptUntil({ gone, seen }: Grant, again: () => number = () => 0): number {
   if (!gone) return seen;
@@ -156,9 +159,9 @@ interface Turn {
 }
 
 /**
- * Returns the last time after a release that the key still had one of the process's earlier values. This happens when a
- * client acquires a lock twice, possibly unknowingly, and releases it once. Returns 0 if no such value was observed or
- * the value was explicitly removed.
+ * Returns the latest time after a release at which the key still held a value that the process had written earlier.
+ * Such a value remains when a client acquires a lock twice, possibly unknowingly, but releases it only once. Returns 0
+ * if no such value was observed or if the value was explicitly removed.
  */
 function heldAgain(states: IntervalIndex<ServerState>, { from, release, next }: Turn): number {
   const isOwn = ({ owner }: ServerState): boolean => owner === from.process;
@@ -173,6 +176,6 @@ function heldAgain(states: IntervalIndex<ServerState>, { from, release, next }: 
     return false;
   });
   if (!other) return until;
-  // Anything after the first other value has a different origin, such as a restarted server.
+  // Stop at the first different value. Later states have an unrelated cause, such as a server restart.
   return until > 0 && other.cause === 'expired' ? other.time : 0;
 }

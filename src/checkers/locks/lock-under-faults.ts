@@ -19,8 +19,8 @@ import { findUnknownGrants, isSelfWait, selfWaitViolation } from './waiting/wait
 /** Limits on how long a client may wait before the checker reports a violation. */
 export interface WaitLimits {
   /**
-   * Fault-free time that a client has, after detecting a lost response, to discover that it holds the lock, in ms. Omit
-   * it for clients that instead release whatever they may have been granted.
+   * After detecting a lost response, a client must discover within this many milliseconds that it holds the lock. Only
+   * fault-free time is measured. Omit this limit for clients that handle a lost response by releasing the lock.
    */
   readonly toFindItself?: number;
   /** Time without progress after which a client counts as stuck, in ms. */
@@ -44,7 +44,10 @@ export function checkLockUnderFaults(history: readonly HistoryEvent[], key: stri
   );
 }
 
-/** Finds a lock that was never granted or that outlived its release, unless a fault explains it. */
+/**
+ * Detects a successful acquire that the server never granted, or a lock that remained after its release. Ignores
+ * violations that an injected fault could explain.
+ */
 function checkGrantsAndReleases(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
   const result = checkLock(events, key, checkExclusion);
   if (result.outcome !== 'violated') return undefined;
@@ -57,16 +60,16 @@ function checkGrantsAndReleases(events: readonly HistoryEvent[], key: string): C
     const { invoke, completion } = blamed;
     return mayHaveOwned(events, key, invoke.process, invoke.time, completion.time) ? undefined : result;
   }
-  // A release may leave the key to expire if a response was lost, or if the client considers the lease expired and
-  // sends nothing.
+  // A release is allowed to leave the key in place if a response was lost. The same applies if the client considered
+  // its lease expired and sent no command.
   const commands = childrenOf(operations, op);
   const answered = commands.length > 0 && commands.every(({ completion }) => completion?.type === 'ok');
   return answered && blamed.completion.value !== false ? result : undefined;
 }
 
 /**
- * Returns whether the process owned the key during the interval, possibly through an earlier acquire whose response was
- * lost. Also returns true if a server fault could have hidden the grant from the observer.
+ * Returns whether the process owned the key during the interval. The ownership may come from an earlier acquire whose
+ * response was lost. Also returns true if the observer could have missed the grant because of a server fault.
  */
 function mayHaveOwned(
   events: readonly HistoryEvent[],
@@ -78,7 +81,8 @@ function mayHaveOwned(
   const clients = new Set(events.flatMap((event) => (event.type === 'invoke' ? [event.process] : [])));
   const blind = events.some((event) => {
     if (event.type !== 'fault' || clients.has(event.target)) return false;
-    // A server that was down for the entire interval cannot have granted the lock.
+    // Ignore an outage that covers the entire interval, because the server cannot have granted the lock while it was
+    // down.
     if (event.fault === 'kill') return event.phase === 'begin' ? event.time >= from : event.time <= to + observerLag;
     return event.fault === 'restart';
   });

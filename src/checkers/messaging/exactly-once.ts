@@ -55,7 +55,7 @@ export function checkExactlyOnce(events: readonly HistoryEvent[], options: Exact
   const wanted = options.wanted(events);
   const operations = operationsOf(events);
   const miscount = findMiscount(found, wanted);
-  /** Builds a violation in which `last` is the effect that should not have happened. */
+  /** Builds the violation for a duplicate or unexpected effect. `last` is the offending effect. */
   const excess = (name: string, sentence: Text, first: ObservedEffect, last: ObservedEffect = first): CheckResult => ({
     outcome: 'violated',
     name,

@@ -33,7 +33,7 @@ export interface ExpectedEffect {
   readonly time: number;
   /** The process or service that confirmed the message or request. */
   readonly by: string;
-  /** The acknowledged operation or the committed row. */
+  /** The evidence that the effect is expected: either an acknowledged operation's ID or a committed row. */
   readonly proof: number | ServerState;
 }
 
@@ -63,7 +63,10 @@ export function committed(idIn: (state: ServerState) => string | undefined): Exp
   };
 }
 
-/** Expects an effect for each successful request. The effect is optional if the request received no response. */
+/**
+ * Returns a reader that expects one effect for each successful request. A request that received no response may or may
+ * not take effect.
+ */
 export function acknowledged(idIn: (invoke: Invoke) => string | undefined): ExpectationReader {
   return (events) => {
     const expected = new Map<string, ExpectedEffect>();
@@ -78,7 +81,10 @@ export function acknowledged(idIn: (invoke: Invoke) => string | undefined): Expe
   };
 }
 
-/** Returns the operation that confirmed an expected effect, if the history identifies it. */
+/**
+ * Returns the operation that confirmed the message or request, or undefined if the history does not identify that
+ * operation.
+ */
 export function confirmingOperation(operations: Operations, { proof }: ExpectedEffect): number | undefined {
   return typeof proof === 'number' ? proof : commandOf(operations, proof)?.invoke.parent;
 }

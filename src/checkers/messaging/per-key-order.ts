@@ -29,7 +29,7 @@ export function checkKeyOrder(
     ([position]) => position,
   );
   for (const [i, early] of found.entries()) {
-    // The first effect from position i onward that has a lower rank.
+    // Find the first message that was sent before `early` but took effect after it.
     const late = byRank.find({ from: i, to: early.rank - 1 })?.[1];
     if (!late) continue;
     const operations = operationsOf(events);

@@ -21,18 +21,19 @@ export interface BranchState {
   readonly done: boolean;
 }
 
-/** Defines how to read a lab's transactions. */
+/** Lab-specific rules for identifying transactions and their branches in a history. */
 export interface Transactions {
   /** The branches of every transaction. Either all or none of them must take effect. */
   readonly branches: readonly string[];
   /**
-   * Interprets a row that exists at the end of the run. If several rows describe a branch, the last row written wins.
-   * One row may describe several transactions. For example, a stock level shows which orders have been deducted.
+   * Returns the branch states recorded in a row at the end of the run. If several rows describe the same branch, the
+   * most recently written row takes precedence. One row may describe several transactions. For example, a stock level
+   * shows which orders have been deducted from the inventory.
    */
   branch(state: ServerState): BranchState | readonly BranchState[] | undefined;
   /** Returns the transaction that an operation requests, if any. */
   asked(invoke: Invoke): string | undefined;
-  /** Returns the outcome that a response reports, if any. Omit this method if responses never report an outcome. */
+  /** Extracts the transaction outcome from a response. Omit this method if responses never contain an outcome. */
   said?(reply: unknown): 'done' | 'refused' | undefined;
 }
 
@@ -124,7 +125,10 @@ function recoveryAfter(
   );
 }
 
-/** Returns the exit of an operation's process, unless the operation had already succeeded. */
+/**
+ * Returns the exit event of the process that invoked an operation. Returns undefined if the operation succeeded before
+ * the process exited.
+ */
 function endOf(events: readonly HistoryEvent[], { invoke, completion }: Operation): Life | undefined {
   const end = exitAfter(events, invoke);
   return completion?.type === 'ok' && completion.time <= (end?.time ?? 0) ? undefined : end;
@@ -199,7 +203,7 @@ function describeCrash(events: readonly HistoryEvent[], asked: Operation): Text 
     );
   }
   const [phrase, to] = [commandPhrase(last.invoke), last.invoke.service ?? ''];
-  // An RPC is recorded as 'call charge', but reads as 'its charge call' in English.
+  // Reword an RPC name such as 'call charge' to 'charge call' so that it fits the English sentence.
   const request = phrase.startsWith('call ')
     ? `${phrase.slice('call '.length)} call to ${to}`
     : `${phrase} on ${formatStore(to)}`;

@@ -9,8 +9,8 @@ import { lastStates } from '../core/row-changes.ts';
 import { longestWait, type Wait, waitsOf } from './row-lock-waits.ts';
 
 /**
- * Checks that no process is still waiting for a prepared transaction's locks at the end of the run. A passing result
- * reports the longest such wait during the run.
+ * Checks that no process is still blocked by a prepared transaction's locks at the end of the run. If the check passes,
+ * the result reports the longest time that a process was blocked.
  */
 export function checkBlockedByPrepared(events: readonly HistoryEvent[]): CheckResult {
   const waits = blockedIn(events);
@@ -80,7 +80,7 @@ function waitedSentence(waits: readonly Blocked[]): Text {
 function refusal({ invoke, completion }: Operation): Text {
   const [phrase, at] = [commandPhrase(invoke), formatDuration(invoke.time)];
   const { error = '' } = completion ?? {};
-  // While a connection still owns the branch that it prepared, every other connection gets this error.
+  // The server returns this error if the prepared branch is still owned by a different connection.
   if (error.includes('Unknown XID')) {
     return text(
       `${invoke.process}'s ${phrase} at ${at} failed with 'Unknown XID' because the connection that prepared the branch still owns it.`,

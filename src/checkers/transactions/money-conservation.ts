@@ -10,7 +10,7 @@ import { commandPhrase } from '../core/message-formatting.ts';
 import { type Operation, operationsOf } from '../core/operations.ts';
 import { type Change, changesOf, commandOf, rowId } from '../core/row-changes.ts';
 
-/** Defines how to read a lab's balances. */
+/** Lab-specific rules for reading account balances from a history. */
 export interface Money {
   /** Returns a row's amount in whole cents, including reserved and in-transit funds, or undefined for other rows. */
   held(state: ServerState): number | undefined;
@@ -24,7 +24,7 @@ export interface Money {
 /** The changes made by one database transaction. */
 export interface CommitTotal {
   readonly changes: readonly Change[];
-  /** The total after the transaction, in cents. */
+  /** The sum of all balances after the transaction, in cents. */
   readonly total: number;
 }
 
@@ -33,9 +33,9 @@ export interface Conservation {
   readonly start: number | undefined;
   readonly points: readonly CommitTotal[];
   /**
-   * The commit that caused the imbalance, if any. This is the first commit that reached the final total after the total
-   * was last correct, which excludes transfers that were merely in transit. With `throughout`, it is the first commit
-   * with an incorrect total.
+   * The commit that caused the imbalance, if any. By default, the search starts at the last correct total, so that
+   * money that was only temporarily in transit is ignored. It selects the first later commit whose total equals the
+   * final total. With `throughout`, the search selects the first commit with an incorrect total.
    */
   readonly wrong: CommitTotal | undefined;
 }

@@ -44,7 +44,7 @@ export function waitsOf(events: readonly HistoryEvent[]): Wait[] {
       const before = open.get(id);
       const behind = before?.behind ?? new Set<string>();
       for (const blocker of blockedBy.flatMap(({ name, prepared }) => prepared ?? name ?? [])) behind.add(blocker);
-      // The server reports a start time only for a process's longest wait.
+      // The reported start time applies only to the process's longest wait, so use it only when there is a single wait.
       const from = before?.from ?? (reported.length === 1 ? (event.since ?? time) : time);
       open.set(id, { process, service, target, behind, from });
     }

@@ -17,22 +17,25 @@ import { changesOf, commandOf, operationOf, rowId } from '../core/row-changes.ts
 export interface SagaStep {
   readonly saga: string;
   readonly compensation: boolean;
-  /** The amount that the step should add to the value, or undefined if it sets the value unconditionally. */
+  /**
+   * The amount that the step should add to the row's value. Undefined if the step overwrites the value unconditionally.
+   */
   readonly change?: number;
 }
 
-/** Defines how to read a lab's sagas. */
+/** Lab-specific rules for identifying saga steps and the values that they change. */
 export interface Isolation {
   /** Returns the row's tracked value, such as a balance in cents or a stock count, if it has one. */
   value(state: ServerState): number | undefined;
   /**
    * Returns the saga step that wrote a row, if known. The row may be the data row or another row from the same
    * transaction, such as a log entry.
-   * @param madeIn returns the operation that made the change, for rows that do not identify their step
+   * @param madeIn returns the operation that changed the row. Use it when the row itself does not identify the step.
    */
   step(state: ServerState, madeIn: () => Operation | undefined): SagaStep | undefined;
   /**
-   * Returns the value, if any, that a successful operation read from outside the saga. Omit if there are no readers.
+   * Returns the value read by a successful operation that is not part of a saga. Omit this method if the lab has no
+   * such operations.
    */
   read?(operation: Operation): { readonly service: string; readonly key: string; readonly value: number } | undefined;
 }
@@ -58,7 +61,10 @@ export type Anomaly =
       readonly time: number;
       readonly read: Operation;
       readonly seen: Version;
-      /** The version whose change was read, and the version that compensated for it. */
+      /**
+       * `dirty` is the version that introduced the change that was read. `compensation` is the version that undid the
+       * change.
+       */
       readonly dirty: Version;
       readonly compensation: Version;
     };
@@ -110,7 +116,7 @@ export function anomaliesOf(events: readonly HistoryEvent[], isolation: Isolatio
   return [...lost, ...reads].sort((a, b) => a.time - b.time);
 }
 
-/** Finds writes that applied their change to an earlier version instead of the latest one. */
+/** Finds writes whose new value was computed from an outdated version of the row. */
 function lostUpdates(versions: readonly Version[]): Anomaly[] {
   const latestByValue = new Map<number, Version>();
   return versions.flatMap((written, i): Anomaly[] => {
@@ -125,8 +131,8 @@ function lostUpdates(versions: readonly Version[]): Anomaly[] {
 }
 
 /**
- * Returns a dirty read detector. A read is dirty if every version it could have seen contains a change that was later
- * compensated.
+ * Returns a function that detects dirty reads. A read may match several versions of the row. The read is dirty only if
+ * all of those versions contain a change that was later compensated.
  */
 function dirtyReadFinder(versions: readonly Version[]): (read: Operation, value: number) => Anomaly | undefined {
   const changes = compensatedChanges(versions);
@@ -154,12 +160,15 @@ function dirtyReadFinder(versions: readonly Version[]): (read: Operation, value:
 interface CompensatedChange {
   readonly dirty: Version;
   readonly compensation: Version;
-  /** The positions of the first and last versions that contain the change. */
+  /** The indexes of the first and last row versions that contain the change. */
   readonly from: number;
   readonly to: number;
 }
 
-/** Finds compensated changes. A saga's change stays in the row's versions until the saga's last compensation. */
+/**
+ * Finds the changes that were later compensated. A saga's change is considered present in every row version until that
+ * saga's last compensation.
+ */
 function compensatedChanges(versions: readonly Version[]): IntervalIndex<CompensatedChange> {
   const lastCompensation = new Map<string, number>();
   for (const [i, { step }] of versions.entries()) if (step?.compensation) lastCompensation.set(step.saga, i);

@@ -18,7 +18,10 @@ export interface OpenItem {
   readonly what: Text;
 }
 
-/** Returns the open item in a row, if any, such as an unresolved Try, a saga, a half message or an unsent message. */
+/**
+ * Returns the unfinished work that a row represents, if any. Examples are an unresolved Try, an unfinished saga, a half
+ * message and an unsent message.
+ */
 export type OpenItemReader = (state: ServerState) => OpenItem | undefined;
 
 export interface UnfinishedItem extends OpenItem {
@@ -33,8 +36,9 @@ const prepared = text('a prepared transaction', '已准备事务');
 const pending = text('a delivered but unacknowledged message', '已投递但未确认的消息');
 
 /**
- * Returns all items that are open at the end of the run, oldest first: prepared transactions, pending entries in a
- * stream's consumer groups, and the items that `openIn` finds. A reopened item dates from when it was last opened.
+ * Returns all unfinished items at the end of the run, oldest first. The items include prepared transactions, pending
+ * entries in a stream's consumer groups, and anything that `openIn` finds. If an item was resolved and then reopened,
+ * its age is measured from the latest reopening.
  */
 export function findUnfinished(
   events: readonly HistoryEvent[],
@@ -116,7 +120,10 @@ function explainBlocking(events: readonly HistoryEvent[], { id, service, since }
   );
 }
 
-/** Returns the command that created an item, either by writing its row or by naming or consuming the item. */
+/**
+ * Returns the command that created an unfinished item. Prefers the command that wrote the item's row. Otherwise,
+ * returns the last preceding command that mentioned the item's ID or read from a stream.
+ */
 function openingCommand(operations: Operations, { id, service, state, since }: UnfinishedItem): Operation | undefined {
   const row = commandOf(operations, state);
   if (row) return row;

@@ -204,6 +204,6 @@ export const commandNames = Object.keys(commands) as CommandName[];
 export interface Arguments<Name extends CommandName> {
   readonly values: ValuesOf<(typeof commands)[Name]['options'] & typeof globalOptions>;
   readonly positionals: readonly string[];
-  /** The arguments after `--`, for a command that runs a program. */
+  /** The program to run and its arguments, as given after `--`. */
   readonly program: readonly string[] | undefined;
 }

@@ -123,7 +123,10 @@ function table(rows: readonly Row[]): string[] {
   );
 }
 
-/** Wraps a paragraph. Chinese punctuation must not start a line, so it may extend into a two-column margin. */
+/**
+ * Wraps a paragraph. A line must not start with Chinese punctuation, so two columns are reserved for keeping
+ * punctuation on the previous line.
+ */
 function fill(paragraph: string, width: number): string[] {
   const rows = wrap(paragraph, width - 2).map((row) => row.trim());
   return rows

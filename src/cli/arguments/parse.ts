@@ -96,7 +96,7 @@ function readOptions(
   const types = Object.entries(options).map(
     ([name, { value, short }]) => [name, { type: value ? 'string' : 'boolean', ...(short ? { short } : {}) }] as const,
   );
-  // Strict mode would report errors in English only, and without suggestions.
+  // Disable strict mode, because Node's error messages are English-only and include no suggestions.
   const { tokens, positionals } = parseArgs({ args, options: Object.fromEntries(types), strict: false, tokens: true });
   const values: Values = {};
   for (const token of tokens) {

@@ -13,7 +13,7 @@ export interface Option {
   /** The inclusive range of an integer option. */
   readonly range?: readonly [number, number];
   readonly repeatable?: true;
-  /** At least one of these options must also be given. */
+  /** This option is valid only in combination with at least one of the listed options. */
   readonly requires?: readonly string[];
   readonly conflicts?: string;
 }

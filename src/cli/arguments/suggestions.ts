@@ -11,7 +11,7 @@ export function nearest(typed: string, known: readonly string[]): string | undef
   if (word.length < 2 || word.length > maxNameLength) return undefined;
   const distance = (name: string): number => leven(word, bare(name));
   const ranked = known.toSorted((a, b) => distance(a) - distance(b));
-  // Two swapped letters count as two edits.
+  // Allow two edits where possible, because swapping two letters has an edit distance of 2.
   const tolerance = Math.min(word.length - 1, Math.max(2, Math.floor(word.length / 3)));
   return ranked.find((name) => bare(name).includes(word)) ?? ranked.find((name) => distance(name) <= tolerance);
 }

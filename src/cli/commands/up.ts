@@ -14,7 +14,10 @@ import { Reporter } from '../inspector/reporter.ts';
 import { formatLines, formatMessage, progress } from '../output/output.ts';
 
 const mainVariables = ['REDIS_URL', 'DATABASE_URL', 'ZOOKEEPER_HOSTS', 'MARIADB_URL'];
-/** How long the final report waits for connections to close. Other clients may stay connected. */
+/**
+ * Maximum time to wait for connections to close before printing the final report. A limit is needed because other
+ * clients may stay connected.
+ */
 const drainTimeoutMs = 2000;
 
 /** `dlab up [server…] [-- <command>]`: runs a sandbox until it is stopped or the command exits. */
@@ -63,12 +66,14 @@ async function watch(
   const { inspector, variables } = sandbox;
   const messages = command || values.json ? stderr : stdout;
   const reports = values.json ? stdout : messages;
-  // When sharing a terminal with the command, print only problems to avoid cluttering its output.
+  // When `dlab` shares a terminal with the child command, print only problems so that the command's output stays
+  // readable.
   const besideCommand = logDisplay(language, process.stderr.isTTY ? ['servers', 'waits', 'warnings'] : undefined);
   const reporter = new Reporter(inspector, reports === stdout ? displayFor(values) : besideCommand, reports);
   try {
     messages.write(introduction(sandbox, command !== undefined, values));
-    // A command receives the passwords in its environment. Printing them would put them in CI logs.
+    // Do not print the variables when running a child command, because their passwords would end up in CI logs. The
+    // command receives them through its environment.
     reporter.start(
       { runtime: inspector.header.runtime, environment: command ? undefined : variables },
       reports === stdout && stdout.isPipe,
@@ -77,7 +82,7 @@ async function watch(
     if (command) {
       await Promise.race([Promise.all([stdout.flushed(), stderr.flushed()]), stopped]);
       signal.throwIfAborted();
-      // The editor's launcher sets this variable for dlab only.
+      // The editor's launcher sets this variable for `dlab` itself. The child command must not inherit it.
       const { ELECTRON_RUN_AS_NODE: _, ...inherited } = process.env;
       exitCode = await runCommand(command, { ...inherited, ...sandbox.environment(inherited) }, requests);
       await drain(sandbox);
@@ -95,7 +100,7 @@ function introduction({ variables, notices }: StartedSandbox, hasCommand: boolea
   const all = Object.entries(variables);
   const main = all.filter(([name]) => mainVariables.includes(name));
   const others = all.filter(([name]) => !mainVariables.includes(name));
-  // The main variables come last, where they stay on the screen.
+  // Print the main variables last so that they do not scroll off the screen.
   const assignments = [...others.map(assignment), '', ...main.map(assignment), ''];
   const lifetime = hasCommand
     ? text(

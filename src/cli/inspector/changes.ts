@@ -6,7 +6,7 @@ import { type ChangeCause, changeOf, InspectionState } from '../../protocol/insp
 
 export const maxReleasesPerReport = 1000;
 
-/** Identifies a holder. Its other fields may be filled in after the lock is acquired. */
+/** Returns a stable identifier for a holder. The holder's other fields may be filled in after the lock is acquired. */
 const identityOf = ({ token, session, client }: Holder): string | undefined => token ?? session ?? client;
 
 export class Changes {
@@ -21,7 +21,7 @@ export class Changes {
     return this.#pending;
   }
 
-  /** Returns whether the event removes a lock that no report has listed yet. */
+  /** Returns whether the event removes a lock that has not yet appeared in a report. */
   removesUnreportedLock(event: HistoryEvent): boolean {
     return event.type === 'state' && event.value === null && this.#unreported.has(event.key);
   }
@@ -49,7 +49,7 @@ export class Changes {
     }
   }
 
-  /** Returns the next report's content. Each release is returned once. */
+  /** Returns the content for the next report. Each lock release appears in only one report. */
   take(now: number): ReportInput {
     const input = { ...this.#state.snapshot(now), released: this.#released, releasedOmitted: this.#omitted };
     this.#released = [];

@@ -1,4 +1,4 @@
-/** Runs the command after `dlab up --`. */
+/** Runs the child command in `dlab up -- <command>`. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -40,7 +40,8 @@ export async function runCommand(
   );
   let stopping: Promise<void> | undefined;
   const forward = (name: NodeJS.Signals): void => {
-    // The terminal has already sent Ctrl+C to the command, and an interactive one such as psql keeps running.
+    // Do not forward Ctrl+C, because the terminal has already sent it to the command. An interactive command such as
+    // psql is expected to keep running afterward.
     if (name === 'SIGINT' && isatty(0)) return;
     if (stopping) child.kill(name);
     else stopping = stopTree(child, name, exited);
@@ -52,7 +53,10 @@ export async function runCommand(
   return code;
 }
 
-/** Signals the command, and then any descendants that outlive it: a wrapper script may not pass the signal on. */
+/**
+ * Sends a signal to the command, and then to any descendants that are still running after the command exits. The second
+ * step is needed because a wrapper script might not forward the signal.
+ */
 async function stopTree(child: ChildProcess, name: NodeJS.Signals, exited: Promise<unknown>): Promise<void> {
   const deadline = performance.now() + graceMs;
   const pids =

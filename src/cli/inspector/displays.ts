@@ -13,7 +13,7 @@ export interface Display {
   readonly intervalMs: number;
   /** Whether to update even when nothing has changed, to keep durations current. */
   readonly animated?: boolean;
-  /** Whether a lock that is acquired and released between regular updates triggers an extra update. */
+  /** Whether to print an extra update for a lock that is acquired and released between two regular updates. */
   readonly showsBriefLocks?: boolean;
   render(input: ReportInput, fields: LineFields): string;
 }
@@ -24,7 +24,8 @@ export function jsonDisplay(language: Language): Display {
   return {
     intervalMs: 100,
     showsBriefLocks: true,
-    // Scripts match locks by key, and connect with the sandbox's variables.
+    // Leave these fields unredacted. Scripts need the keys to identify locks and the environment variables to connect
+    // to the sandbox.
     render: (input, fields) =>
       formatJson({ ...fields, ...inspectionReport(input, language) }, [
         'id',
@@ -34,7 +35,10 @@ export function jsonDisplay(language: Language): Display {
   };
 }
 
-/** Returns a function that replaces a report's releases with the latest ones from all reports so far. */
+/**
+ * Returns a function that accumulates lock releases across reports. The function replaces each report's release list
+ * with the most recent releases overall.
+ */
 function recentReleases(): (input: ReportInput) => ReportInput {
   let released: ReportInput['released'] = [];
   let total = 0;
@@ -86,13 +90,13 @@ export function terminalDisplay(
     animated: true,
     render(input, { type }) {
       const columns = size.columns || 80;
-      // A terminal that has been narrowed wraps the previous frame onto more rows.
+      // If the terminal has become narrower, the previous frame has wrapped and occupies more rows.
       const occupied = shown.reduce((sum, row) => sum + Math.max(1, Math.ceil(widthOf(row) / columns)), 1);
-      // Clearing starts below a blank row, because tmux copies the screen to its scrollback when all of it is cleared.
+      // Keep a blank row above the cleared area. Clearing the entire screen would make tmux copy it to the scrollback.
       const erase = shown.length > 0 ? `\x1b[${occupied}F\n\x1b[J` : '\n';
       const lines = new Sections(withRecent(input), language).lines();
       if (type === 'end') return erase + joined(lines);
-      // The cursor cannot return to rows that have scrolled away.
+      // Limit the frame to the terminal's height, because rows that scroll off the screen cannot be redrawn.
       const height = Math.max(1, (size.rows || 24) - 2);
       const rows = lines.slice(0, height + 1).flatMap((line) => wrap(line, columns));
       if (rows.length > height) {
@@ -105,7 +109,7 @@ export function terminalDisplay(
       }
       if (joined(rows) === joined(shown)) return '';
       shown = rows;
-      // Automatic wrapping is off while drawing, so that a misjudged character width cannot add a row.
+      // Disable line wrapping while drawing. Otherwise, a character that is wider than expected could add a row.
       return `${erase}\x1b[?7l${joined(rows)}\x1b[?7h`;
     },
   };

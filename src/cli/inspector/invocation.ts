@@ -1,4 +1,4 @@
-/** Manages the output streams and stop requests of `dlab up` and `dlab inspect`. */
+/** Handles output streams and shutdown requests for `dlab up` and `dlab inspect`. */
 import { EventEmitter } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
@@ -11,14 +11,17 @@ const flushTimeoutMs = 5000;
 export interface Invocation {
   readonly stdout: Output;
   readonly stderr: Output;
-  /** Aborts at the first request to stop. */
+  /** A signal that is aborted on the first shutdown request. */
   readonly signal: AbortSignal;
   readonly stopped: Promise<void>;
-  /** Emits every request to stop. A closed standard output counts as SIGTERM. */
+  /** Emits an event for each shutdown request. If standard output is closed, the event is reported as SIGTERM. */
   readonly requests: EventEmitter<{ stop: [NodeJS.Signals] }>;
 }
 
-/** Resolves with the exit code. Signals stay handled until `work` ends, so that a second Ctrl+C cannot interrupt cleanup. */
+/**
+ * Runs `work` and resolves with the exit code. The signal handlers remain installed until `work` finishes, so a second
+ * Ctrl+C cannot interrupt cleanup.
+ */
 export async function invoke(work: (invocation: Invocation) => Promise<number>): Promise<number> {
   const controller = new AbortController();
   const { signal } = controller;
@@ -44,9 +47,10 @@ export async function invoke(work: (invocation: Invocation) => Promise<number>):
     for (const name of stopSignals) process.off(name, stop);
     const flushed = Promise.all([stdout.flushed(), stderr.flushed()]);
     const timeout = received ? [delay(flushTimeoutMs, false, { ref: false })] : [];
-    // process.exit would wait for a blocked write.
+    // Terminate with a signal, because `process.exit` would wait for the blocked write.
     if (!(await Promise.race([flushed, ...timeout]))) process.kill(process.pid, 'SIGTERM');
-    // On a normal exit, Node 20 aborts if it cannot restore the settings of a terminal that has been closed.
+    // If the terminal has been closed, terminate with a signal. On a normal exit, Node 20 would try to restore the
+    // terminal's settings and abort.
     if (process.platform !== 'win32' && !terminals.every(isatty)) process.kill(process.pid, 'SIGHUP');
   }
 }

@@ -29,7 +29,10 @@ export async function settingsFor(values: SharedValues): Promise<Settings> {
   return { ...settings, inspector: { lockKeys, ignoreKeys } };
 }
 
-/** Checks the path up front. The page is written on exit, when an invalid path would lose the whole recording. */
+/**
+ * Checks at startup that the HTML page can be written. The page is not written until exit, and a failure at that point
+ * would lose the whole recording.
+ */
 async function checkWritable(file: string): Promise<void> {
   const path = resolve(file);
   const [existing, folder] = await Promise.all([path, dirname(path)].map((each) => stat(each).catch(() => undefined)));

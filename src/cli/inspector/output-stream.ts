@@ -12,7 +12,10 @@ export interface TextOutput {
   write(text: string): void;
 }
 
-/** `process.stdout` blocks on a paused terminal, and on a full pipe that a child process has inherited. */
+/**
+ * A non-blocking output stream. `process.stdout` blocks when the terminal is paused, or when a pipe shared with a child
+ * process is full.
+ */
 export class Output implements TextOutput {
   readonly isPipe: boolean;
   readonly #stream: typeof process.stdout | typeof process.stderr;
@@ -46,7 +49,7 @@ export class Output implements TextOutput {
   }
 
   async #send(bytes: Buffer): Promise<void> {
-    // A Windows console needs the stream to convert from UTF-8.
+    // On a Windows console, write through Node's stream, which converts UTF-8 to the console's encoding.
     if (process.platform === 'win32' && this.#stream.isTTY) {
       return new Promise((resolve) => this.#stream.write(bytes, () => resolve()));
     }

@@ -1,4 +1,7 @@
-/** Decides when to print the Inspector's state. Updates are merged while the reader or the formatting cannot keep up. */
+/**
+ * Decides when to print the Inspector's state. Updates are merged when they arrive faster than they can be formatted or
+ * read.
+ */
 import type { Inspector } from '../../inspector/inspector.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { Changes } from './changes.ts';
@@ -7,7 +10,7 @@ import type { TextOutput } from './output-stream.ts';
 
 /** The maximum fraction of time spent on formatting, which shares a thread with the proxies. */
 const maxTimeShare = 0.1;
-/** The number of characters that may be printed for short-lived locks between regular updates. */
+/** Maximum number of characters to print about short-lived locks between two regular updates. */
 const briefLockBudget = 32_000;
 const heartbeatMs = { first: 2000, longest: 60_000 } as const;
 
@@ -33,7 +36,10 @@ export class Reporter {
     this.#unsubscribe = source.subscribe((events) => this.#apply(events));
   }
 
-  /** @param heartbeat also print while nothing changes, because only a write reveals that a pipe was closed */
+  /**
+   * @param heartbeat whether to print periodically even when nothing has changed. A closed pipe can be detected only by
+   * writing to it.
+   */
   start(fields: Omit<LineFields, 'type'>, heartbeat: boolean): void {
     this.#print({ type: 'start', ...fields });
     this.#tick(heartbeat);

@@ -10,7 +10,7 @@ import { junitXml, type TestCase } from './junit-xml.ts';
 import { printResult } from './output.ts';
 
 export interface Result extends TestCase {
-  /** The `--json` representation. If omitted, the result is not printed in either format. */
+  /** The `--json` representation. A result without this field is not printed, either as JSON or as text. */
   readonly json?: object;
 }
 
@@ -57,7 +57,7 @@ function writeReport(file: string, xml: string): void {
   );
   try {
     const existing = statSync(file, { throwIfNoEntry: false });
-    // A misplaced argument must not overwrite a source file or a history.
+    // Refuse to overwrite anything but a JUnit report, in case the user passed a source file or history by mistake.
     if (existing && (!existing.isFile() || !/^\s*($|(<\?xml[^>]*>\s*)?<testsuite)/.test(readFileSync(file, 'utf8')))) {
       throw usageError(
         text(`'${file}' exists and is not a JUnit report.`, `'${file}' 已存在，且不是 JUnit 报告。`),

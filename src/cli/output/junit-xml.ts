@@ -6,7 +6,7 @@ export interface TestCase {
   readonly name: string;
   readonly status: 'passed' | 'failure' | 'error' | 'skipped';
   readonly message: string;
-  /** The lines that the terminal shows for this case. */
+  /** The terminal output for this test case. */
   readonly lines?: readonly Line[];
   readonly ms?: number;
 }
@@ -47,7 +47,7 @@ function seconds(ms: number): string {
  * references.
  */
 function escaped(line: Line): string {
-  // Reports are published, so paths are redacted too.
+  // JUnit reports are often published, so redact even the paths that the terminal shows verbatim.
   return formatLine(typeof line === 'string' ? line : line.verbatim)
     .replace(/[\p{Cs}\ufffe\uffff]/gu, '\ufffd')
     .replace(/[<>&"]/g, (character) => `&#${character.charCodeAt(0)};`);

@@ -9,13 +9,16 @@ import { language } from '../arguments/language-and-usage-error.ts';
 import { wrap } from '../wrap-text.ts';
 import type { Failure } from './errors-and-exit-codes.ts';
 
-/** `verbatim` is escaped but not redacted. It is for a path or address that the user needs to open. */
+/**
+ * A line of output. A `verbatim` line is escaped but not redacted. Use it for a path or address that the user needs to
+ * open.
+ */
 export type Line = string | { readonly verbatim: string };
 
 /** Outside a terminal, the minimum time between two progress updates. */
 const updateIntervalMs = 3000;
 const eraseLine = '\r\x1b[K';
-/** JSON fields with a path that scripts open. */
+/** JSON fields that contain paths. These fields are not redacted, because scripts need to open the files. */
 const pathFields = ['file', 'history', 'page', 'path', 'folder', 'junit'];
 
 let mode = { json: false, progress: false };

@@ -29,8 +29,8 @@ export class OperationTracker {
   }
 
   /**
-   * Runs `act` in the context of the operation that has used this connection. Falls back to an operation that has no
-   * connection yet, and then to the latest operation.
+   * Runs `act` in the context of the pending operation that is using `connection`. If there is no such operation, picks
+   * an operation that has not used any connection yet. As a last resort, picks the latest operation.
    */
   within<T>(connection: object, act: () => T): T {
     const open = [...this.#open.values()];

@@ -48,8 +48,8 @@ export async function adaptProgram(
       'part' in runs
         ? { [runs.part]: () => partOf(program, runs.operations) }
         : { default: (tools: RedisMastersTools) => lockOf(program, tracer, tools) },
-    // After an outage, scenes wait until Redis is reachable again. The built-in connector detects this on its own,
-    // whereas most libraries only reconnect on their next command.
+    // Also connect to Redis with the built-in connector, because scenes wait for a reconnection after an outage. The
+    // built-in connector reconnects automatically, whereas most libraries reconnect only on their next command.
     links: Object.fromEntries(Object.entries(links).filter(([, { kind }]) => kind === 'redis')),
   };
 }
@@ -59,8 +59,8 @@ function lockOf(program: ProgramProcess, tracer: RoleContext['tracer'], { refusa
     async acquire(key, ttl) {
       const { ok, refused, token, fence, valid, lost } = await program.ask({ op: 'acquire', key, ttl });
       if (typeof refused === 'string' || ok === false) throw refusal(refused ?? 'the program returned "ok":false');
-      // The response may be stale, because this process is frozen together with the program. Cap the remaining time,
-      // since the lease counts from the last request at the latest.
+      // The reported lease time may be out of date, because this process is frozen whenever the program is frozen. The
+      // lease started no later than the last request, which gives an upper bound on the remaining time.
       const left = ttl - (tracer.now() - tracer.lastSent) / 1e6;
       return {
         lost,

@@ -16,7 +16,7 @@ const maxLineBytes = 2 ** 20;
 /** Interval between memory checks, in milliseconds. */
 const memoryCheckInterval = 200;
 
-/** A response with a `lost` signal, which is aborted if the program later reports that it has lost its lock. */
+/** A response with a `lost` signal. The signal is aborted if the program later reports losing its lock. */
 type TrackedResponse = ProgramResponse & { readonly lost: AbortSignal };
 
 export class ProgramProcess {
@@ -125,7 +125,8 @@ export class ProgramProcess {
     this.#ended ??= why;
     clearInterval(this.#watch);
     this.#child.kill('SIGKILL');
-    // Kills the rest of its process group. Windows has none, and may already have reused the ID.
+    // Kill the remaining processes in the program's process group. Skip this step on Windows, which has no process
+    // groups and may already have reused the PID.
     if (runningPrograms.delete(this.#child) && process.platform !== 'win32') signalPrograms('SIGKILL', [this.#child]);
     for (const { reject } of this.#waiting.values()) reject(this.#ended);
   }

@@ -1,4 +1,7 @@
-/** Tracks the programs that this process has started, so that they are frozen or killed along with it. */
+/**
+ * Tracks the programs started by this process, so that freezing or killing this process also freezes or kills the
+ * programs.
+ */
 import type { ChildProcess } from 'node:child_process';
 
 export const runningPrograms = new Set<ChildProcess>();
@@ -6,7 +9,8 @@ export const runningPrograms = new Set<ChildProcess>();
 const isWindows = process.platform === 'win32';
 
 /**
- * Pauses, resumes or kills the programs. Windows can only kill them, and would treat SIGCONT as a kill too.
+ * Pauses, resumes or kills the programs. On Windows, only SIGKILL is sent. Pausing is not supported there, and even
+ * SIGCONT would kill the program.
  * Source: https://nodejs.org/api/process.html#signal-events
  */
 export function signalPrograms(

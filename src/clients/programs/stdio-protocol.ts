@@ -23,12 +23,17 @@ const responseSchema = v.object({
   id: v.number(),
   ok: v.nullish(v.boolean()),
   error: v.nullish(v.string()),
-  /** The reason why the program did not acquire the lock. A refusal means that it left nothing on the server. */
+  /**
+   * The reason why the program did not acquire the lock. By setting this field, the program guarantees that it left
+   * nothing on the server.
+   */
   refused: v.nullish(v.string()),
   ...lease,
   /** Remaining lease time in milliseconds. */
   valid: v.nullish(v.number()),
-  /** The return value of a part's operation. */
+  /**
+   * The operation's return value, for a program that implements a component such as a coordinator instead of a lock.
+   */
   reply: v.optional(v.unknown()),
 });
 export type ProgramResponse = v.InferOutput<typeof responseSchema>;

@@ -2,7 +2,10 @@
 import { loadConnector } from '../load-connector.ts';
 import { InvalidClientError, type RoleContext } from './role.ts';
 
-/** Tool names for a server type: `one` for the first connection, and `all` for the array of all connections. */
+/**
+ * The property names under which a client receives its connections to one type of server. `one` names the first
+ * connection, and `all` names the array of all connections.
+ */
 interface ToolNames {
   readonly one: string;
   readonly all?: string;
@@ -39,8 +42,8 @@ export async function connectTools({
 }
 
 /**
- * Wraps the tools so that accessing a tool that only other labs provide throws a clear error instead of returning
- * undefined.
+ * Wraps the client's tools in a proxy. If the client accesses a connection that this lab does not provide, the proxy
+ * throws a clear error instead of returning undefined.
  */
 export function guardMissingTools<T extends Readonly<Record<string, unknown>>>(tools: T): T {
   const known = Object.values(toolNamesByKind).flatMap(({ one, all = [] }) => [one, all].flat());

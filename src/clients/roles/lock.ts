@@ -36,8 +36,8 @@ export async function lockRole({ code, links, name, tracer }: RoleContext): Prom
         throw error;
       }
       if (lease?.lost instanceof AbortSignal) lost = lease.lost;
-      // Use the expiration time that the client reports. Otherwise, the lease starts at its last request, which is the
-      // one that succeeded.
+      // If the client reports an expiration time, derive the lease's start from that time. Otherwise, start the lease
+      // when the client sent its final, successful request.
       const from =
         lease?.validUntil === undefined
           ? Math.max(began, tracer.lastSent)

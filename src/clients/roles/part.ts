@@ -1,6 +1,6 @@
 /**
- * The role of a process that runs a part: a named export that receives the process's connections and returns its
- * operations.
+ * The role for a process that runs one component of a lab, called a "part". A part is an exported function that takes
+ * the process's connections and returns an object with one method per operation.
  */
 
 import type { Tracer } from '../../instrumentation/tracer.ts';
@@ -40,10 +40,12 @@ export async function partRole(
 }
 
 /**
- * Connects to the process's servers and returns the connections as tools. They are grouped by type and keyed by ID
- * (`consuls`, or `databases` for SQL servers), and the only server of a type is also available directly (`consul`).
- * Redis connections are named by server ID, such as `broker` or `redis`. With several ZooKeeper servers, sessions are
- * opened on demand, so that an unreachable server does not block access to the others.
+ * Connects to the process's servers and returns the connections.
+ * Connections are grouped by server type and keyed by server ID. For example, Consul connections are in `consuls`, and
+ * SQL connections are in `databases`. If there is only one server of a type, its connection is also available under the
+ * singular name, such as `consul`. Redis connections are named after their server IDs, such as `broker` or `redis`.
+ * If there are several ZooKeeper servers, sessions are opened on demand so that an unreachable server does not block
+ * access to the other servers.
  * @throws the first connection error.
  */
 async function connectServers({ links, tracer }: RoleContext): Promise<Members> {

@@ -24,7 +24,8 @@ export function registerTypeScriptLoader(): void {
       const { source, format, isTypeScript, isPlain } = file;
       if (isTypeScript && needsCompiling(source)) {
         const { compile } = module.createRequire(typeScriptHooks)(typeScriptHooks) as typeof hooks;
-        // Source maps are enabled late, because reading those of other modules slows client startup.
+        // Enable source maps only when they are needed. Reading the source maps of other modules would slow client
+        // startup.
         module.setSourceMapsSupport(true);
         return { format, source: compile(source, url), shortCircuit: true };
       }
@@ -44,7 +45,7 @@ const nonErasableSyntax = new RegExp(
     `\\b(?:namespace|module)\\s+${identifier}(?:\\.${identifier})*${gap}*\\{`,
     /\bexport\s*=/.source,
     /\b(?:import|export\s+import)\s+(?:type\s+)?[\w$]+\s*=/.source,
-    // A parameter with a modifier.
+    // Matches a parameter property, such as `constructor(private name: string)`.
     `[(,]${gap}*(?:(?:public|private|protected|readonly|override)${gap}+)+${identifier}${gap}*[?:=,)]`,
   ].join('|'),
 );

@@ -1,4 +1,7 @@
-/** Reads a learner's TypeScript or JavaScript module, whatever its encoding and the case of its extension. */
+/**
+ * Reads a learner's TypeScript or JavaScript module. The encoding is detected automatically, and the file extension is
+ * case-insensitive.
+ */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { decodeSource, guessEncoding } from '../../platform/files/text-encoding.ts';
@@ -7,7 +10,7 @@ export interface ModuleSource {
   readonly source: string;
   readonly format: 'module' | 'commonjs';
   readonly isTypeScript: boolean;
-  /** Whether Node supports the file's encoding and extension. */
+  /** Whether the file has an encoding and extension that Node supports natively. */
   readonly isPlain: boolean;
 }
 

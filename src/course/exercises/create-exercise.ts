@@ -16,7 +16,7 @@ import { checkInside } from './workspace-boundary.ts';
 
 /** The package files from which exercises are created. */
 export interface ExerciseSources {
-  /** The labs folder. */
+  /** The folder that contains the labs. */
   readonly labs: string;
   /** The folder of type declarations. */
   readonly types: string;
@@ -32,8 +32,8 @@ export interface EnsuredExercise {
 }
 
 /**
- * Files written next to the exercise. They configure TypeScript and exclude the folder from the formatters and linters
- * in the learner's repository. Each file is formatted in a way that all of those tools accept.
+ * Configuration files written next to the exercise. They set up TypeScript and make the formatters and linters in the
+ * learner's repository skip the folder. The configuration files themselves also pass those tools' checks.
  * Sources: docs/options.md in github.com/prettier/prettier, https://biomejs.dev/guides/big-projects/, and
  * docs/src/use/migrate-to-10.0.0.md in github.com/eslint/eslint (since version 10, ESLint uses the nearest
  * configuration file).

@@ -7,7 +7,7 @@ import { cp, mkdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 /**
- * The only folder created in node_modules. Its dependencies are nested inside it, so that they cannot shadow the
+ * The only package added to node_modules. Its dependencies are nested in its own folder so that they cannot shadow the
  * learner's packages.
  */
 const packageName = 'distributed-lab';
@@ -31,7 +31,10 @@ export async function refreshTypes(folder: string, types: string): Promise<void>
   }
 }
 
-/** Replaces the target with the staged copy. Uses atomic renames, because another window may be doing the same. */
+/**
+ * Replaces the target with the staged copy. Uses atomic renames, because another editor window may be replacing the
+ * target at the same time.
+ */
 async function replace(target: string, staged: string, tries: number): Promise<void> {
   const old = `${staged}.old`;
   try {

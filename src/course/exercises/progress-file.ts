@@ -27,7 +27,10 @@ export class ProgressFile {
     this.#onBackup = onBackup;
   }
 
-  /** Resolves the path on each access, because the folder may be renamed while the window is open. */
+  /**
+   * The progress file's path. It is resolved on each access, because the exercise folder may be renamed while the
+   * editor is open.
+   */
   get #file(): string {
     return join(exerciseFolder(this.#workspace), 'progress.json');
   }
@@ -81,13 +84,13 @@ export class ProgressFile {
     const isGuessed = guessEncoding(bytes) !== encodingOf(bytes);
     if (!recovered.damage) return { ...recovered, hasExtras: recovered.hasExtras || isGuessed };
     const backup = await this.#backUp('damaged');
-    // Save immediately, so that the damage is reported only once.
+    // Save the repaired file immediately so that the corruption is reported only once.
     await this.#write(recovered.progress);
     this.#onBackup(damaged(backup, recovered.damage));
     return { progress: recovered.progress };
   }
 
-  /** Never overwrites an earlier backup. */
+  /** Backs up the progress file and returns the backup's path. Existing backups are never overwritten. */
   async #backUp(reason: 'damaged' | 'edited'): Promise<string> {
     const date = new Date().toISOString().slice(0, 10);
     for (let n = 1; ; n++) {

@@ -9,14 +9,20 @@ export interface Recovered {
   readonly progress: Progress;
   /** The first problem in the file, if it had to be repaired. */
   readonly damage?: Text;
-  /** Whether saving could lose something, such as comments or duplicate keys. */
+  /** Whether the file has content that saving could discard, such as comments or duplicate keys. */
   readonly hasExtras?: boolean;
 }
 
-/** Repairing takes quadratic time on some input. A file with every lab completed is far shorter. */
+/**
+ * Maximum length of text to repair, because repair can take quadratic time. A real progress file is far shorter, even
+ * with every lab completed.
+ */
 const maxRepairLength = 100_000;
 
-/** A string, a comment, or full-width punctuation from a Chinese input method. Strings and comments may be unterminated. */
+/**
+ * Matches a string, a comment or a full-width punctuation mark typed with a Chinese input method. Unterminated strings
+ * and comments also match.
+ */
 const token = /"(?:[^"\\\n]|\\.)*"?|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)|[，：｛｝]/g;
 const labStart = /(?="(?!labs"|scenes")[\w-]+"\s*:\s*\{\s*"scenes")/;
 
@@ -26,7 +32,7 @@ export function recoverProgress(json: string): Recovered {
   return { progress: combine(sides), damage: text('a Git merge conflict', 'Git 合并冲突') };
 }
 
-/** Keeps the progress of all parts. For any other field, the last part wins. */
+/** Merges the lab progress from several documents. For all other fields, the last document takes precedence. */
 function combine(parts: readonly Progress[]): Progress {
   const labs: Progress['labs'] = {};
   for (const [id, lab] of parts.flatMap((part) => Object.entries(part.labs)))
@@ -35,8 +41,8 @@ function combine(parts: readonly Progress[]): Progress {
 }
 
 /**
- * Returns the text with only one side of each merge conflict.
- * @param marker the conflict marker character that starts that side
+ * Resolves every merge conflict in the text by keeping one side.
+ * @param marker '<' to keep the first side, or '=' to keep the second side
  */
 function conflictSide(json: string, marker: '<' | '='): string {
   let section = '>';
@@ -91,7 +97,7 @@ function repairSyntax(json: string): unknown {
     try {
       return [JSON.parse(jsonrepair(rest))].flat()[0];
     } catch (error) {
-      // Keep the part before the error.
+      // Retry with only the text before the error.
       rest = rest.slice(0, (error as { position?: number }).position ?? 0);
     }
   }

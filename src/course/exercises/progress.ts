@@ -18,7 +18,7 @@ import * as v from 'valibot';
 
 export const byHand = 'marked by hand';
 
-/** Only the presence of a date matters, so any numeric format is accepted and kept as written. */
+/** Matches a date in any numeric format. The date is stored as written, because only its presence matters. */
 const datePattern = /^(?:\d{1,4}[-/.年] ?\d{1,2}[-/.月] ?\d{1,4}|\d{8})/;
 const date = v.pipe(v.string(), v.trim(), v.regex(datePattern));
 const dateOrMark = v.pipe(
@@ -39,7 +39,7 @@ const notArray = v.custom<object>((json) => !Array.isArray(json));
 const labProgress = v.looseObject({
   /** For each scene ID, the time when the learner's code first passed (ISO 8601), or {@link byHand}. */
   scenes: v.optional(v.pipe(notArray, v.record(v.string(), dateOrMark)), {}),
-  /** The time when the code first passed at every injection point. */
+  /** The time when the learner's code first passed the fault search at every injection point. */
   places: v.optional(date),
   /** Number of hints revealed. */
   hints: v.optional(v.pipe(unquoted, v.number(), v.integer(), v.minValue(0)), 0),
@@ -72,7 +72,7 @@ export function withSearchPass(lab: LabProgress, at: Date): LabProgress {
   return lab.places === undefined ? { ...lab, places: at.toISOString() } : lab;
 }
 
-/** Toggles whether the scene is manually marked as done. A scene that has passed is unaffected. */
+/** Toggles a scene's manual "done" mark. Has no effect if the learner's code has already passed the scene. */
 export function withMark(lab: LabProgress, scene: string): LabProgress {
   const { [scene]: known, ...others } = lab.scenes;
   if (known === undefined) return { ...lab, scenes: { ...lab.scenes, [scene]: byHand } };

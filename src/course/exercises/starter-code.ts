@@ -1,7 +1,8 @@
 /**
- * Assembles a Go, Java or Python exercise into one runnable file. The file combines the task (the first comment in the
- * lab's `exercise.ts`), the lab's code in that language, and the frames listed on a line such as `//use redis lock`.
- * Frames are boilerplate shared by all labs, which connects to the servers and implements the protocol.
+ * Assembles a Go, Java or Python exercise into one runnable file. The file combines the task description, the lab's
+ * code in that language, and shared boilerplate files called "frames". The task description is the first comment in the
+ * lab's `exercise.ts`. Frames connect to the servers and implement the protocol. An exercise selects its frames with a
+ * line such as `//use redis lock`.
  */
 import { readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
@@ -37,9 +38,10 @@ export const starterLanguages = { go: '.go', java: '.java', python: '.py' } as c
 const importLine = /^(?:import|from) .*\n/gm;
 
 /**
- * Returns the starter code with both English and Chinese comments. A file that uses no frames is returned unchanged.
+ * Returns the starter code with both English and Chinese comments. A file without a `use` directive is returned
+ * unchanged.
  * @param file the lab's exercise file, such as `exercise.go`
- * @param labs the built-in labs folder
+ * @param labs the folder that contains the built-in labs
  */
 export function starterOf(file: string, labs: string): string {
   const extension = extname(file);
@@ -61,7 +63,7 @@ export function starterOf(file: string, labs: string): string {
 const read = (file: string): string => readFileSync(file, 'utf8');
 const codeOf = (source: string): string => source.replace(importLine, '').trim();
 
-/** Splits the lines into those that do not match the pattern, followed by those that do. */
+/** Returns two lists: the lines that do not match the pattern, and the lines that match it. */
 function partition(lines: readonly string[], pattern: RegExp): string[][] {
   return [false, true].map((matches) => lines.filter((line) => pattern.test(line) === matches));
 }

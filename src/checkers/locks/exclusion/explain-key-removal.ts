@@ -1,4 +1,4 @@
-/** Finds the command that deleted a lock's key while the lock was held, and explains how that happened. */
+/** Finds the command that deleted a lock's key while the lock was held, and explains the deletion. */
 
 import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';

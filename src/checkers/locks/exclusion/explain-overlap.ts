@@ -59,13 +59,13 @@ export function explainExclusion(
     };
   }
   if (gone.cause === 'seen') return undefined;
-  // The lock must have been lost before the second holder's acquire returned.
+  // Search only until the second holder's acquire returned, because the lock was necessarily lost by then.
   const window = { from: grantedFrom(operations, loser), to: Math.min(gone.time, violation.from) };
   if (gone.value !== null && gone.session === undefined)
     return explainOverwriting(operations, key, loser, gone, window);
   const removal = findRemoval(operations, key, window);
   if (removal !== undefined) return explainRemoval(events, operations, key, removal, loser, window);
-  // With session-owned nodes, the previous holder has usually removed its own node.
+  // A session-owned node is usually deleted by its own holder, so the deletion does not explain the overlap.
   if (granted.session !== undefined) return undefined;
   const at = formatDuration(gone.time);
   return {
@@ -76,7 +76,7 @@ export function explainExclusion(
   };
 }
 
-/** Explains an overlap in which no observed server had granted the lock to one of the two clients. */
+/** Explains an overlap in which one of the two clients was never granted the lock by any observed server. */
 function explainUngranted(
   events: readonly HistoryEvent[],
   operations: Operations,
@@ -104,8 +104,8 @@ function explainUngranted(
 }
 
 /**
- * Explains an overlap without server states. The only detectable cause is a deleted key, and only if the first holder
- * is certain and its lease had not expired.
+ * Explains an overlap when no server states are available. Without them, the only detectable cause is deletion of the
+ * key. That cause is reported only if the acquisition order is certain and the first holder's lease had not expired.
  */
 function explainUnseen(
   events: readonly HistoryEvent[],
@@ -120,7 +120,7 @@ function explainUnseen(
   return removal && explainRemoval(events, operations, key, removal, first, window);
 }
 
-/** Finds how the client that was granted the lock first lost it before the second grant. */
+/** Determines how the earlier holder lost the lock before the server granted it to the later holder. */
 function findLoss(
   states: readonly ServerState[],
   operations: Operations,
@@ -142,7 +142,8 @@ function grantOf(states: readonly ServerState[], operations: Operations, hold: H
   const token = acquire?.completion?.token;
   const withSameToken = [...operations.values()].filter(({ completion }) => completion?.token === token);
   if (token !== undefined && withSameToken.length === 1) return states.findIndex((state) => state.value === token);
-  // Use the last grant before the process's next acquire. After a lost response, one acquire may be granted twice.
+  // After a lost response, the server may grant the lock twice during one acquire. Use the last grant before the
+  // process's next acquire.
   const since = acquire?.invoke.time ?? hold.from;
   const until = nextAcquire(operations, hold);
   const owners = new Map<string, string | null>();

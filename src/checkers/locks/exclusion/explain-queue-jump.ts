@@ -9,7 +9,10 @@ import type { Overlap } from '../model/hold-intervals.ts';
 import { acquisitionsOf, isOfOldSession, lastResponseOf } from '../model/server-grants.ts';
 import { type QueueNode, queueOf, shortNodeName } from '../model/znode-queue.ts';
 
-/** Explains that a client entered while the other holder's node was ahead of its own. Otherwise returns undefined. */
+/**
+ * Explains an overlap in which a client entered the critical section while the other holder was ahead of it in the
+ * queue. Returns undefined for any other overlap.
+ */
 export function explainEarlyEntry(
   events: readonly HistoryEvent[],
   operations: Operations,
@@ -39,7 +42,10 @@ export function explainEarlyEntry(
   return undefined;
 }
 
-/** Explains that the first holder relied on a node from a session it had abandoned. Otherwise returns undefined. */
+/**
+ * Explains an overlap in which the first holder relied on a node from an abandoned session. Returns undefined for any
+ * other overlap.
+ */
 export function explainOldSession(
   events: readonly HistoryEvent[],
   operations: Operations,

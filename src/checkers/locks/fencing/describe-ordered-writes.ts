@@ -18,7 +18,10 @@ interface Writes {
   readonly asked: readonly RequestedWrite[];
 }
 
-/** Describes whether two clients believed they held the lock at the same time, and what happened to the stale write. */
+/**
+ * Describes a run in which no stale write was accepted. If two clients believed that they held the lock at the same
+ * time, the description also says what happened to the stale write.
+ */
 export function describeOrderedWrites(
   events: readonly HistoryEvent[],
   key: string,

@@ -15,7 +15,7 @@ export function explainMissedRenewal(
   if (!turn) return blame(operations, lastCommandOf(operations, write.invoke.op));
   const { op, process, to } = turn;
   const acquiredAt = operations.get(op)?.completion?.time ?? turn.from;
-  // Commands that belong to an acquire but are sent after it returns are background renewals.
+  // Background renewals are recorded as commands of the acquire operation, but are sent after the acquire has returned.
   const last = childrenOf(operations, op).findLast(({ invoke }) => invoke.time > acquiredAt && invoke.time < to);
   const expiredAt = formatDuration(to);
   if (!last) {

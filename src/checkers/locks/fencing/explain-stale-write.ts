@@ -61,7 +61,10 @@ export function fenceOfTurn(operations: Operations, acquire: number | undefined)
   return fence !== undefined && /^\d+$/.test(fence) ? BigInt(fence) : undefined;
 }
 
-/** Returns the command that delivered a write to the store, which is the last command that contains the value. */
+/**
+ * Returns the command that sent a write to the store, by finding the last command whose arguments contain the written
+ * value.
+ */
 function commandOf(operations: Operations, { write: { invoke } }: AcceptedWrite): number | undefined {
   const value = String(invoke.value);
   const carries = (args: unknown): boolean => Array.isArray(args) && args.some((arg) => `${arg}`.includes(value));

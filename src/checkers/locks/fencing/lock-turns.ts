@@ -1,6 +1,7 @@
 /**
- * A turn is a period in which a client owned a lock according to the servers. Writes are checked only against turns, so
- * the same checker works for every lock implementation that provides a {@link TurnsOf} function.
+ * Defines a "turn": a period in which the servers recorded a client as the lock's owner. The stale-write checker needs
+ * no other information about the lock. It therefore supports any lock implementation that has a {@link TurnsOf}
+ * function.
  */
 import type { HistoryEvent } from '../../../protocol/history.ts';
 import { acquisitionsOf } from '../model/server-grants.ts';
@@ -14,7 +15,10 @@ export interface Turn {
   readonly from: number;
   /** When the lock was released, expired or was lost on the servers. Infinity if the turn never ended. */
   readonly to: number;
-  /** When the end of the holder's session was observed. `to` is earlier, to allow for observer lag. */
+  /**
+   * The time at which the observer reported that the holder's session had ended. `to` is set to an earlier time to
+   * allow for observer lag.
+   */
   readonly told?: number | undefined;
 }
 

@@ -16,13 +16,16 @@ import { acceptedWrites, findStale, requestedWrites } from './store-writes.ts';
 export interface WritesOptions {
   /** The resource that the lock protects. */
   readonly store: Store;
-  /** The function that extracts turns for this kind of lock. */
+  /** Extracts the lock's ownership periods from a history. The function depends on the kind of lock. */
   readonly turnsOf: TurnsOf;
   /** A process that is slow but otherwise healthy. All of its writes must be accepted. */
   readonly slow?: string;
 }
 
-/** Tolerance in ns. If a turn ends this soon after a write, the client may already have considered it expired. */
+/**
+ * Tolerance in ns. If a client's ownership ends within this time after a write, the client may already have considered
+ * its lease expired.
+ */
 const slack = 100e6;
 
 /**
@@ -128,7 +131,10 @@ function wroteNothing(
   };
 }
 
-/** Checks that the slow process did not lose its lock, and therefore its work. */
+/**
+ * Reports a violation if the store did not accept one of the slow process's writes, typically because the process lost
+ * its lock.
+ */
 function workLost(
   events: readonly HistoryEvent[],
   asked: readonly RequestedWrite[],

@@ -24,13 +24,13 @@ export interface AcceptedWrite {
   readonly state: ServerState;
   /** The write that caused the change. */
   readonly write: Operation;
-  /** Undefined if no server had granted the lock to the writer. */
+  /** The writer's ownership period, or undefined if no server had granted the lock to the writer. */
   readonly turn: Turn | undefined;
   /** The fencing token stored with the value, if any. */
   readonly fence: bigint | undefined;
 }
 
-/** A write that was accepted after a write from a later turn. */
+/** A write from an earlier lock holder that the store accepted after a later holder's write. */
 export interface StaleWrite {
   /** The last write that the store accepted before the stale write. */
   readonly newer: AcceptedWrite;
@@ -98,7 +98,9 @@ export function requestedWrites(
   }));
 }
 
-/** Returns a function that maps a write to the turn of its process's most recent successful acquire. */
+/**
+ * Returns a function that finds the ownership period for a write, based on the writer's most recent successful acquire.
+ */
 function turnFinder(
   events: readonly HistoryEvent[],
   key: string,

@@ -14,9 +14,12 @@ export interface Recovery {
   /** The acquire whose lock the process held when it crashed. */
   readonly op: number;
   readonly killedAt: number;
-  /** Lease time remaining at the crash, from the server if observed, otherwise the client. Undefined if unknown. */
+  /**
+   * Lease time remaining at the crash, or undefined if unknown. The value observed on the server takes precedence over
+   * the client's value.
+   */
   readonly leaseLeft: number | undefined;
-  /** The next client to acquire the lock. */
+  /** The first client that acquired the lock after the crash. */
   readonly next: Successor | undefined;
   /** How long other clients kept trying to acquire the lock after the crash. Undefined if none tried. */
   readonly wantedFor: number | undefined;
@@ -30,12 +33,16 @@ export interface Successor {
   readonly acquiredAt: number;
   /** Time from the crash to the acquisition. */
   readonly waited: number;
-  /** How long before the crashed holder's lease expired the lock was acquired, or 0 if not provably early. */
+  /**
+   * Time remaining on the crashed holder's lease when the successor acquired the lock. The value is 0 unless the
+   * history proves that the acquisition was early.
+   */
   readonly tooEarly: number;
 }
 
 /**
- * Finds the crash of a holder of `key` and the recovery that followed. `dead` defaults to the first holder to crash.
+ * Finds a process that crashed while holding `key`, and describes the recovery that followed. If `dead` is omitted,
+ * uses the first holder that crashed.
  */
 export function findRecovery(events: readonly HistoryEvent[], key: string, dead?: string): Recovery | undefined {
   const { holds } = analyzeHolds(events, key);
@@ -51,7 +58,7 @@ export function findRecovery(events: readonly HistoryEvent[], key: string, dead?
     ({ invoke, completion }) => invoke.process !== lost.process && completion.time >= killedAt,
   )?.completion;
   const isKept = seen?.owner === lost.process;
-  // A lease that only the clients enforce counts only if another client later acquires the lock.
+  // If the key has no server-side expiration, use the client's lease only when another client later acquired the lock.
   const leaseEnd = isKept && (seen.left !== null || !successor) ? seen.left && seen.time + seen.left : clientLeaseEnd;
   return {
     dead: lost.process,
@@ -63,7 +70,8 @@ export function findRecovery(events: readonly HistoryEvent[], key: string, dead?
       op: successor.op,
       acquiredAt: successor.time,
       waited: successor.time - killedAt,
-      // The client's lease starts before the server's, so any acquisition before it ends is definitely too early.
+      // The client starts timing its lease before the server does. An acquisition before the client-side lease ends is
+      // therefore definitely too early.
       tooEarly: Math.max(0, (clientLeaseEnd ?? 0) - successor.time, leaseLeftAtRemoval(states, lost)),
     },
     wantedFor: wantedFor(operations, key, lost, events.at(-1)?.time ?? killedAt),
@@ -95,7 +103,10 @@ function wantedFor(operations: Operations, key: string, lost: Hold, end: number)
 export interface RecoveryOptions {
   /** The process that crashes while holding the lock. Defaults to the first holder to crash. */
   readonly dead?: string;
-  /** Allowed delay between lease expiration and the next acquisition, in ms: a waiter's longest retry interval. */
+  /**
+   * Allowed delay between lease expiration and the next acquisition, in ms. Set it to the waiters' longest retry
+   * interval.
+   */
   readonly slack: number;
 }
 

@@ -12,7 +12,7 @@ import type { Acquisition } from '../model/server-grants.ts';
 const maxLeasesWaited = 2;
 
 /**
- * Finds a pending acquire that is blocked by a lock with no server-side expiration, well after the requested lease
+ * Detects a lock that has no server-side expiration and is still blocking a waiter long after the requested lease
  * should have ended. Session-based locks are exempt because they need no lease.
  */
 export function checkMissingLease(

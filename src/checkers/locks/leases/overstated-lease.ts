@@ -14,8 +14,8 @@ import { type Acquisition, acquisitionsOf } from '../model/server-grants.ts';
 const margin = 250e6;
 
 /**
- * Finds a client that started timing its lease after sending the successful request, and therefore relies on the lock
- * for longer than the server granted it. Returns undefined if there is none.
+ * Detects a client that started timing its lease later than it sent the successful request. Such a client may still
+ * rely on the lock after the lease has expired on the server. Returns undefined if no client overestimated its lease.
  */
 export function checkLeaseValidity(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
   const operations = operationsOf(events);
@@ -28,7 +28,8 @@ export function checkLeaseValidity(events: readonly HistoryEvent[], key: string)
     const sent = operations.get(command)?.invoke.time;
     if (!lease || !grant || sent === undefined) continue;
     const isFromReply = lease.from - sent > margin;
-    // The last request may have extended the lease without producing a notification, so use a polled sample.
+    // The last request may have extended the lease without triggering a notification, so read the expiration time from
+    // a polled sample.
     const end = isFromReply ? grant.leaseEnd : lease.stated && sampledLeaseEnd(states('seen'), invokedBy, acquisition);
     const beyond = end === undefined ? 0 : lease.from + lease.length - end;
     if (beyond <= margin) continue;
@@ -50,8 +51,8 @@ export function checkLeaseValidity(events: readonly HistoryEvent[], key: string)
 }
 
 /**
- * Returns the lease's end according to the first sample between the acquisition and the holder's next operation, or
- * undefined if there is no such sample.
+ * Returns the lease's expiration time from the first sample taken after the acquisition. Returns undefined if no sample
+ * was taken before the holder's next operation.
  */
 function sampledLeaseEnd(
   samples: IntervalIndex<ServerState>,

@@ -4,7 +4,10 @@ import type { HistoryEvent, Invoke } from '../../../protocol/history.ts';
 import { IntervalIndex, indexByTime } from '../../core/interval-index.ts';
 import { type Operation, operationsOf } from '../../core/operations.ts';
 
-/** A waiter that a release woke. `op` is its acquire, and `request` is the command that set the watch or retried. */
+/**
+ * A waiter woken by a release. `op` identifies the waiter's acquire. `request` identifies the command that set the
+ * watch or retried the acquisition.
+ */
 export interface Woken {
   readonly process: string;
   readonly op: number;
@@ -32,7 +35,7 @@ export function handoversOf(events: readonly HistoryEvent[], key: string): Hando
   const end = events.at(-1)?.time ?? 0;
   const asked = [...operations.values()].filter(({ invoke }) => invoke.parent === undefined && invoke.key === key);
   const acquires = asked.filter(({ invoke }) => invoke.operation === 'acquire');
-  // An unsuccessful release wakes no waiters, so the requests that follow it are unrelated.
+  // Ignore unsuccessful releases. They wake no waiters, so they cannot be the cause of later requests.
   const releases = asked.filter(
     ({ invoke, completion }) => invoke.operation === 'release' && (completion?.type ?? 'ok') === 'ok',
   );

@@ -147,7 +147,10 @@ function inOrder(all: readonly OpenHold[]): readonly Hold[] {
 }
 
 function firstOverlap(holds: readonly Hold[]): Overlap | undefined {
-  /** `longest` is the latest-ending hold so far. `longestOfOthers` is the same among all other processes. */
+  /**
+   * Among the hold intervals seen so far, `longest` ends last. `longestOfOthers` is the last-ending interval that
+   * belongs to a different process.
+   */
   let longest: Hold | undefined;
   let longestOfOthers: Hold | undefined;
   for (const hold of holds) {

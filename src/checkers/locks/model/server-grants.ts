@@ -18,13 +18,15 @@ import {
 
 /** Maximum delay before a grant is observed on a busy machine, in ns. */
 export const maxGrantLag = 700e6;
-/** TTL uncertainty in ns. Redis reports whole milliseconds, and the first and last may both be partial. */
+/** TTL uncertainty in ns. Redis reports whole milliseconds, so each end of the interval can be off by up to 1 ms. */
 const ttlResolution = 2e6;
 
 /** A period in which the server stored the key for one client. Times are in ns since the start of the run. */
 export interface Grant {
   readonly state: ServerState;
-  /** When the holder's right to the lock ends, even if the key is deleted earlier. Infinity if there is no lease. */
+  /**
+   * The lease's expiration time, or Infinity if there is no lease. Deleting the key early does not change this time.
+   */
   leaseEnd: number;
   /** When and why the key was reported as deleted or overwritten. Undefined if that never happened. */
   gone: { readonly at: number; readonly cause: string } | undefined;
@@ -53,14 +55,16 @@ export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Ac
     const response = hasSessions ? lastResponseOf(operations, operation.invoke.op) : undefined;
     const until = next ?? Number.POSITIVE_INFINITY;
     const isOwn = (grant: Grant): boolean => free.has(grant) && grant.state.owner === process;
-    // Prefer a grant to the client's latest session, then a grant to its process, then a grant with no known owner.
+    // Look first for a grant to the client's latest session. Fall back to any grant to the same process, and then to a
+    // grant with no known owner.
     const grant =
       (response?.session === undefined ? undefined : grantFor(operation, bySession(response.session), until, isOwn)) ??
       grantFor(operation, byOwner(process), until, isOwn) ??
       grantFor(operation, byOwner(null), until, (grant) => free.has(grant));
     if (grant) {
       free.delete(grant);
-      // A client is not notified when a session that it abandoned ends, so it still believes it holds the lock.
+      // A client receives no notification when its abandoned session ends. The client therefore continues to act as the
+      // lock holder.
       if (isOfOldSession(grant, response)) grant.leaseEnd = Number.POSITIVE_INFINITY;
       else if (grant.leaseEnd === Number.POSITIVE_INFINITY)
         grant.leaseEnd = leaseByClock(operation.completion, grant.state);
@@ -70,7 +74,7 @@ export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Ac
   const winners = new Map(acquisitions.map((acquisition) => [acquisition.grant, acquisition]));
   for (const [i, grant] of grants.entries()) {
     if (grant.gone?.cause !== 'expired') continue;
-    // The lease must have expired before the next acquisition, no matter how late the expiration was observed.
+    // The expiration may have been observed late, but it necessarily happened before the next acquisition.
     const next = grants[i + 1] && winners.get(grants[i + 1]);
     grant.leaseEnd = Math.min(grant.leaseEnd, next?.completion.time ?? Number.POSITIVE_INFINITY);
   }
@@ -85,15 +89,19 @@ export function lastResponseOf(operations: Operations, acquire: number): Complet
   )?.completion;
 }
 
-/** Returns whether an acquire finished in a new session while the old session that owns its node was still alive. */
+/**
+ * Returns whether an acquire completed in a new session although its node belonged to an older session that had not
+ * ended yet.
+ */
 export function isOfOldSession({ state, gone }: Grant, response: Completion | undefined): boolean {
   if (!state.session || !response?.session || gone?.cause !== 'closeSession') return false;
   return response.session !== state.session && response.time < gone.at;
 }
 
 /**
- * Returns the end of a lease that the server does not enforce, such as a stored timestamp that clients compare with the
- * server's clock. In that case the lease recorded for the client applies. A session-based lock ends with its session.
+ * Returns the expiration time of a lease that the server does not enforce, using the lease recorded for the client. An
+ * example is a stored timestamp that clients compare with the server's clock. Returns Infinity for a session-based
+ * lock, which lasts until its session ends.
  */
 function leaseByClock({ lease }: Completion, { session }: ServerState): number {
   return lease && !session ? lease.from + lease.length : Number.POSITIVE_INFINITY;
@@ -126,7 +134,7 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
     const written = state.value !== null && (state.value !== value || !/^(seen|p?expire|persist)$/.test(state.cause));
     if (current && (written || state.value === null)) {
       current.gone ??= { at: state.time, cause: state.cause };
-      // The end of a session frees its locks, like a lease expiration, but is observed with a slight delay.
+      // Treat the end of a session like a lease expiration, and subtract the delay with which it was observed.
       if (state.cause === 'closeSession') current.leaseEnd = Math.min(current.leaseEnd, state.time - observerLag);
     }
     if (written) {
@@ -146,8 +154,8 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
 }
 
 /**
- * Returns the grant that was made during an acquire and does not belong to another process.
- * @param next when the process invoked its next acquire, in ns. Later grants belong to that acquire.
+ * Returns the grant made during an acquire, ignoring grants to other processes.
+ * @param next the start time of the process's next acquire, in ns. Grants after this time belong to the next acquire.
  */
 function grantFor(
   { invoke, completion }: Completed,

@@ -47,7 +47,10 @@ export function queueNodesByOwner(
   );
 }
 
-/** Distinguishes znodes from the queue's summary state, which uses the queue's path and holds the first node's path. */
+/**
+ * Returns whether a state describes a znode rather than a summary of the queue. In a summary, the key is the queue's
+ * path and the value is the first node's path.
+ */
 function isNode({ key: path, queue, session, value }: ServerState, key: string): boolean {
   if (queue === key) return true;
   return path === key && typeof session === 'string' && !value?.startsWith(`${key}/`);

@@ -18,7 +18,9 @@ import {
   operationsOf,
 } from '../../core/operations.ts';
 
-/** How long a deleted key may still be reported after the operation completes, in ns. */
+/**
+ * Grace period after an operation completes, in ns. During this period, the observer may still report a deleted key.
+ */
 const slack = 250e6;
 
 /** A key that stayed on a server after its client had given up the lock. */
@@ -28,9 +30,10 @@ interface Leftover {
 }
 
 /**
- * Checks that none of `servers` still stores `key` for a client after a release or a failed acquire. A server is exempt
- * if it may not have received the cleanup, because a fault was active on the server or the client's link, or because
- * the last command to it did not succeed. Returns undefined if nothing was left behind.
+ * Checks that none of `servers` still stores `key` for a client after a release or a failed acquire. Returns undefined
+ * if no key was left behind.
+ * Skips servers that might not have received the cleanup command. A server is skipped if a fault affected the server or
+ * the client's link, or if the client's last command to that server did not succeed.
  */
 export function checkLeftoverVotes(
   events: readonly HistoryEvent[],
@@ -91,7 +94,10 @@ export function checkLeftoverVotes(
   return undefined;
 }
 
-/** Returns whether an operation is an unsuccessful acquire or a completed release, even of a lock already lost. */
+/**
+ * Returns whether an operation is an unsuccessful acquire or a completed release. A release qualifies even if the lock
+ * had already been lost.
+ */
 function isGivenUp({ invoke, completion }: Operation): boolean {
   if (invoke.operation === 'release') return completion?.type === 'ok';
   return invoke.operation === 'acquire' && (completion?.type === 'fail' || completion?.type === 'info');

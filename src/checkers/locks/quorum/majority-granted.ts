@@ -35,8 +35,8 @@ export function checkQuorum(
 }
 
 /**
- * Checks a quorum lock under arbitrary faults. Detects two simultaneous holders, and acquires that reported success
- * after their majority had expired even though the client was not paused. Leftover keys are not checked.
+ * Checks a quorum lock under arbitrary faults. Two clients must not hold the lock at the same time. An acquire must not
+ * report success after its quorum lease has expired, unless the client was paused. Leftover keys are not checked.
  */
 export function checkQuorumUnderFaults(
   events: readonly HistoryEvent[],
@@ -56,14 +56,15 @@ export function checkQuorumUnderFaults(
 }
 
 /**
- * Maximum delay between a client's decision and its recorded completion, in ns. A run with longer scheduling delays, as
- * on a busy machine, is not checked (see `maxLag` in `src/engine/scheduling/concurrency-limit.ts`).
+ * Maximum delay between a client deciding an operation's result and that result being recorded, in ns. A busy machine
+ * can cause longer scheduling delays, but such runs are not checked (see `maxLag` in
+ * `src/engine/scheduling/concurrency-limit.ts`).
  */
 const maxReportLag = 200e6;
 
 /**
- * Returns whether an acquire reported success after the majority's lease had expired, without having been paused. A
- * client that checks the elapsed time decides before the lease expires, and is recorded within `maxReportLag`.
+ * Returns whether a client that was not paused reported success after its quorum lease had expired. A correct client
+ * checks the elapsed time, so its success is recorded at most `maxReportLag` after the lease expires.
  */
 function isLate(pausesOf: GroupedIndex<string, HistoryEvent>, acquisition: Acquisition): boolean {
   const { grant, invoke, completion } = acquisition;
@@ -118,7 +119,7 @@ function withoutMajority(
   };
 }
 
-/** Returns the servers that stored the key for a process at a given time, including grants that were observed late. */
+/** Returns the servers that stored the key for a process at a given time. Allows for the delay in observing a grant. */
 function votesAt(
   events: readonly HistoryEvent[],
   key: string,
@@ -140,7 +141,7 @@ function votesAt(
   });
 }
 
-/** Explains a second majority that became possible because a server lost its data. */
+/** Explains an overlap in which a second client obtained a majority because a server had lost its data. */
 function explainDataLoss(
   events: readonly HistoryEvent[],
   key: string,

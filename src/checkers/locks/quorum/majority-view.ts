@@ -11,7 +11,10 @@ const leaseTolerance = 20e6;
 /** Maximum delay before a running server reports an expiration, in ns. */
 const lag = 150e6;
 
-/** How far events from two servers can be reordered, in ns. Each server is observed over its own connection. */
+/**
+ * Events from different servers may be observed out of order by up to this many nanoseconds, because each server is
+ * observed over a separate connection.
+ */
 const skew = 100e6;
 
 /** The state of the lock's key on one server. */
@@ -33,7 +36,8 @@ export function groupName(servers: readonly string[]): string {
 }
 
 /**
- * Returns the history with the per-server states of `key` replaced by a group state for each change in the majority.
+ * Returns the history with the per-server states of `key` replaced by the states of one virtual server. A new state is
+ * emitted whenever the majority's owner or lease changes.
  */
 export function asOneServer(
   events: readonly HistoryEvent[],
@@ -47,10 +51,10 @@ export function asOneServer(
 
 function majorityStates(states: readonly ServerState[], key: string, servers: readonly string[]): ServerState[] {
   const votes = new Map<string, Vote>();
-  /** Recently released votes and their release times, by server. */
+  /** For each server, the most recently released lock key and the time of its release. */
   const released = new Map<string, { readonly vote: Vote; readonly at: number }>();
   const groupStates: ServerState[] = [];
-  /** The majority's last reported state. */
+  /** The last state emitted for the virtual server. */
   let before: Vote | undefined;
 
   const report = (time: number, index: number, cause: string): void => {
@@ -83,7 +87,7 @@ function majorityStates(states: readonly ServerState[], key: string, servers: re
     }
     votes.set(service, { value, owner, leaseEnd: left === null ? Number.POSITIVE_INFINITY : time + left });
     released.delete(service);
-    // If a client releases the lock immediately, the release on one server may be observed before the grant on another.
+    // If a client releases the lock immediately, one server's release may be observed before another server's grant.
     const late = [...released].filter(([, { vote, at }]) => vote.value === value && time - at <= skew);
     if (majorityOf(votes, servers) === undefined && late.length > 0) {
       for (const [server, { vote: before }] of late) votes.set(server, before);
@@ -117,7 +121,10 @@ function majorityOf(votes: ReadonlyMap<string, Vote>, servers: readonly string[]
   return undefined;
 }
 
-/** Identifies a vote by its owner if known, because a client may use a different value on each server. */
+/**
+ * Returns the key's owner, or the key's value if the owner is unknown. The owner is preferred because a client may use
+ * a different value on each server.
+ */
 function ownerOf({ owner, value }: Vote): string {
   return owner ?? value;
 }

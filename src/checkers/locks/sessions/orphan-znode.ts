@@ -13,7 +13,7 @@ import {
 } from '../../core/operations.ts';
 import { type QueueNode, queueNodesByOwner, shortNodeName } from '../model/znode-queue.ts';
 
-/** Time that a client with two nodes in the queue has to delete one of them, in ns. */
+/** A client with two nodes in the queue must delete one of them within this many nanoseconds. */
 const cleanupTimeout = 500e6;
 
 /**

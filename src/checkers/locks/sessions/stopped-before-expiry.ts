@@ -6,9 +6,9 @@ import { type CheckResult, inconclusive, passed } from '../../core/check-result.
 import { operationsOf } from '../../core/operations.ts';
 
 /**
- * Checks that `process`, which is cut off from the lock servers, stops working before the next client acquires `key`
- * and reports the lock as lost. The result is inconclusive if no other client acquired the lock, or if the work
- * finished normally before then.
+ * Checks a process that is disconnected from the lock servers. The process must stop its work and report the lock as
+ * lost before another client acquires `key`. The result is inconclusive if no other client acquired the lock, or if the
+ * work finished normally before that acquisition.
  */
 export function checkStoppedBeforeExpiry(events: readonly HistoryEvent[], key: string, process: string): CheckResult {
   const operations = operationsOf(events);

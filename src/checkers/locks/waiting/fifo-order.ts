@@ -34,7 +34,7 @@ export function checkFifoOrder(events: readonly HistoryEvent[], key: string): Ch
       .reduce((a, b) => Math.min(a, b), nodesOf(process).find({ from: time })?.from ?? Number.POSITIVE_INFINITY);
   const successful = successfulAcquires(operations, key).filter(({ invoke }) => invoke.parent === undefined);
   const invoked = new IntervalIndex(successful, ({ invoke }) => invoke.time);
-  // With start and end swapped, a query finds the acquires that lie entirely within its bounds.
+  // Swap start and end so that a query returns only acquires that lie entirely within the queried range.
   const contained = new IntervalIndex(
     successful,
     ({ completion }) => completion.time,

@@ -7,10 +7,10 @@ import type { CheckResult } from '../../core/check-result.ts';
 import { operationsOf, statesOf } from '../../core/operations.ts';
 
 /**
- * Finds a stuck client: a running client whose acquire or release is still pending at the end of the run, after a long
- * period with no progress and no faults.
- * @param quiet the minimum length of that period, in ms. It must exceed the lease plus a waiter's longest retry
- * interval.
+ * Finds a running client that is stuck. The check applies only if the run ends with a long period that has no progress
+ * and no faults. A client is stuck if its acquire or release is still pending after that period.
+ * @param quiet the minimum length of the period, in ms. It must exceed the lease duration plus the waiters' longest
+ * retry interval.
  */
 export function checkLiveness(events: readonly HistoryEvent[], key: string, quiet: number): CheckResult | undefined {
   const end = events.reduce((latest, { time }) => Math.max(latest, time), 0);
@@ -38,7 +38,10 @@ export function checkLiveness(events: readonly HistoryEvent[], key: string, quie
   };
 }
 
-/** Returns whether an event belongs to a fault, a process lifecycle or a top-level operation. Commands do not count. */
+/**
+ * Returns true for fault events, process lifecycle events and top-level operation events. Individual server commands
+ * are not considered progress.
+ */
 function isProgress(event: HistoryEvent): boolean {
   if (event.type === 'fault' || event.type === 'life') return true;
   return 'op' in event && event.parent === undefined;

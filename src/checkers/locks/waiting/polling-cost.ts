@@ -15,15 +15,20 @@ export interface LockCost {
   readonly commands: number;
   /** Times from a release to the next waiter's acquisition, in ns, in ascending order. */
   readonly handovers: readonly number[];
-  /** Jain's index of the contended acquisitions: 1 if all n processes had equal shares, 1/n if one had them all. */
+  /**
+   * Jain's fairness index for the contended acquisitions. It is 1 if all n processes acquired the lock equally often,
+   * and 1/n if only one process acquired it.
+   */
   readonly fairness: number;
   /** The acquire that sent the most commands, and its command count. */
   readonly dearest: { readonly acquire: Operation; readonly commands: number } | undefined;
 }
 
 /**
- * Measures a lock's cost, starting when a second process arrives. Earlier operations are uncontended and are ignored.
- * @param contended the number of acquisitions that all processes compete for. Only these count toward fairness.
+ * Measures a lock's cost from the time when a second process first requests the lock. Earlier operations are ignored
+ * because they are uncontended.
+ * @param contended the number of acquisitions for which all processes compete. Fairness is calculated from these
+ * acquisitions only.
  */
 export function lockCost(events: readonly HistoryEvent[], key: string, contended: number): LockCost {
   const operations = operationsOf(events);
@@ -68,7 +73,7 @@ export function quantile(values: readonly number[], share: number): number | und
 export interface CostOptions {
   /** Maximum number of commands per acquisition. A higher average indicates polling. */
   readonly most: number;
-  /** How many acquisitions all processes compete for. */
+  /** Number of acquisitions for which all processes compete. */
   readonly contended: number;
 }
 

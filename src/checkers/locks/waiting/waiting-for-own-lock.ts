@@ -21,7 +21,10 @@ import {
   wasRefused,
 } from '../../core/operations.ts';
 
-/** An acquire that the server granted but whose response was lost. Times are in ns since the start of the run. */
+/**
+ * An acquire in which the server granted the lock but the response was lost. Times are in ns since the start of the
+ * run.
+ */
 export interface UnknownGrant {
   readonly process: string;
   readonly op: number;
@@ -30,7 +33,9 @@ export interface UnknownGrant {
   readonly unanswered: Invoke;
   /** The acquire's completion, or undefined if it never completed. */
   readonly completion: Completion | undefined;
-  /** When and why the grant was reported to have ended, if it ended before the acquire did. */
+  /**
+   * The observed time and cause of losing the lock. Undefined unless the lock was lost before the acquire completed.
+   */
   readonly lost: Loss | undefined;
 }
 
@@ -46,7 +51,7 @@ interface Acquire extends Operation {
   grant: ServerState | undefined;
   /** The first loss of the key after `grant`. */
   gone: Loss | undefined;
-  /** The first state after `gone` in which this acquire owns the key again. */
+  /** The first state that shows the key being granted to this acquire again after it was lost. */
   again: ServerState | undefined;
   /** The client's previous acquire. */
   previous: Acquire | undefined;
@@ -54,11 +59,14 @@ interface Acquire extends Operation {
 
 /** Finds, in one pass, every acquire of `key` that was granted through a command that received no response. */
 export function findUnknownGrants(events: readonly HistoryEvent[], key: string): UnknownGrant[] {
-  /** Pending acquires, each process's latest acquire, and all acquires with a lost response. */
+  /** The acquires being tracked: pending acquires, each process's latest acquire, and acquires with a lost response. */
   const acquires = new Map<number, Acquire>();
   const latest = new Map<string, Acquire>();
   const owners = new Map<string, string | null>();
-  /** A change of owner can affect only the holders and the new owner's waiting or latest acquires. */
+  /**
+   * The acquires that currently own the key. An ownership change can affect only these acquires, the new owner's
+   * pending acquires and the new owner's latest acquire.
+   */
   const holding = new Set<Acquire>();
   const waitingOf = memoized((_process: string | null) => new Set<Acquire>());
   const changeOwner = (state: ServerState): void => {
@@ -114,8 +122,8 @@ export function findUnknownGrants(events: readonly HistoryEvent[], key: string):
 }
 
 /**
- * Records a change of owner as a grant or a loss for the acquire. Server states arrive over a separate connection, so
- * they may lag behind the client's events and even arrive after the acquire completes.
+ * Records whether an acquire gained or lost the lock in an ownership change. Server states are observed over a separate
+ * connection and may lag behind the client's events. A state may even arrive after the acquire has completed.
  */
 function applyOwnerChange(acquire: Acquire, state: ServerState, isLatest: boolean): void {
   const { grant, invoke, completion } = acquire;
@@ -128,13 +136,19 @@ function applyOwnerChange(acquire: Acquire, state: ServerState, isLatest: boolea
   }
 }
 
-/** Returns whether a sample shows a key left over from the previous acquire, whose release never reached the server. */
+/**
+ * Returns whether a polled sample shows a key left over from the previous acquire. A key is left over when the release
+ * never reaches the server.
+ */
 function isLeftover(acquire: Acquire, state: ServerState): boolean {
   const { previous } = acquire;
   return state.cause === 'seen' && previous !== undefined && hasSent(previous, state) && !hasSent(acquire, state);
 }
 
-/** Returns whether the stored value is this acquire's token, or its node path plus a ZooKeeper sequence number. */
+/**
+ * Returns whether the stored value came from this acquire. The value must be either the acquire's token or the
+ * acquire's node path followed by a ZooKeeper sequence number.
+ */
 function hasSent({ commands }: Acquire, { value }: ServerState): boolean {
   const sent = [...commands.values()].flatMap(({ invoke }) =>
     Array.isArray(invoke.value) ? invoke.value.map(String) : [],
@@ -147,12 +161,14 @@ function hasSent({ commands }: Acquire, { value }: ServerState): boolean {
 
 function unknownGrant(acquire: Acquire): UnknownGrant[] {
   const { invoke, completion, grant, gone, again } = acquire;
-  // A client whose ZooKeeper session has ended starts over in a new session, so it cannot discover the old grant.
+  // When a ZooKeeper session ends, the client starts over in a new session and cannot discover a lock granted to the
+  // old session.
   if (grant === undefined || (again !== undefined && again.session !== grant.session)) return [];
   const commands = [...acquire.commands.values()];
   const before = commands.filter((command) => command.invoke.time <= grant.time);
   const unanswered = before.find(isUnanswered);
-  // If another write command did receive a response, that command may have acquired the lock.
+  // If a different write command succeeded, the grant may have come from that command rather than from the unanswered
+  // command.
   if (unanswered === undefined || before.some(hasWritten)) return [];
   const wonLater = again !== undefined || commands.some(wasGranted);
   const lostInTime =
@@ -223,7 +239,8 @@ export function selfWaitViolation(operations: Operations, key: string, wrong: Un
 }
 
 /**
- * Returns whether the grant expired during the acquire. A client that deletes its own key and retries is not waiting.
+ * Returns whether the client waited during an acquire until its own lock expired. Returns false if the client deleted
+ * its own key and retried.
  */
 function waitedForItself({ lost, completion }: UnknownGrant): boolean {
   return lost !== undefined && lost.cause !== 'del' && completion?.type !== 'info';
@@ -239,7 +256,8 @@ function endOf({ completion, lost, grantedAt }: UnknownGrant): number {
 
 function waited(grant: UnknownGrant): Text {
   const { process, unanswered, grantedAt, lost } = grant;
-  // After the lease expires, the client may be waiting for something else, such as a response that never arrives.
+  // Measure the wait only until the lease expires. Any further waiting may have another cause, such as a response that
+  // never arrives.
   const until = Math.min(endOf(grant), lost?.at ?? Number.POSITIVE_INFINITY);
   const [time, command] = [formatDuration(until - grantedAt), commandName(unanswered.operation)];
   return text(

@@ -60,7 +60,7 @@ function blameService(events: readonly HistoryEvent[], result: CheckResult): Che
   return {
     ...result,
     cause: text(
-      `account-service did not complete the payment. The last request it received for this order, '${operation}', returned ${response ?? 'nothing'}.`,
+      `account-service did not complete the payment. Its last request for this order was '${operation}' (result: ${response ?? 'none'}).`,
       `账户服务没有完成付款。它收到的这笔订单的最后一个请求是 ${operation}，响应：${response ?? '无'}。`,
     ),
     operations: [op],

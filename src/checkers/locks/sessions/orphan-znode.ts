@@ -61,7 +61,7 @@ function orphaned(operations: Operations, key: string, { acquire, create, first,
     outcome: 'violated',
     name: 'orphan-node',
     sentence: text(
-      `${process} queued behind its own orphaned node, ${shortNodeName(first)}, which blocked every client for ${length}.`,
+      `Client ${process} queued behind its own orphaned node, ${shortNodeName(first)}, which blocked every client for ${length}.`,
       `${process} 排在自己的节点后面却不知道：${shortNodeName(first)} 把所有人挡了 ${length}。`,
     ),
     cause: outcome(process, key, first, second),

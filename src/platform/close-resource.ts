@@ -1,6 +1,6 @@
 /** Functions for closing connections and other resources reliably. */
 
-/** Waits for the setup of a resource, and closes the resource if the setup fails. */
+/** Waits for a resource's setup to finish. Closes the resource if setup fails. */
 export async function closeOnError<T>(setup: Promise<T>, close: () => unknown): Promise<T> {
   try {
     return await setup;

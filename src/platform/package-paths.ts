@@ -7,8 +7,8 @@ const bundled = !import.meta.filename.endsWith('.ts');
 const here = bundled ? import.meta.dirname : join(import.meta.dirname, '..');
 const built = join(here, '..', 'dist');
 /**
- * When Distributed Lab runs from source, its clients also run from source unless DISTRIBUTED_LAB_CLIENTS is 'built'.
- * The built client is the version shipped to users, and its startup cost is one-third lower.
+ * When Distributed Lab runs from source, its clients also run from source by default. Set DISTRIBUTED_LAB_CLIENTS to
+ * 'built' to use the bundled client that ships to users. Bundling reduces the client's startup overhead by a third.
  */
 const clients = bundled ? here : process.env.DISTRIBUTED_LAB_CLIENTS === 'built' ? built : undefined;
 

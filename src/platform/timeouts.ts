@@ -11,8 +11,9 @@ export class NoResponseError extends Error {
 }
 
 /**
- * Waits for the promise, but rejects with `timeoutError()` after `ms` milliseconds, or with the signal's reason if it
- * is aborted. The underlying work is not canceled, and a later rejection is ignored.
+ * Waits up to `ms` milliseconds for the promise, then rejects with `timeoutError()`. If the signal is aborted first,
+ * the call rejects with the abort reason. The underlying work is not canceled, and any error that it throws later is
+ * ignored.
  */
 export async function within<T>(
   ms: number,

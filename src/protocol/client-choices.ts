@@ -1,4 +1,7 @@
-/** The code that a lab's clients can run: a built-in client, the learner's exercise or a third-party library. */
+/**
+ * Lists the client implementations available in a lab: built-in clients, the learner's exercise and third-party
+ * libraries.
+ */
 import { type LabInfo, mine } from './catalogue.ts';
 import { librariesIn, sourceOf } from './library-list.ts';
 import type { Text } from './text.ts';

@@ -15,7 +15,7 @@ export const watchdogFlags = { inside: '--watched', outside: '--tells-turns' } a
 export const descriptors = { control: 4, watchdog: 5 } as const;
 
 export const controlLine = {
-  /** The main thread is frozen until it reads the next control line. */
+  /** The main thread is frozen and will resume when the next line arrives on the control channel. */
   frozen: 'frozen',
   thaw: 'thaw',
   /** The watchdog detected a blocked main thread. */

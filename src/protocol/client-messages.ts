@@ -20,7 +20,7 @@ export interface ClientLink {
 
 /** Settings for calls between processes. */
 export interface PeerCalls {
-  /** The port of the link to each process on 127.0.0.1, by process name. */
+  /** Maps each process name to the loopback port of the proxy for that process. */
   readonly ports: Readonly<Record<string, number>>;
   /** Whether the client accepts calls from other processes. */
   readonly serves: boolean;
@@ -30,18 +30,21 @@ export interface PeerCalls {
   readonly limit: number;
 }
 
-/** The export that a client runs. */
+/** Specifies which module export a client runs. */
 export type ClientEntry =
   /** The default export, which implements a role such as 'lock'. */
   | { readonly role: string }
   /** A named export that creates an object with a method for each operation. */
   | { readonly part: string; readonly operations: readonly string[] };
 
-/** Selects the nth matching command boundary at which a client should wait. Omitted fields match anything. */
+/**
+ * Specifies where a client should pause. The client pauses at the nth command boundary that matches all of the given
+ * fields.
+ */
 export interface Boundary {
   /**
-   * 'before' is just before the command is sent. 'after' is when the response has arrived but has not yet been returned
-   * to the client's code.
+   * With 'before', the client pauses just before sending the command. With 'after', the client pauses once the response
+   * arrives, before the calling code receives it.
    */
   readonly side?: 'before' | 'after';
   /** The command's operation name: 'postgres.query', 'call reserve', 'redis.xadd'. */
@@ -106,13 +109,13 @@ export const fromClient = v.variant('type', [
   /** The code has loaded. `port` is where the client accepts calls on 127.0.0.1. */
   v.object({ type: v.literal('loaded'), ...sender, port: v.optional(port) }),
   /**
-   * The code cannot run: it does not compile ('compile'), has the wrong exports ('shape') or threw while loading
-   * ('threw').
+   * The code could not be loaded. The cause is a compile error ('compile'), incorrect exports ('shape') or an exception
+   * during loading ('threw').
    */
   v.object({ type: v.literal('unfit'), why: v.picklist(['compile', 'shape', 'threw']), ...sender, ...failure }),
   /** One of the process's clients threw an uncaught error, and the process is exiting. */
   v.object({ type: v.literal('crashed'), ...failure }),
-  /** A command's invocation or completion, or a notification from a watch that a command set. */
+  /** Reports that a command was sent, a command completed, or a watch fired. */
   v.object({
     type: v.literal('event'),
     ...sender,
@@ -134,7 +137,7 @@ export const fromClient = v.variant('type', [
   v.object({ type: v.literal('thawed') }),
   /** Acknowledges `leave`, once all activity from the run has stopped. */
   v.object({ type: v.literal('left') }),
-  /** The main thread's scheduling lag in milliseconds. Delays caused by its own work do not count. */
+  /** The main thread's scheduling lag in milliseconds, excluding time that the thread spent running. */
   v.object({ type: v.literal('late'), late: v.number() }),
   /** The client has reconnected to a server. Commands sent while it was disconnected were rejected. */
   v.object({ type: v.literal('connected'), ...sender, service: v.string() }),

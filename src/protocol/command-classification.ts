@@ -26,7 +26,10 @@ export function verbOf(statement: string): string {
   return (verb.exec(statement)?.[1] ?? '').toUpperCase().replace(/\s+/g, ' ');
 }
 
-/** Returns whether a transaction is open after a statement. A multi-statement string is assumed to end it. */
+/**
+ * Returns whether a transaction is open after a statement runs. A string with several statements is assumed to end the
+ * transaction.
+ */
 export function leavesTransactionOpen(statement: string, wasOpen: boolean): boolean {
   const does = verbOf(statement);
   if (/;\s*\S/.test(statement) || /COMMIT|ROLLBACK|PREPARE|^END/.test(does)) return false;

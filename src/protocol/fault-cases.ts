@@ -29,8 +29,8 @@ const networkOutage = { on: 'link', group: text('network outages', '网络中断
 const skew = { on: 'client', wholeRun: true, group: text('clock skew', '时钟偏差') } as const;
 
 /**
- * Each ID consists of a fault kind and an optional qualifier. A 'long' fault lasts until after the lease or session
- * expires, while a 'short' fault ends before expiration.
+ * Each ID consists of a fault kind and an optional qualifier. A 'long' fault lasts long enough for the lease or session
+ * to expire. A 'short' fault ends before the lease or session expires.
  */
 const definitions = {
   kill: { on: 'client', followUp: true, group: text('crashes', '宕机'), label: text('crashes', '宕机') },

@@ -11,7 +11,7 @@ export interface TargetNames {
   readonly who: string;
   /** The links' destinations. */
   readonly to: string;
-  /** Whether there are several targets. */
+  /** Whether the fault has more than one target. */
   readonly many: boolean;
 }
 
@@ -24,9 +24,12 @@ export interface FaultBehavior {
    * With 'stays', the fault may be permanent.
    */
   readonly duration: 'heals' | 'instant' | 'stays';
-  /** Set if the fault requires a server cluster ('group') or a crash point. Workspace labs cannot use such faults. */
+  /**
+   * Set if the fault requires a server cluster ('group') or a crash point. Faults with either requirement are
+   * unavailable in workspace labs.
+   */
   readonly needs?: 'group' | 'crash-point';
-  /** Set if the fault pauses a client or may prevent a server from responding. */
+  /** Set if the fault can make a client or server unresponsive. */
   readonly silences?: true;
   /** Set if the fault slows a run down but is rarely the cause of a failure. */
   readonly mild?: true;

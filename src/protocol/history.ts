@@ -31,7 +31,7 @@ export const runService = v.object({
   id: v.string(),
   kind: v.string(),
   version: v.string(),
-  /** The cluster name, shared by servers that communicate over a network that can be partitioned. */
+  /** The name of the server's cluster. A lab can partition the network between servers in the same cluster. */
   group: v.optional(v.string()),
   /** The client session timeout in nanoseconds, if the lab sets one. */
   sessionTimeout: v.optional(time),
@@ -49,11 +49,11 @@ export const runHeader = v.object({
   scene: v.string(),
   /** The code that the clients ran: `"naive"`, `"reference"` or a file path. */
   client: v.string(),
-  /** `true` if the scene ran without its faults, to test whether they cause the failure. */
+  /** `true` if the scene ran with fault injection disabled, to check whether the faults caused the failure. */
   faultless: v.optional(v.boolean()),
   /**
-   * The client that was being debugged. It may have stopped at breakpoints (`life` events with phase `"paused"`), and
-   * the scene's timeouts were disabled.
+   * The client that was being debugged. Pauses at breakpoints appear as `life` events with phase `"paused"`. Scene
+   * timeouts are disabled during debugging.
    */
   debugged: v.optional(v.string()),
   /** The runtime that the servers used: `"containers"`, `"processes"` or `"external"`. */
@@ -61,8 +61,8 @@ export const runHeader = v.object({
   /** The wall-clock time at which the run began, in ISO 8601 format. For display only. */
   startedAt: v.string(),
   /**
-   * The names of the run's processes. The processes are either clients with the same role, or application components
-   * that each run different code (see `parts`).
+   * The names of the run's processes. In some labs, all processes are clients with the same role. In other labs, each
+   * process runs a different application component (see `parts`).
    */
   processes: v.array(v.string()),
   /** The links from a process to a server (`"A>redis"`) or to another process (`"orders>accounts"`). */
@@ -90,8 +90,8 @@ const operationFields = {
   /** The operation's ID. It is unique within the run and shared by an invocation and its completion. */
   op: index,
   /**
-   * The `op` of the parent operation. A command's parent is the operation that issued the command. If another process
-   * requested this operation, the parent is that process's call.
+   * The ID (`op`) of the parent operation. A command's parent is the operation that issued the command. If this
+   * operation handles a call from another process, the parent is that call.
    */
   parent: v.optional(index),
   /** For a command, the `id` of the target server or the name of the called process. */
@@ -100,8 +100,8 @@ const operationFields = {
   key: v.optional(v.string()),
   /**
    * The arguments (in an invocation) or the result (in a completion). `null` represents a nil response from the server.
-   * For `release`, the result indicates whether the lock was still held. For `write`, it indicates whether the write
-   * was applied. For `work`, it is `false` if the client stopped working because it lost the lock.
+   * For `release`, the result indicates whether the lock was still held. For `write`, the result indicates whether the
+   * write was applied. For `work`, the result is `false` if the client stopped working because it lost the lock.
    */
   value: v.optional(json),
   /**
@@ -115,7 +115,7 @@ export const invoke = v.object({ type: v.literal('invoke'), ...operationFields }
 export const completion = v.object({
   type: v.picklist(['ok', 'fail', 'info']),
   ...operationFields,
-  /** The value stored in the lock, if it identifies a single acquisition. */
+  /** The value stored in the lock. Present only if the value is unique to this acquisition. */
   token: v.optional(v.string()),
   /** The fencing token, as a decimal string. */
   fence: v.optional(v.string()),
@@ -131,8 +131,8 @@ export const completion = v.object({
 });
 
 /**
- * A one-time change notification sent to a client that set a watch. The client reports this event, just as it reports
- * its commands.
+ * A one-time change notification sent to a client that set a watch. Like command events, watch events are reported by
+ * the client.
  */
 export const watch = v.object({
   type: v.literal('watch'),
@@ -148,7 +148,10 @@ export const watch = v.object({
   event: v.string(),
   /** The `op` of the command that set the watch. */
   setBy: index,
-  /** The `op` of the operation during which the watch was set. That operation may have already completed. */
+  /**
+   * The ID (`op`) of the operation that was running when the watch was set. The operation may complete before the watch
+   * fires.
+   */
   parent: index,
   /** The source line that set the watch. */
   line: v.optional(sourceLine),
@@ -167,7 +170,7 @@ export const passed = v.object({
   service: v.string(),
   /** The command's statement, arguments or request, on one line. */
   words: v.pipe(v.string(), v.maxLength(500)),
-  /** The `op` of the operation that issued the command. */
+  /** The ID (`op`) of the operation that issued the command. */
   parent: index,
 });
 export type CommandBoundary = v.InferOutput<typeof passed>;
@@ -182,9 +185,9 @@ export const fault = v.object({
   target: v.string(),
   /** An ID shared by the fault's `begin` and `end` events. */
   id: index,
-  /** Whether the scene or the learner injected the fault. */
+  /** Indicates whether the fault was scripted by the scene or injected manually by the learner. */
   by: v.picklist(['scene', 'learner']),
-  /** For a `stop` fault, the crash point. */
+  /** The crash point where the client paused. Present only for `stop` faults. */
   at: v.optional(passed),
 });
 
@@ -196,15 +199,18 @@ export const serverState = v.object({
   /** The server's `id`. */
   service: v.string(),
   key: v.string(),
-  /** The key's value. `null` if the key does not exist, and empty if it was removed before it could be read. */
+  /**
+   * The key's value, or `null` if the key does not exist. An empty string is recorded if the key was deleted before its
+   * value could be read.
+   */
   value: v.nullable(v.string()),
   /** The process that owns the value, if known. */
   owner: v.nullable(v.string()),
   /** The lease time remaining at `time`, in nanoseconds, or `null` if there is no lease. */
   left: v.nullable(time),
   /**
-   * The server's name for the change, such as `"set"`, `"del"` or `"expired"`. `"seen"` marks an observation without a
-   * change.
+   * The type of change as reported by the server, such as `"set"`, `"del"` or `"expired"`. `"seen"` means that the
+   * event records a read of the key rather than a change.
    */
   cause: v.string(),
   /**
@@ -294,8 +300,8 @@ export const verdict = v.object({
    * `handoverP99` measure the time from a release to the next acquisition, in nanoseconds. `fairness` is Jain's index,
    * which is 1 if all clients acquired the lock equally often. `recovery` is the time from the holder's crash to the
    * next acquisition, in nanoseconds. `calls` and `statements` count the calls and SQL statements needed to produce one
-   * report. Three values count the operations whose SQL was broken by a schema change: `touchedBefore` (in the
-   * monolith), `touchedAfter` (after the first split) and `touchedAgain` (after the second split).
+   * report. `touchedBefore` is the number of operations whose SQL is broken by a schema change in the monolith.
+   * `touchedAfter` and `touchedAgain` give the same count after the first and second splits of the monolith.
    */
   figures: v.optional(v.record(v.string(), v.number())),
   /** The number of events that were checked but not stored, because the history reached a limit. */
@@ -312,7 +318,7 @@ export type Life = v.InferOutput<typeof life>;
 export type LogLine = v.InferOutput<typeof logLine>;
 export type Verdict = v.InferOutput<typeof verdict>;
 export type HistoryEvent = v.InferOutput<typeof historyEvent>;
-/** An event before the recorder numbers it. */
+/** An event that has not yet been assigned an index by the recorder. */
 export type Unrecorded<E extends HistoryEvent = HistoryEvent> = E extends HistoryEvent ? Omit<E, 'index'> : never;
 
 export interface History {

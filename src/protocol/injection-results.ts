@@ -29,7 +29,7 @@ export const pointResult = v.object({
        * different path.
        */
       outcome: v.picklist(['holds', 'broke', 'unknown', 'untried', 'unreached']),
-      /** The verdict's sentence, if the case failed. */
+      /** The verdict message. Present only if the code failed under this fault. */
       sentence: v.optional(bilingual),
     }),
   ),
@@ -47,8 +47,8 @@ export function countOutcomes(places: readonly PointResult[]): Readonly<Tally> {
 }
 
 /**
- * Returns the injection points at which no fault could be injected. An injection point is omitted if a fault was
- * injected at the same code location in another process.
+ * Returns the injection points where no fault could be injected. Code locations that were tested in another process are
+ * excluded.
  */
 export function unreachedPoints(places: readonly PointResult[]): readonly PointResult[] {
   const isInjected = ({ trials }: PointResult): boolean => trials.some(({ outcome }) => outcome !== 'unreached');
@@ -63,13 +63,16 @@ function isSameCode(a: PointResult, b: PointResult): boolean {
   return a.process !== b.process && isSameLine && describePoint(a).en === describePoint(b).en;
 }
 
-/** Returns whether every injection point was tested, as an exercise requires. Inconclusive cases count as untested. */
+/**
+ * Returns whether every injection point was tested, which is required to complete an exercise. A fault case with an
+ * inconclusive result is treated as untested.
+ */
 export function isFullyTested(places: readonly PointResult[]): boolean {
   const { unknown, untried } = countOutcomes(places);
   return unknown + untried + unreachedPoints(places).length === 0;
 }
 
-/** Lists the cases' categories, as in 'crashes, pauses and clock skew'. */
+/** Formats the fault categories as a list, such as 'crashes, pauses and clock skew'. */
 export function listFaultGroups(trials: PointResult['trials']): Text {
   const ids = faultCaseIds.filter((id) => trials.some(({ name }) => name === publishedNames[id]));
   const kinds = [...new Set(ids.map((id) => faultCases[id].group))];

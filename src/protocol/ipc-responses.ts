@@ -15,11 +15,11 @@ export const errorReport = v.object({
   stack: v.optional(v.string()),
 });
 
-/** Each request gets one `result` or `error`; `progress` messages may precede it. */
+/** Each request receives exactly one `result` or `error` message, which may be preceded by `progress` messages. */
 export const response = v.variant('type', [
   v.object({ type: v.literal('result'), id: requestId, result: v.optional(v.unknown()) }),
   v.object({ type: v.literal('error'), id: requestId, error: errorReport }),
-  /** `fraction` ranges from 0 to 1. */
+  /** A progress update. `fraction` is the proportion of work completed, from 0 to 1. */
   v.object({ type: v.literal('progress'), id: requestId, text: bilingual, fraction: v.optional(v.number()) }),
   v.object({ type: v.literal('log'), level: v.picklist(['debug', 'info', 'warn', 'error']), text: v.string() }),
 ]);

@@ -31,8 +31,8 @@ const branchRows = v.object({
   /** The column that holds the transaction ID. */
   transaction: v.string(),
   /**
-   * The transaction state that a row represents. The state is either the same for all rows or looked up from a column's
-   * value.
+   * The transaction state that a row represents. Specify either one state for all rows or a mapping from column values
+   * to states.
    */
   state: v.union([transactionState, v.object({ column: v.string(), words: v.record(v.string(), transactionState) })]),
   /** Whether the rows describe the global transaction, as in a coordinator's log. */
@@ -45,13 +45,16 @@ const setAside = v.object({ table: v.string(), column: v.string() });
 
 /** Half messages: stream entries that are withheld from consumers until the producer commits or rolls them back. */
 const halfMessages = v.object({
-  /** The stream's name. Each redelivery by its consumer group is a transaction status check. */
+  /**
+   * The stream's name. Each time the consumer group redelivers an entry, the redelivery acts as a transaction status
+   * check.
+   */
   stream: v.string(),
   /** The entry field that holds the transaction ID. */
   transaction: v.string(),
   /**
-   * The key of the Redis hash that stores half messages, by entry ID, after their status checks have stopped. If no
-   * hash is specified, each stream entry has its own `checks` and `state` fields.
+   * The key of a Redis hash for half messages that no longer receive status checks. The hash is indexed by stream entry
+   * ID. If no hash is specified, each stream entry has its own `checks` and `state` fields.
    */
   parked: v.optional(v.string()),
 });
@@ -78,7 +81,10 @@ const notices = v.object({
 const requests = v.object({ operation: v.string(), key: v.string() });
 
 export const meanings = v.object({
-  /** Row and message fields that hold cents: 'amount' in any table, or 'account.reserved' in one table. */
+  /**
+   * Row and message fields that contain amounts in cents. A plain name such as 'amount' applies to every table. A
+   * qualified name such as 'account.reserved' applies to one table.
+   */
   money: v.optional(v.array(v.string())),
   branches: v.optional(v.array(branchRows)),
   setAside: v.optional(v.array(setAside)),

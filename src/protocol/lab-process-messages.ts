@@ -1,4 +1,4 @@
-/** Messages between the editor (or the command line) and the lab process, over Node's IPC channel. */
+/** Messages that the editor or CLI exchanges with the lab process over Node's IPC channel. */
 import * as v from 'valibot';
 import { catalogue } from './catalogue.ts';
 import { faultKind } from './history.ts';
@@ -19,7 +19,10 @@ const choice = {
   program: v.optional(v.string()),
 };
 
-/** The interpreter selected in the editor, and the trusted folder that may hold a virtual environment. */
+/**
+ * `selected` is the Python interpreter selected in the editor. `workspace` is a trusted folder to search for a virtual
+ * environment.
+ */
 const python = v.optional(v.object({ selected: v.optional(v.string()), workspace: v.optional(v.string()) }));
 
 /**
@@ -90,11 +93,14 @@ export const request = v.variant('method', [
   /** Stops all servers. */
   v.object({ id, method: v.literal('close') }),
   v.object({ id, method: v.literal('doctor') }),
-  /** Sends a fresh snapshot as a `view` message. The response is empty. */
+  /** Requests a fresh snapshot. The snapshot arrives in a separate `view` message rather than in the response. */
   v.object({ id, method: v.literal('snapshot') }),
   /** Returns the connection URL of a running service. It contains the password, so it must not be displayed or logged. */
   v.object({ id, method: v.literal('url'), service: v.string() }),
-  /** Returns the passwords in `words` that can be masked in a history file without changing its verdict. */
+  /**
+   * Checks which passwords in `words` are safe to mask in a history file. A password is returned only if masking it
+   * leaves the verdict unchanged.
+   */
   v.object({ id, method: v.literal('maskable'), lab: v.string(), file: v.string(), words: v.array(v.string()) }),
   cancelRequest,
 ]);

@@ -28,7 +28,10 @@ export type FromPanel = v.InferOutput<typeof fromPanel>;
 /** The learner's progress in a lab, across all sessions. */
 export const exerciseProgress = v.object({
   lab: v.string(),
-  /** The scenes that passed with the learner's code or were marked as done, by ID. */
+  /**
+   * Completed scenes, keyed by ID. A scene is complete if the learner's code passed it or the learner marked it as
+   * done.
+   */
   scenes: v.record(v.string(), v.picklist(['passed', 'marked'])),
   /** Whether the code passed at every injection point. */
   places: v.optional(v.boolean()),
@@ -44,11 +47,11 @@ export const toPanel = v.variant('type', [
   v.object({ type: v.literal('chosen'), chosen }),
   v.object({ type: v.literal('exercise'), ...exerciseProgress.entries }),
   /**
-   * Earlier runs of a scene, excluding the displayed run. The most recent run for each client comes first, followed by
-   * the second most recent run for each client.
+   * Earlier runs of a scene, excluding the displayed run. The list starts with each client's latest run, followed by
+   * each client's previous run.
    */
   v.object({ type: v.literal('past'), runs: v.array(run) }),
-  /** Moves the playhead to the events of a source line that the user selected. */
+  /** Moves the playhead to the events produced by the selected source line. */
   v.object({ type: v.literal('reveal'), line: sourceLine }),
 ]);
 export type ToPanel = v.InferOutput<typeof toPanel>;

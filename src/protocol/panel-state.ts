@@ -55,7 +55,7 @@ const labState = v.object({
   phase,
   /** Whether the current task is running in the background. Fault searches and parallel scenes are background tasks. */
   aside: v.optional(v.boolean()),
-  /** Latest result of each scene with each client. */
+  /** The latest result for each combination of scene and client. */
   results: v.array(result),
 });
 /** All fields of {@link View} except `run`. */
@@ -78,8 +78,8 @@ export const change = v.variant('type', [
 export type Change = v.InferOutput<typeof change>;
 
 /**
- * The run's clock when the message was sent, in nanoseconds, or -1 if no run is in progress. The panel advances it
- * between messages.
+ * The elapsed run time in nanoseconds when the message was sent, or -1 if no run is in progress. Between messages, the
+ * panel keeps time locally.
  */
 const now = v.number();
 export const snapshotMessage = v.object({ type: v.literal('snapshot'), seq: v.number(), now, view });
@@ -99,8 +99,8 @@ export const emptyView: View = {
 };
 
 /**
- * Returns the view after a change. A run can have thousands of events, so they are appended in place. Everything else
- * is copied.
+ * Applies a change and returns the updated view. New events are appended to the existing array, because a run can have
+ * thousands of events. The rest of the original view is not modified.
  */
 export function applyChange(before: View, c: Change): View {
   switch (c.type) {

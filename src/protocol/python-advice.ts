@@ -9,8 +9,8 @@ const packageNames: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Explains how to install a missing Python module. Homebrew and Debian let pip install only into a virtual environment
- * (PEP 668).
+ * Explains how to install a missing Python module. With Homebrew or Debian Python, pip can install packages only in a
+ * virtual environment (PEP 668).
  */
 export function pythonInstallAdvice(module: string, platform: string): Text {
   const [topLevel = module] = module.split('.');

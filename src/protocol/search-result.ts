@@ -38,13 +38,13 @@ const common = {
   places: v.optional(v.array(pointResult)),
   /**
    * Interleaving statistics for two concurrent clients. Absent if the lab does not define a race. `commands` is the
-   * number of initial commands that are interleaved. An interleaving that is counted in neither `played` nor `untried`
-   * was skipped because an equivalent interleaving ran.
+   * number of initial commands that are interleaved. The search skips any interleaving that is equivalent to one it has
+   * already run. Skipped interleavings are not included in `played` or `untried`.
    */
   orders: v.optional(v.object({ commands: count, all: count, played: count, untried: count })),
   /** The seed that reproduces the same schedules in the same order. */
   seed: count,
-  /** The number of schedules run until the code failed or the search ended. */
+  /** The number of fault schedules that the search ran. */
   tries: count,
   /** The search duration in milliseconds, excluding shrinking and replays. */
   ms: v.number(),
@@ -61,8 +61,8 @@ export const searchResult = v.variant('found', [
     found: v.literal(true),
     ...common,
     /**
-     * Descriptions of the faults in the failing schedule, before and after shrinking. Empty if the code fails without
-     * faults.
+     * `schedule` describes the faults in the failing run, and `shrunk` describes the faults that remain after
+     * shrinking. An empty list means that the code fails without any faults.
      */
     schedule: v.array(bilingual),
     shrunk: v.array(bilingual),

@@ -3,11 +3,14 @@
 interface Facts {
   /** The official product name. */
   readonly name: string;
-  /** The default container image: the official image, or a JDK image for servers that run from JAR files. */
+  /**
+   * The default container image. Servers that run from JAR files use a JDK image, and all other servers use their
+   * official image.
+   */
   readonly image: string;
   /**
-   * Set if several course tracks use the server. Such servers are prerequisites for the course. Other servers are not
-   * looked up until a lab needs them.
+   * Set if the server is a course prerequisite because several tracks use it. Distributed Lab does not check for other
+   * servers until a lab needs them.
    */
   readonly common?: true;
   /** Set for SQL databases. */

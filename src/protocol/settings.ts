@@ -57,7 +57,7 @@ export const settings = v.object({
     }),
     {},
   ),
-  /** Corrects the Inspector's guess about which keys are locks. */
+  /** Key patterns that override the Inspector's automatic lock detection. */
   inspector: v.optional(keyPatterns, {}),
   search: v.optional(
     v.object({

@@ -1,4 +1,4 @@
-/** Keeps untrusted text from controlling a terminal. */
+/** Escapes untrusted text so that it cannot send control sequences to a terminal. */
 
 /** Escapes control characters, line separators and bidirectional overrides. The escapes are also valid in JSON strings. */
 export function printable(raw: string): string {

@@ -7,7 +7,7 @@ export const passwordName = '(?:password|passwd|mysql_pwd|rediscli_auth|requirep
 
 const urlUser = String.raw`:(?:\\?/){2}[^\s:/"'\`<>\\]{0,256}:`;
 const inUrl = new RegExp(String.raw`(${urlUser})([^\s/"\`<>\\]{1,1024})(?=@)`, 'g');
-/** In each pattern, the first group is the context and the second is the password. */
+/** In each pattern, group 1 captures the text before the password, and group 2 captures the password. */
 const positions: readonly RegExp[] = [
   inUrl,
   new RegExp(String.raw`(${urlUser})(?!\d{1,5}…)([^\s/"\`<>\\@…]{1,1024})(?=…)`, 'g'),
@@ -50,7 +50,7 @@ const address = /^(\s*(?:[\w+.:-]{1,40}:\/\/|(?![\w+.:-]{1,40}:\/\/|[a-z]:[\\/])
 /** Extracts the credentials from a single address, without decoding them. */
 export function credentialsOf(url: string): { user: string; password: string } | undefined {
   const [, , user = '', password] = address.exec(url) ?? [];
-  // In http://host:4873/@scope, the colon precedes a port.
+  // Do not mistake the port in a URL such as http://host:4873/@scope for a password.
   return password === undefined || (user !== '' && /^\d+\/(.*\/)?$/.test(password)) ? undefined : { user, password };
 }
 

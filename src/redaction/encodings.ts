@@ -26,7 +26,7 @@ function characterPattern(character: string): string {
 
 /** Returns regular expression source that matches `value` with any of its characters percent-encoded or escaped. */
 export function encodedPattern(value: string): string {
-  // A run of backslashes is matched as a whole, which avoids exponential backtracking.
+  // Match consecutive backslashes as a single unit to avoid exponential backtracking.
   return value.replace(/\\+|./gsu, (part) => {
     if (!part.startsWith('\\')) return characterPattern(part);
     const runs = [4, 2, 1].map((factor) => `\\\\{${factor * part.length}}`);

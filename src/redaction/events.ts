@@ -33,8 +33,8 @@ export function redactEvent<E extends HistoryEvent>(event: E, redactor: Redactor
     if (hasCredentials) copy[field] = mapStrings(copy[field], (text) => (redactor.isPassword(text) ? mask : text));
     copy[field] = redactor.json(copy[field]);
   }
-  // Errors thrown by client code can be masked more aggressively, because checkers only quote them. In contrast,
-  // checkers depend on the wording of server errors.
+  // Errors thrown by client code can be masked aggressively, because checkers do not parse them. Server errors need
+  // more care, because checkers depend on their wording.
   if (event.type === 'info' && event.service === undefined && event.error) copy.error = redactor.output(event.error);
   return copy as E;
 }

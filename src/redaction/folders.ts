@@ -15,7 +15,7 @@ const separator = String.raw`(?:\\?/|\\{4}|\\{2}|\\(?!")|%2f|%5c)`;
 const urlOrLongPathPrefix = String.raw`(?:file:(?:\\?/){0,3}|\\{2,4}\?\\{1,2})?`;
 
 function patternOf(segments: readonly string[]): RegExp {
-  // macOS may report a name in decomposed form.
+  // macOS may return folder names in decomposed Unicode form (NFD).
   const names = segments.map(
     (name) => `(?:${[...new Set([name, name.normalize('NFC'), name.normalize('NFD')])].map(encodedPattern).join('|')})`,
   );

@@ -1,6 +1,6 @@
 /**
- * Masks known passwords. If a password is `a` or `postgres`, masking every occurrence would garble the text and make
- * the password easy to guess. Passwords that resemble ordinary text are therefore masked only in certain contexts.
+ * Masks known passwords. Passwords that resemble ordinary text, such as `a` or `postgres`, are masked only in certain
+ * contexts. Masking every occurrence of such a password would garble the text and make the password easy to guess.
  */
 import { mask, maskByPosition, passwordName } from './credential-patterns.ts';
 import { encodedPattern, replaceTruncated, spellingsOf } from './encodings.ts';
@@ -13,8 +13,8 @@ const minPrefixLength = 3;
 const commonWords = /^(?:postgres(?:ql)?|redis|mysql|mariadb|zookeeper|password|default|admin|false)$/i;
 const assignment = String.raw`(?:${passwordName}(?:\\?["'] ?[:=,] ?\\?["']|(?: ?[:=(] ?)["']?| ["'])|(?:\bauth|requirepass|identified by)[ (]["']?)`;
 /**
- * Matches the start of a word. A word can also start right after an escape sequence or color code, even though those
- * end in a letter or digit.
+ * Matches the start of a word. Escape sequences and color codes are treated as word boundaries, even though they end in
+ * a letter or digit.
  */
 const wordStart = String.raw`(?:(?<![A-Za-z0-9])|(?<=\\[nrt]|(?:%|\\x|\\u00)[\da-fA-F]{2}|\[[\d;]{0,20}m))`;
 
@@ -82,7 +82,10 @@ export class PasswordMask {
     this.#words = words.map((word) => ({ word, pattern: wordPattern([word]) }));
   }
 
-  /** Masks distinctive passwords everywhere, and all others where the context identifies them as passwords. */
+  /**
+   * Masks every occurrence of a distinctive password. Other passwords are masked only in contexts such as
+   * `password=...`.
+   */
   inText(text: string): string {
     let rest = this.#withSymbols.reduce((masked, apply) => apply(masked), text).replace(this.#alphanumeric, mask);
     if (rest.includes('…')) {

@@ -55,7 +55,10 @@ export function registerPassword(password: string | undefined): void {
   processRedactor().addPassword(password);
 }
 
-/** Registers the passwords in an address, or in all addresses of unvalidated settings. */
+/**
+ * Registers any passwords found in server addresses. The argument can be an address string or an unvalidated settings
+ * object.
+ */
 export function registerPasswordsIn(settings: unknown, depth: number = maxSettingDepth): void {
   if (typeof settings === 'string') processRedactor().addAddress(settings);
   if (typeof settings !== 'object' || settings === null || depth === 0) return;

@@ -47,8 +47,8 @@ export async function chooseAutomatically(
       kinds.map((kind) => settings.images[kind]),
       installed,
     );
-    // If the servers are not installed, containers are the only option. Choose them even if images are missing, because
-    // a failed pull produces a more specific error.
+    // If the servers are not installed locally, choose containers even when images are missing. If the image pull then
+    // fails, the user gets a more specific error message.
     if (absent.length === 0 || !(await installed)) return { runtime: 'containers', because: undefined };
     because = cannotPull(absent);
   } catch (error) {
@@ -59,8 +59,8 @@ export async function chooseAutomatically(
 }
 
 /**
- * Returns the images that are missing and cannot be pulled. If there are no installed servers to fall back on, skips
- * the registry check and returns all missing images.
+ * Returns the images that are missing and cannot be pulled. If the servers are not installed locally, this function
+ * returns all missing images without checking the registry.
  */
 async function unavailableImages(
   engine: DockerApi,

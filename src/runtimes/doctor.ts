@@ -19,7 +19,10 @@ import type { DockerApi } from './containers/docker-api.ts';
 import { engineName, findContainerEngine } from './containers/docker-api.ts';
 import { hasImage } from './containers/pull-image.ts';
 
-/** Timeout for each check in milliseconds. The checks run in parallel, and a JVM starts slowly on a busy machine. */
+/**
+ * Timeout for each check in milliseconds. The timeout is generous because a JVM starts slowly while the other checks
+ * are running in parallel.
+ */
 const checkTimeout = 20_000;
 /**
  * Checks this machine, which takes at most {@link checkTimeout} milliseconds. Failures are reported as findings instead

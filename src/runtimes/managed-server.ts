@@ -1,6 +1,6 @@
 /**
- * Manages a server's lifecycle in a container or process: serializes operations, waits for readiness and detects
- * unexpected exits.
+ * Manages the lifecycle of a server that runs in a container or as a local process. This module serializes operations,
+ * waits for the server to become ready and detects unexpected exits.
  */
 
 import { serialQueue } from '../platform/serial-queue.ts';
@@ -13,8 +13,8 @@ import type { Endpoint, ServerAdmin } from '../servers/core/admin.ts';
 import type { PeerNetwork, ServerNode, StartOptions } from './runtime.ts';
 
 /**
- * The runtime-specific operations on a server. {@link ManagedNode} calls them one at a time, except that `remove` may
- * interrupt a boot.
+ * Server operations that each runtime implements. {@link ManagedNode} calls these methods one at a time. The only
+ * exception is `remove`, which may be called while the server is starting.
  */
 export interface ServerInstance {
   /** The server's address, available after `boot`. */
@@ -88,7 +88,8 @@ export class ManagedNode implements ServerNode {
       options.signal.throwIfAborted();
       return node;
     } catch (error) {
-      // Report the original error. A later sweep removes anything that cannot be removed here.
+      // Ignore cleanup errors so that the startup error is reported. Any remaining resources are removed by a later
+      // cleanup sweep.
       await node.stop().catch(() => {});
       throw error;
     }
@@ -99,8 +100,8 @@ export class ManagedNode implements ServerNode {
   }
 
   /**
-   * The peer network. Its changes bypass the operation queue, because a queued operation may be waiting for a partition
-   * to heal.
+   * The network between this server and its peers. Network changes bypass the operation queue, because a queued
+   * operation may be waiting for a partition to heal.
    */
   get peers(): PeerNetwork | undefined {
     return this.#instance.peers;
@@ -147,7 +148,7 @@ export class ManagedNode implements ServerNode {
     await this.#instance.remove();
   }
 
-  /** Runs operations one at a time, so that a restart never overlaps a kill. */
+  /** Runs operations one at a time, so that calls such as `restart` and `kill` never overlap. */
   #enqueue(operation: () => Promise<void>): Promise<void> {
     return this.#queue(() => {
       this.#life.signal.throwIfAborted();

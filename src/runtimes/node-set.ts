@@ -21,7 +21,10 @@ export class NodeSet {
     }
   }
 
-  /** Stops all servers, including those that are still starting. Attempts every stop before throwing. */
+  /**
+   * Stops all servers, including those that are still starting. If one server fails to stop, the other servers are
+   * still stopped before the error is thrown.
+   */
   async close(): Promise<void> {
     this.#closing.abort(new Error('The runtime is closed'));
     await Promise.allSettled(this.#starting);

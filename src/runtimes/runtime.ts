@@ -13,7 +13,7 @@ export interface Progress {
 }
 
 export interface StartOptions {
-  /** Cancels the startup, which then cleans up and rejects with the signal's reason. */
+  /** A signal that cancels startup. If the signal is aborted, `start` cleans up and rejects with the abort reason. */
   readonly signal: AbortSignal;
   readonly progress: (progress: Progress) => void;
   readonly log: (line: string) => void;
@@ -32,8 +32,8 @@ export interface StartOptions {
   /** Defaults to 'lab'. */
   readonly purpose?: Purpose;
   /**
-   * Replaces the random password of a server that receives its password at startup. It must contain only base64url
-   * characters.
+   * The password to use instead of a random one. This option applies only to servers whose password is set at startup.
+   * The password must contain only base64url characters.
    */
   readonly password?: string | undefined;
 }
@@ -42,7 +42,7 @@ export interface StartOptions {
 export interface PeerNetwork {
   /** Blocks peer traffic in both directions, regardless of the server's state. */
   cut(): Promise<void>;
-  /** Undoes `cut`. */
+  /** Restores peer traffic after a call to `cut`. */
   heal(): Promise<void>;
 }
 
@@ -69,8 +69,8 @@ export interface ServerNode {
   /** Stops the server and removes its resources. An external server is released instead. */
   stop(): Promise<void>;
   /**
-   * Registers a listener that is called once per unexpected exit (not after `kill` or `stop`), with a reason such as
-   * 'SIGSEGV', 'exit code 1' or 'no response'.
+   * Registers a listener that is called whenever the server exits unexpectedly. The listener receives a reason such as
+   * 'SIGSEGV', 'exit code 1' or 'no response'. Exits caused by `kill` or `stop` are not reported.
    */
   onDown(listener: (reason: string) => void): void;
 }

@@ -15,9 +15,10 @@ export function displayUrl({ protocol, host, pathname }: URL): string {
 }
 
 /**
- * Parses a configured URL. The error never quotes it, because a password cannot be located in a malformed URL.
- * @param source the variable or setting that holds the URL
- * @throws HumanError 'not-fetched'
+ * Parses a configured URL. The error message omits the URL, because a password in a malformed URL cannot be reliably
+ * masked.
+ * @param source the variable or setting that contains the URL
+ * @throws HumanError 'not-fetched' if the URL is invalid.
  */
 export function configuredUrl(value: string, source: string, protocols: RegExp = /^https?:$/): URL {
   const url = URL.canParse(value) ? new URL(value) : undefined;
@@ -91,9 +92,9 @@ async function proxyAgent(url: URL, proxy: URL, signal: AbortSignal): Promise<Ag
 }
 
 /**
- * Makes the agent return a plain stream in place of a TLS socket. Node 26 drops a connected socket if the socket has
- * unread bytes when it is assigned to a request. A new tunnel to a nearby server can trigger this check, even though
- * the unread bytes are only the TLS handshake.
+ * Makes the agent return a plain stream instead of a TLS socket. When Node 26 assigns a connected socket to a request,
+ * it discards the socket if there are unread bytes. A new tunnel to a nearby server can be discarded by mistake,
+ * because its TLS handshake bytes have not been read yet.
  */
 function withPlainStreams(agent: Agent): Agent {
   const createConnection = agent.createConnection.bind(agent);

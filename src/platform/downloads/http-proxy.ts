@@ -59,7 +59,10 @@ export function proxyFor(url: URL, env: NodeJS.ProcessEnv = downloadEnvironment(
   return proxy.includes('://') ? proxy : `http://${proxy}`;
 }
 
-/** As in curl and Go, a domain includes its subdomains, and an entry may be a CIDR range. */
+/**
+ * Returns whether a URL matches a NO_PROXY entry. As in curl and Go, a domain also matches its subdomains, and CIDR
+ * ranges are supported.
+ */
 function matches(url: URL, entry: string): boolean {
   const withoutBrackets = (name: string): string => name.replace(/^\[(.*)\]$/, '$1');
   const host = withoutBrackets(url.hostname);

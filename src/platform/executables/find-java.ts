@@ -20,7 +20,8 @@ function candidates(): string[] {
   const home = process.env.JAVA_HOME;
   return [
     ...(home ? [resolve(join(expandHome(home), 'bin', process.platform === 'win32' ? 'java.exe' : 'java'))] : []),
-    // Try Homebrew before the PATH, where macOS has a stub that only reports that Java is missing.
+    // Try Homebrew before the PATH. On macOS, the `java` on the PATH may be a stub that only reports that Java is
+    // missing.
     '/opt/homebrew/opt/openjdk/bin/java',
     '/usr/local/opt/openjdk/bin/java',
     ...onPath('java'),
@@ -41,7 +42,7 @@ export async function findJava(): Promise<string> {
 interface JdkSearch {
   /** The error code to use if no JDK is found. */
   readonly code?: string;
-  /** The minimum version to accept if all installed JDKs are older than {@link oldestJava}. */
+  /** A lower minimum version, used only if all installed JDKs are older than {@link oldestJava}. */
   readonly fallback?: number;
   readonly locations?: readonly string[];
 }

@@ -75,8 +75,9 @@ export function startCommand(): string | undefined {
 }
 
 /**
- * Returns advice for when access to the container engine is denied. The 'podman-docker' package links Docker's socket
- * to root's Podman socket, which no group can access, so users must start their own Podman service.
+ * Explains how to fix a permission error from the container engine. The 'podman-docker' package makes the Docker socket
+ * a symlink to the root user's Podman socket. Joining a group does not grant access to that socket, so users must start
+ * their own Podman service.
  * Source: https://github.com/podman-container-tools/podman/issues/10770 and /18480
  * @param socket the socket's path
  */
@@ -112,7 +113,10 @@ export function installCommand(source: InstallSource): string | undefined {
   }[packageManager];
 }
 
-/** Returns the next step for an unavailable program: a command to start or install it, or its download page. */
+/**
+ * Tells the user how to start or install an unavailable program. Links to the download page if there is no suitable
+ * command.
+ */
 export function installHint(source: InstallSource): Text {
   const start = source === dockerPackages ? startCommand() : undefined;
   if (start) return text(`Start it: ${start}`, `启动命令：${start}`);

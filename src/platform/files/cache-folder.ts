@@ -3,9 +3,9 @@ import { join, resolve } from 'node:path';
 import { expandHome } from './user-path.ts';
 
 /**
- * Returns the folder for files that outlive a run but can be recreated, such as prepared data directories, code-server
- * and images. This is `DISTRIBUTED_LAB_CACHE` if set, or else a folder in the platform's cache location. It may not
- * exist yet.
+ * Returns the cache folder, which may not exist yet. The cache stores files that are reused across runs and can be
+ * recreated, such as template data directories, code-server and images. `DISTRIBUTED_LAB_CACHE` overrides the
+ * platform's default location.
  * Source: XDG Base Directory Specification 0.8; `%LOCALAPPDATA%` on Windows, `~/Library/Caches` on macOS.
  */
 export function cacheFolder(): string {

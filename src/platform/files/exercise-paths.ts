@@ -4,7 +4,8 @@ import { join, parse } from 'node:path';
 import { extensionOf, languages } from '../programming-languages.ts';
 
 /**
- * The workspace folder for exercises and workspace labs. It is hidden so that the project's compiler skips it.
+ * The workspace folder for exercises and workspace labs. The name starts with a dot so that TypeScript ignores the
+ * folder when compiling the user's project.
  * Source: https://github.com/microsoft/TypeScript/pull/9528
  */
 export const folderName = '.distributed-lab';
@@ -14,7 +15,8 @@ export const legacyFolderName = 'distributed-lab';
 /** Returns the folder that contains a workspace's exercises and progress. */
 export function exerciseFolder(workspace: string): string {
   const legacy = join(workspace, legacyFolderName);
-  // A folder with its own Git repository is a checkout of Distributed Lab.
+  // If the legacy folder contains `.git`, it is a clone of the Distributed Lab repository rather than an exercise
+  // folder.
   const isExercises = existsSync(legacy) && !existsSync(join(legacy, '.git'));
   return isExercises ? legacy : join(workspace, folderName);
 }

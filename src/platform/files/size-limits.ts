@@ -14,7 +14,10 @@ export const maxBytes = {
   text: 4 * mebibyte,
   history: 1024 * mebibyte,
   historyLine: 256 * mebibyte,
-  /** A page is decoded into one string, and V8 limits strings to just under 512 MiB. */
+  /**
+   * The size limit for an HTML page. The whole file is read into one string, and V8 limits strings to just under 512
+   * MiB.
+   */
   page: 500 * mebibyte,
 } as const;
 

@@ -37,8 +37,8 @@ export function userPath(typed: string, name: string, workspace: string = proces
   const useFullPath = text('Use the full path on this machine.', '请填写本机上的完整路径。');
 
   if (/\p{Cc}/u.test(typed)) throw invalid(text('contains a control character', '含有控制字符'), useSlashes);
-  // Use the path literally if it refers to an existing file. Folders are not exempt from expansion, because a folder
-  // literally named `$HOME` was created by mistake and should not be reused.
+  // Skip expansion if the path refers to an existing file. Folder paths are always expanded, because a folder literally
+  // named `$HOME` was probably created by mistake.
   if (expandHome(typed) === typed && existsSync(typed) && statSync(typed).isFile()) return typed;
   const values = new Map(Object.entries({ workspaceFolder: workspace, userHome: homedir() }));
   const path = expandHome(typed.trim()).replace(variable, (written, braces, dollar, percent) => {

@@ -39,7 +39,9 @@ const reasons: ReadonlyMap<unknown, Text> = new Map([
   ['ENOENT', text('the folder does not exist', '文件夹不存在')],
 ]);
 
-/** The parts of the cache that runs write to. A single run under `sudo` can leave them owned by root. */
+/**
+ * The cache subfolders that are modified during a run. Running once with `sudo` can leave these folders owned by root.
+ */
 const busySubfolders = ['run', 'history'];
 
 /**
@@ -71,7 +73,7 @@ export function explainUnwritable(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
   const { code, path, syscall = '' } = error as NodeJS.ErrnoException;
   if (typeof path !== 'string' || !reasons.has(code) || syscall.startsWith('spawn')) return error;
-  // A missing file does not indicate a lack of write access.
+  // ENOENT indicates an unwritable location only if the error occurred while creating a folder.
   if (code === 'ENOENT' && !syscall.startsWith('mkd')) return error;
   const cache = cacheFolder();
   // When a recursive mkdir fails, the path in the error may be a missing ancestor of the cache folder.

@@ -25,7 +25,10 @@ export class LagMonitor {
     this.#timer.unref();
   }
 
-  /** Discards the time since the last sample, for example after an injected pause. */
+  /**
+   * Restarts the measurement. For example, call this method after an injected pause so that the pause is not reported
+   * as lag.
+   */
   reset(): void {
     this.#last = performance.now();
     this.#used = this.#excludedTime();

@@ -9,8 +9,8 @@ import { cacheFolder } from '../files/cache-folder.ts';
 /** Version of the `zookeeper` npm package. */
 export const addonVersion = '7.3.0';
 /**
- * Revision of the patches in `scripts/setup/zookeeper-addon.ts`. Increment it when they change, to build in a new
- * folder.
+ * Revision number of the patches in `scripts/setup/zookeeper-addon.ts`. Increment this number whenever the patches
+ * change, so that the addon is rebuilt in a new folder.
  */
 const patchRevision = 2;
 

@@ -1,5 +1,6 @@
 /**
- * Detects stalls and excessive memory use in a client, from samples taken by its watchdog thread or by the lab process.
+ * Detects stalls and excessive memory use in a client. Either the client's watchdog thread or the lab process takes the
+ * samples.
  */
 import { readFileSync } from 'node:fs';
 import { clientHeap, controlLine } from '../../protocol/client-control-channel.ts';

@@ -8,7 +8,7 @@ import { processRedactor, registerPasswordsIn } from '../../redaction/process-se
 import { explainUnwritable } from '../files/writable-folders.ts';
 
 /**
- * Cleanup timeout, which gives containers a few seconds to stop. Any remaining resources are removed the next time
+ * The cleanup timeout is long enough for containers to stop. Any remaining resources are removed the next time
  * Distributed Lab starts.
  */
 const cleanupLimitMs = 12_000;
@@ -28,8 +28,8 @@ export type Handlers<Request extends AnyRequest> = {
 export function sendToHost<Message extends object = Response>(message: NoInfer<Message>): void {
   const isDisplayed = 'type' in message && (message.type === 'log' || message.type === 'progress');
   const sent = isDisplayed ? processRedactor().json(message, ['type', 'level']) : message;
-  // The empty callback ignores the error that occurs if the host has exited. The 'disconnect' listener handles the
-  // host's exit.
+  // Sending fails if the host has exited. The empty callback suppresses that error, because the 'disconnect' listener
+  // already handles shutdown.
   if (process.connected) process.send?.(sent, undefined, {}, () => {});
 }
 

@@ -107,7 +107,10 @@ export async function removeFolder(path: string): Promise<void> {
   if (ownedResources.folders.delete(path)) write({ note: 'removed', path });
 }
 
-/** Records an engine before containers are started on it. Labels identify the containers. */
+/**
+ * Records a container engine's address before any containers are started on it. Individual containers are not recorded,
+ * because cleanup finds them by label.
+ */
 export function recordEngine(address: string): void {
   if (ownedResources.engines.has(address)) return;
   ownedResources.engines.add(address);
@@ -152,7 +155,7 @@ export async function deadRecords(records?: readonly string[]): Promise<[path: s
     const rebooted = owner.boot !== boot;
     if (!rebooted && !(await isDead(owner))) continue;
     const holdings = holdingsOf(notes);
-    // After a reboot, the same IDs and start times refer to different processes.
+    // Ignore processes that were recorded before a reboot. An unrelated process could have the same ID and start time.
     if (rebooted) holdings.processes.clear();
     dead.push([path, holdings]);
   }

@@ -8,20 +8,20 @@ import { hostname } from 'node:os';
 import { readStat, readSystemFile } from './procfs.ts';
 import { runCommand } from './run-command.ts';
 
-/** The editor window or CLI command for which servers are started. */
+/** The editor window or CLI command that owns a set of servers. */
 export interface Owner {
   /** The ID of the window or command, as used in labels and records. */
   readonly window: string;
 }
 
 /**
- * A process's start time. On Linux, this is the kernel's exact value in clock ticks since boot ('t123456'). Other
- * systems require an external command to look it up, so they use wall-clock milliseconds ('m1700000000000'), compared
- * with a tolerance.
+ * A process's start time. On Linux, the value is the exact number of clock ticks since boot ('t123456'). On other
+ * systems, looking up the start time requires an external command. Those systems record the wall-clock time in
+ * milliseconds ('m1700000000000'), and comparisons allow for a small difference.
  */
 export type StartTime = string;
 
-/** An identity that distinguishes a process from a later one with the same ID. */
+/** Uniquely identifies a process, even if its process ID is later reused. */
 export interface ProcessIdentity {
   readonly pid: number;
   readonly start: StartTime;
@@ -34,8 +34,8 @@ function ticksOf(pid: number): StartTime | undefined {
 }
 
 /**
- * Returns the identity of a newly started process. If the process has already exited, the identity matches no live
- * process. This is cheap, since it reads one small file on Linux and does no I/O elsewhere.
+ * Returns the identity of a newly started process. If the process has already exited, the identity will not match any
+ * running process. This function is cheap, because it reads one small file on Linux and does no I/O on other systems.
  */
 export function identify(pid: number): ProcessIdentity {
   return { pid, start: process.platform === 'linux' ? (ticksOf(pid) ?? 't0') : `m${Date.now()}` };
@@ -62,8 +62,8 @@ export async function isAlive(process: ProcessIdentity): Promise<boolean> {
 }
 
 /**
- * Returns whether the process has definitely exited. A process in an unknown state counts as neither dead nor alive, so
- * cleanup leaves it alone.
+ * Returns whether the process has definitely exited. Returns false if the state is unknown, so that cleanup skips the
+ * process.
  */
 export async function isDead(process: ProcessIdentity): Promise<boolean> {
   return (await runs(process)) === false;
@@ -113,8 +113,8 @@ function pidNamespace(): string {
 }
 
 /**
- * Identifies this machine and PID namespace, so that process IDs from another machine or container are never looked up
- * here. It is a short digest because it is used in container labels.
+ * Identifies this machine and PID namespace. The identifier prevents process IDs from another machine or container from
+ * being mistaken for local IDs. A short hash is used because the value appears in container labels.
  */
 export const machine: string = createHash('sha256')
   .update([hostname(), readSystemFile('/etc/machine-id'), pidNamespace()].join('\n'))

@@ -46,8 +46,8 @@ async function parentsFromPs(): Promise<[child: number, parent: number][]> {
 }
 
 /**
- * Freezes a process and its descendants, parent first so that it cannot fork again. Waits until all have stopped and
- * returns their IDs.
+ * Freezes a process and its descendants. The parent is frozen first so that it cannot spawn more children. Returns the
+ * process IDs once every process has stopped.
  */
 export async function freezeTree(pid: number): Promise<number[]> {
   signal(pid, 'SIGSTOP');
@@ -85,8 +85,8 @@ function threadStates(pid: number): string[] {
 }
 
 /**
- * Kills a process and all of its descendants. Except on Windows, they are frozen first, so that they appear to die
- * simultaneously.
+ * Kills a process and all of its descendants. On Linux and macOS, the processes are frozen first so that they appear to
+ * die simultaneously.
  */
 export async function killTree(pid: number): Promise<void> {
   if (process.platform === 'win32') {

@@ -12,7 +12,8 @@ export async function releaseSharedMemory(pid: number): Promise<void> {
   if (process.platform === 'win32') return;
   const listed = await runCommand('ipcs', ['-m', '-p'], { timeout: 5000 }).catch(() => ({ stdout: '' }));
   for (const line of listed.stdout.split('\n')) {
-    // Linux: id, owner, creator, last user. macOS: 'm', id, key, mode, owner, group, creator, last user.
+    // On Linux, the columns are ID, owner, creator PID and last PID. On macOS, the columns are 'm', ID, key, mode,
+    // owner, group, creator PID and last PID.
     const columns = line.trim().split(/\s+/);
     const id = columns[0] === 'm' ? columns[1] : columns[0];
     if (columns.at(-2) !== String(pid) || !id) continue;

@@ -4,8 +4,8 @@ import * as v from 'valibot';
 export const maxDelayMs = 60_000;
 
 /**
- * A fault to inject in the sandbox. `client`, `lock` and `server` are record IDs. Except for 'expire', each `kind`
- * matches the fault kind recorded in the history.
+ * A fault to inject in the sandbox. `client`, `lock` and `server` are record IDs. Every `kind` except 'expire' is
+ * recorded in the history under the same name.
  */
 export const sandboxFault = v.variant('kind', [
   v.object({ kind: v.literal('cut'), client: v.string(), on: v.boolean() }),
@@ -15,7 +15,7 @@ export const sandboxFault = v.variant('kind', [
     client: v.string(),
     ms: v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(maxDelayMs)),
   }),
-  /** Severs the connection that carries the client's next reply, which is lost. */
+  /** Drops the next response to the client and closes that connection. */
   v.object({ kind: v.literal('sever'), client: v.string(), on: v.boolean() }),
   v.object({ kind: v.literal('expire'), lock: v.string() }),
   v.object({ kind: v.literal('restart'), server: v.string() }),

@@ -3,7 +3,10 @@ import type { HistoryEvent, ServerState } from '../history.ts';
 import type { Snapshot } from './records.ts';
 import { InspectionState } from './state.ts';
 
-/** Commands have a separate limit, so that heavy cache traffic cannot evict lock events from the window. */
+/**
+ * Command events have their own limit, so that an application with heavy cache traffic cannot push lock events out of
+ * the buffer.
+ */
 export const windowLimits = { changes: 20_000, changeCharacters: 16e6, commandEvents: 10_000 } as const;
 
 const sizeOf = (event: HistoryEvent): number => (event.type === 'state' ? (event.value?.length ?? 0) : 0);
@@ -47,15 +50,15 @@ export class EventWindow {
     return this.#current.snapshot(now);
   }
 
-  /** Returns the records at an earlier time. */
+  /** Returns a snapshot of the records as of the given time. */
   at(time: number): Snapshot {
     const base: ServerState[] = this.#base.events();
     return new InspectionState([...base, ...this.#changes.filter((event) => event.time <= time)]).snapshot(time);
   }
 
   /**
-   * Returns all retained events in the order they were recorded. For the oldest completions, the matching `invoke`
-   * event may have been discarded.
+   * Returns all retained events in the order they were recorded. An old completion event may be returned even though
+   * its `invoke` event has been discarded.
    */
   events(): HistoryEvent[] {
     return [...this.#base.events(), ...this.#changes, ...this.#commands].sort((a, b) => a.index - b.index);

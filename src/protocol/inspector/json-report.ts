@@ -1,4 +1,7 @@
-/** The JSON lines of `dlab up` and `dlab inspect`. Times and durations are milliseconds; unknown values are null. */
+/**
+ * The JSON output format for `dlab up` and `dlab inspect`. Times and durations are in milliseconds. Unknown values are
+ * null.
+ */
 import type { SourceLine } from '../history.ts';
 import type { Language } from '../text.ts';
 import { partyText } from './labels.ts';
@@ -15,7 +18,7 @@ import type { ChangeCause } from './state.ts';
 import { type Party, type WaitNode, waitTrees } from './wait-graph.ts';
 import { lessons } from './warning-lessons.ts';
 
-/** A lock acquisition that has ended. `time` is in nanoseconds, as in the records. */
+/** Records that a client no longer holds a lock. `time` is in nanoseconds, like all times in Inspector records. */
 export interface Release {
   readonly lock: LockRecord;
   readonly holder: Holder;
@@ -99,7 +102,7 @@ export interface Report {
   readonly locks: readonly ReportedLock[];
   readonly transactions: readonly ReportedTransaction[];
   readonly warnings: readonly ReportedWarning[];
-  /** The wait-for trees; each element is a root blocker. */
+  /** One wait-for tree for each root blocker. */
   readonly waits: readonly ReportedWait[];
   readonly released: readonly (LockIdentity &
     ReportedHolder & { readonly timeMs: number; readonly cause: ChangeCause })[];

@@ -1,4 +1,6 @@
-/** Labels that the Inspector panel, the editor and the command line share. Callers escape the names in them. */
+/**
+ * Labels shared by the Inspector panel, the editor and the CLI. Callers must escape any names that appear in a label.
+ */
 import { formatDuration } from '../duration.ts';
 import { serverName } from '../server-kinds.ts';
 import { type Text, text } from '../text.ts';

@@ -21,7 +21,10 @@ export const toInspectorPanel = v.variant('type', [
   v.object({ type: v.literal('status'), status: inspectorStatus }),
   /** Replaces all events. Sent when a session begins and in response to `ready`. */
   v.object({ type: v.literal('inspection'), inspection }),
-  /** The events since the previous message. `now` is the inspection's clock, which the panel advances between messages. */
+  /**
+   * The events recorded since the previous message. `now` is the time since the inspection began. Between messages, the
+   * panel keeps time locally.
+   */
   v.object({
     type: v.literal('events'),
     now: v.number(),
@@ -57,8 +60,8 @@ export const fromInspectorPanel = v.variant('type', [
   v.object({ type: v.literal('ready') }),
   v.object({ type: v.literal('action'), action: v.picklist(inspectorActions) }),
   /**
-   * If the panel is paused, this message includes the displayed events, because the host may have already discarded
-   * them.
+   * If the panel is paused, this message includes the displayed events. The extension host may no longer have its own
+   * copy of those events.
    */
   v.object({ type: v.literal('share'), inspection: v.optional(inspection) }),
   v.object({ type: v.literal('fault'), fault: sandboxFault }),

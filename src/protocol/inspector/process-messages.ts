@@ -1,4 +1,7 @@
-/** Requests from the extension host to an inspector process, and their results. One process serves one session. */
+/**
+ * Requests and responses exchanged between the extension host and an inspector process. Each Inspector session has its
+ * own process.
+ */
 import * as v from 'valibot';
 import { requestId as id } from '../ipc-responses.ts';
 import { bilingual } from '../text-schema.ts';
@@ -27,8 +30,8 @@ export type InspectorRequest = v.InferOutput<typeof inspectorRequest>;
 
 export const eventBatch = v.object({
   /**
-   * If this field is present, the receiver must discard its earlier events. The field is set in the first batch and
-   * whenever the receiver has fallen behind.
+   * If this field is present, the receiver must discard all previously received events. The field is set in the first
+   * batch, and again whenever the receiver falls behind.
    */
   reset: v.optional(v.object({ header: inspectionHeader, from: v.number() })),
   now: v.number(),

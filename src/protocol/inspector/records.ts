@@ -16,11 +16,11 @@ export const serverRecord = v.object({
   kind: v.picklist(inspectedKinds),
   state: v.picklist(['connecting', 'connected', 'reconnecting']),
   version: v.string(),
-  /** host:port, never with credentials. */
+  /** The server's address as 'host:port'. Credentials are never included. */
   address: v.string(),
   /** The connection error, if the server is not connected. */
   error: v.optional(v.object({ code: v.string(), text: bilingual, next: v.optional(bilingual) })),
-  /** Current limits on what the Inspector can observe on this server. */
+  /** Describes anything that the Inspector is currently unable to observe on this server. */
   limitations: v.array(v.object({ code: v.string(), text: bilingual })),
 });
 export type ServerRecord = v.InferOutput<typeof serverRecord>;
@@ -51,8 +51,8 @@ const actor = {
   /** The Postgres backend PID, MariaDB thread ID or ZooKeeper session ID. */
   session: v.optional(v.string()),
   /**
-   * The client-side port of a Redis or ZooKeeper connection. This field is set only for Node programs, because Node
-   * drivers do not use connection pools by default.
+   * The client-side port of a Redis or ZooKeeper connection. Node drivers do not pool connections by default, so the
+   * port can help distinguish tasks. This field is set only for Node programs.
    */
   connection: v.optional(v.number()),
   since: time,
@@ -61,7 +61,7 @@ const actor = {
 
 export const holder = v.object({
   ...actor,
-  /** The value or node name that identifies this acquisition. It is application data. */
+  /** The lock value or znode name that identifies this acquisition. The token must be treated as application data. */
   token: v.optional(v.string()),
   /** If true, `since` is the time at which the holder was first observed. The lock may have been acquired earlier. */
   sinceFirstSeen: v.optional(v.boolean()),
@@ -140,7 +140,10 @@ export const warningNames = [
 ] as const;
 export type WarningName = (typeof warningNames)[number];
 
-/** One observed fact. `text` may name clients, locks and tables; statements and tokens belong in `detail`. */
+/**
+ * An observation that supports a warning. `text` may include the names of clients, locks and tables. SQL statements and
+ * tokens must go in `detail`.
+ */
 export const evidence = v.object({
   time,
   text: bilingual,
@@ -156,14 +159,17 @@ export const warningRecord = v.object({
   server: v.string(),
   /** The lock name or transaction that the warning is about. */
   subject: v.string(),
-  /** The most recent occurrence, which `message` and `evidence` describe. */
+  /** The time when the warning last occurred. `message` and `evidence` describe that occurrence. */
   time,
   count: v.number(),
   /** The warning text, which never contains application data. */
   message: bilingual,
   evidence: v.array(evidence),
   line: v.optional(sourceLine),
-  /** Whether the warning relies on an inference, such as which lock belongs to which of a process's transactions. */
+  /**
+   * Whether the warning is based on an inference. For example, the Inspector may have to infer which transaction a lock
+   * protects.
+   */
   inferred: v.optional(v.boolean()),
 });
 export type WarningRecord = v.InferOutput<typeof warningRecord>;
@@ -178,7 +184,7 @@ export const recordSchemas = {
 export type RecordType = keyof typeof recordSchemas;
 export type RecordOf<Type extends RecordType> = v.InferOutput<(typeof recordSchemas)[Type]>;
 
-/** All records at one moment. */
+/** The state of all records at a point in time. */
 export interface Snapshot {
   readonly time: number;
   readonly servers: readonly ServerRecord[];

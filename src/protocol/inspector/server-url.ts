@@ -1,4 +1,7 @@
-/** URLs of servers to attach to. Errors never quote a URL, because any part of a malformed one may be the password. */
+/**
+ * Parses server URLs for attach mode. Error messages never include the URL, because a malformed URL could contain the
+ * password anywhere.
+ */
 import { HumanError } from '../errors.ts';
 import { type Text, text } from '../text.ts';
 import type { InspectedKind } from './records.ts';
@@ -126,7 +129,7 @@ function partsOf(url: string): Parts {
   if ([path, ...unknown].some((part) => part.includes('@')) || /[;&]\s*password=/i.test(path)) throw badEncoding();
   const at = authority.lastIndexOf('@');
   const userInfo = authority.slice(0, Math.max(at, 0));
-  // Like redis-cli, treat the text before the @ as the password if it contains no colon.
+  // If the credentials contain no colon, treat them as a password, as redis-cli does.
   const passwordOnly = /^redis/i.test(scheme) && !userInfo.includes(':') && userInfo !== 'default';
   const [user, password] = passwordOnly ? ['', userInfo] : splitAt(userInfo, ':');
   return { scheme, user, password, hosts: authority.slice(at + 1), path, parameters };

@@ -24,8 +24,8 @@ const frequentEvents = new Map<unknown, v.GenericSchema<HistoryEvent>>([
 ]);
 
 /**
- * A list of history events. For common event types, the schema is looked up directly, whereas `historyEvent` tries each
- * variant in sequence. Both approaches accept the same events.
+ * The schema for a list of history events. This schema accepts the same events as `historyEvent`. For speed, common
+ * event types are looked up directly instead of being tested against each variant.
  */
 export const eventList = v.array(
   v.lazy((event) => frequentEvents.get((event as Partial<HistoryEvent> | undefined)?.type) ?? historyEvent),

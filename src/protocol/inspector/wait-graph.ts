@@ -96,8 +96,8 @@ const isStandby = (party: Party): boolean =>
   (electionName.test(party.lock.name) || /latch-\d{10}$/.test(party.lock.holders[0]?.token ?? ''));
 
 /**
- * Returns the waits that are probably preventing a client from releasing `resource`. The dependency has to be inferred,
- * because it is not visible to any server.
+ * Returns the lock waits that are probably preventing a client from releasing `resource`. No server can observe this
+ * dependency, so the result is an inference.
  */
 function inferredWaits(resource: Party, clientWaits: readonly Wait[]): Wait[] {
   if (resource.role === 'transaction' && resource.actor.state !== 'idle-in-transaction') return [];
@@ -114,7 +114,7 @@ function inferredWaits(resource: Party, clientWaits: readonly Wait[]): Wait[] {
   return clientWaits.filter(({ party, blockers }) => {
     if (stateSince(party) < resource.actor.since || blockers.some((one) => one.resource === resource)) return false;
     if (isStandby(party)) return false;
-    // Two sessions from the same connection pool are usually independent, even if they belong to the same request.
+    // Two sessions from the same connection pool rarely depend on each other, even when they serve the same request.
     if (isSameDatabase(resource, party)) return false;
     const bothLocks = !isDatabaseSession(resource) && !isDatabaseSession(party);
     const mayBeSameTask = internalWaits.length === 0 || (hasOwnConnection && party.actor.connection === connection);
@@ -143,7 +143,7 @@ export function waitEdges(records: Records): WaitEdge[] {
   );
 }
 
-/** Returns cycles that have no party in common, each as an ordered list of edges. */
+/** Returns disjoint cycles in the wait-for graph. Each cycle is an ordered list of edges. */
 export function waitCycles(edges: readonly WaitEdge[]): WaitEdge[][] {
   const outgoing = Map.groupBy(edges, ({ from }) => from);
   const visited = new Set<Party>();
@@ -161,7 +161,7 @@ export function waitCycles(edges: readonly WaitEdge[]): WaitEdge[][] {
   return [...outgoing.keys()].map((party) => search(party, [])).filter((cycle) => cycle !== undefined);
 }
 
-/** Returns one wait-for tree per root blocker. A party with several root blockers appears in each of their trees. */
+/** Returns one wait-for tree per root blocker. A node appears in several trees if it has more than one root blocker. */
 export function waitTrees(records: Records): WaitNode[] {
   const edges = waitEdges(records);
   const incoming = Map.groupBy(edges, ({ to }) => to);

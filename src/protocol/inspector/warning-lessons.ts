@@ -4,8 +4,8 @@ export interface Lesson {
   readonly lab: string;
   readonly scene: string;
   /**
-   * The heading of the section that explains the warning in the English and Chinese guides. Set when the scene shows a
-   * related failure rather than the exact problem.
+   * The heading of the guide section that explains the warning, in both the English and Chinese guides. This field is
+   * set when the scene demonstrates a related problem rather than the exact cause of the warning.
    */
   readonly heading?: string;
 }

@@ -1,6 +1,6 @@
 /**
- * Entry point of the cleanup process. cleanup-watcher.ts starts it when a process exits without releasing its recorded
- * resources.
+ * Entry point of the cleanup process. The watcher in cleanup-watcher.ts runs this script when the watched process exits
+ * without releasing its resources.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDead } from '../../platform/processes/process-identity.ts';

@@ -1,4 +1,7 @@
-/** A process that outlives this one and removes its leftovers, even after SIGKILL. */
+/**
+ * Starts a watcher process that cleans up after the current process exits. Cleanup runs even if the current process is
+ * killed with SIGKILL.
+ */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { self } from '../../platform/processes/process-identity.ts';
@@ -21,14 +24,15 @@ export function startCleanupWatcher(record: string): () => Promise<void> {
   const command = [process.execPath, entry, record, String(self.pid), self.start];
   const watcher = spawn('/bin/sh', ['-c', waitThenRun, 'distributed-lab-cleanup', ...command], {
     cwd: '/',
-    // Signals from the terminal or to the process group must not reach the watcher.
+    // Detach the watcher so that it does not receive terminal signals or signals sent to this process group.
     detached: true,
     // If sh is Bash, TMOUT would make `read` time out, and SHELLOPTS could make the shell exit before running the
     // cleanup.
     env: { ...process.env, TMOUT: undefined, SHELLOPTS: undefined, NODE_OPTIONS: undefined, ELECTRON_RUN_AS_NODE: '1' },
     stdio: ['pipe', 'ignore', 'ignore'],
   });
-  // If the watcher cannot start, Distributed Lab removes the leftovers the next time it starts.
+  // A failure to start the watcher is not fatal. Leftover resources are also removed the next time Distributed Lab
+  // starts.
   const ended = new Promise((resolve) => watcher.once('exit', resolve).on('error', resolve));
   watcher.unref();
   return async () => {

@@ -17,7 +17,10 @@ import type { EngineAddress } from '../containers/docker-address.ts';
 import { removeOwn, sweepContainers } from '../containers/labels-and-removal.ts';
 import { startCleanupWatcher } from './cleanup-watcher.ts';
 
-/** Removes leftovers as soon as this process dies, rather than at the next start. Call it before starting anything. */
+/**
+ * Arranges for leftover resources to be removed as soon as this process dies, rather than at the next startup. Call
+ * this function before creating any resources.
+ */
 export function cleanUpWhenKilled(): void {
   watchRecordWith(startCleanupWatcher);
 }
@@ -38,7 +41,7 @@ export async function releaseAll(): Promise<void> {
   await closeRecord([...ended, ...removed].every(({ status }) => status === 'fulfilled'));
 }
 
-/** The numbers of resources that a sweep removed. */
+/** Counts of the resources removed by a cleanup sweep. */
 export interface SweepResult {
   readonly processes: number;
   readonly folders: number;

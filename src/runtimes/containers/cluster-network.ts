@@ -1,6 +1,6 @@
 /**
- * The internal network that connects a cluster's containers. Their ports are published on a different network, so
- * clients can still reach a container that is disconnected from this one.
+ * The internal network that connects a cluster's containers. Container ports are published on a separate network, so
+ * clients can still reach a container that is disconnected from its peers.
  */
 import { randomBytes, randomUUID } from 'node:crypto';
 import * as v from 'valibot';
@@ -62,8 +62,8 @@ export class ContainerNetwork {
   }
 
   /**
-   * Disconnects a running or stopped container, blocking all peer traffic. Rootless Podman also closes connections to
-   * its published ports.
+   * Disconnects a running or stopped container, blocking all peer traffic. With rootless Podman, disconnecting also
+   * closes existing connections to the container's published ports.
    */
   async disconnect(container: string): Promise<void> {
     await this.#change('disconnect', { Container: container, Force: true });

@@ -183,8 +183,8 @@ export class ContainerInstance implements ServerInstance {
   }
 
   /**
-   * Pauses the container, with retries. On a busy machine, runc can give up before the cgroup v1 freezer has stopped
-   * all threads.
+   * Pauses the container, retrying if necessary. On a busy machine, runc can time out before the cgroup v1 freezer has
+   * stopped all threads.
    */
   async pause(): Promise<void> {
     const path = `/containers/${this.#id}/pause`;
@@ -201,7 +201,8 @@ export class ContainerInstance implements ServerInstance {
   }
 
   async remove(): Promise<void> {
-    // Testcontainers cannot cancel a creation in progress, so wait for it and then find the container by its labels.
+    // Testcontainers cannot cancel container creation. Wait until the container has been created, then find it by
+    // label.
     if (this.#creating) await within(startLimit, this.#creating, () => new Error('late')).catch(() => {});
     await removeContainers(this.#engine.address, this.#labels);
     this.#cancellation.abort();

@@ -29,8 +29,8 @@ export class ContainerLog {
   }
 
   /**
-   * Returns the most recent lines. Waits for the stream to end or for `limit` to abort, so that an exited container's
-   * final output is included.
+   * Returns the most recent log lines. To capture an exited container's final output, this method first waits for the
+   * log stream to end. Aborting `limit` ends the wait early.
    */
   async lastLines(limit: AbortSignal): Promise<string> {
     await unlessAborted(limit, this.#following).catch(() => {});
@@ -51,8 +51,8 @@ export class ContainerLog {
 }
 
 /**
- * Decodes the engine's log frames. Each has an eight-byte header, whose last four bytes are the length of the text that
- * follows.
+ * Decodes the container engine's log frames. Each frame starts with an eight-byte header. The last four bytes of the
+ * header contain the payload length.
  * Source: Engine API, "Attach to a container", stream format.
  */
 function demultiplexed(): Transform {

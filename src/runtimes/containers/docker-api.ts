@@ -1,7 +1,7 @@
 /**
- * A client for the container engine's HTTP API, with request timeouts. Requests made by Testcontainers can hang
- * indefinitely, so Testcontainers is used only to create and start containers. All other operations (ping, pull, kill,
- * pause and cleanup) use this client.
+ * A client for the container engine's HTTP API. Unlike Testcontainers, whose requests can hang indefinitely, this
+ * client enforces timeouts. Testcontainers is used only to create and start containers. All other operations (ping,
+ * pull, kill, pause and cleanup) use this client.
  * Source: https://docs.docker.com/reference/api/engine/
  */
 import type { IncomingMessage, RequestOptions } from 'node:http';
@@ -11,7 +11,10 @@ import { text } from '../../protocol/text.ts';
 import type { EngineAddress } from './docker-address.ts';
 import { certificates, engineAddresses, parseEngineAddress } from './docker-address.ts';
 
-/** Default request timeout in milliseconds. It allows for a busy engine without letting a hung engine block callers. */
+/**
+ * Default request timeout in milliseconds. The timeout is long enough for a busy container engine to respond, but
+ * prevents callers from hanging indefinitely.
+ */
 const requestLimit = 15_000;
 
 export interface EngineRequest {
@@ -127,7 +130,7 @@ export async function engineName(engine: DockerApi): Promise<string> {
     Components?: { Name?: string }[];
     Platform?: { Name?: string };
   };
-  // Podman reports the operating system as its platform.
+  // Detect Podman from the component list, because its `Platform` field contains the operating system name.
   const isPodman = Components.some(({ Name }) => Name?.startsWith('Podman'));
   return `${isPodman ? 'Podman' : Platform?.Name || 'Docker'} ${Version}`;
 }

@@ -1,4 +1,7 @@
-/** Labels containers and networks with their owner, and removes those whose owner has exited. */
+/**
+ * Labels each container and network with the process that owns it. Also removes containers and networks whose owner has
+ * exited.
+ */
 import * as v from 'valibot';
 import type { Owner } from '../../platform/processes/process-identity.ts';
 import { boot, isDead, machine, self } from '../../platform/processes/process-identity.ts';
@@ -50,8 +53,8 @@ export async function removeContainer(engine: DockerApi, id: string): Promise<vo
   // once.
   const limit = 60_000;
   let { status, body } = await engine.request(`/containers/${id}?force=1&v=1`, { method: 'DELETE', limit });
-  // 409 means that a removal is already in progress. Wait for it, because the container stays on its network until
-  // then.
+  // Status 409 means that the container is already being removed. Wait for the removal to finish, so that the container
+  // is no longer attached to its network.
   if (status === 409)
     ({ status, body } = await engine.request(`/containers/${id}/wait?condition=removed`, { method: 'POST', limit }));
   if (status >= 400 && status !== 404) throw new Error(`Container ${id}: ${engineMessage(body)}`);
@@ -71,7 +74,7 @@ export async function removeContainers(address: EngineAddress, labels: Record<st
   return found.length;
 }
 
-/** Removes this process's containers from an engine, and then their networks. */
+/** Removes the containers that this process owns, and then removes their networks. */
 export async function removeOwn(address: EngineAddress): Promise<void> {
   await removeContainers(address, ownLabels());
   const engine = new DockerApi(address);
@@ -106,7 +109,7 @@ async function isOrphan(address: EngineAddress, labels: Record<string, string>):
   const owner = { pid: Number(labels[`${prefix}.pid`]), start: labels[`${prefix}.start`] ?? '' };
   if (!Number.isInteger(owner.pid) || owner.pid < 2 || owner.start === '') return false;
   if (labels[`${prefix}.boot`] === boot) return isDead(owner);
-  // On a local engine, a different boot ID means that the resource was created before the last reboot. On a shared
-  // engine, the resource could instead belong to a clone of this machine.
+  // On a local container engine, a different boot ID means that the resource was created before the last reboot. On a
+  // shared engine, the resource must be kept, because a clone of this machine may be using it.
   return parseEngineAddress(address).socketPath !== undefined;
 }

@@ -8,7 +8,10 @@ import type { DockerApi } from './docker-api.ts';
 export interface PublishedHost {
   /** The host on which this process can reach published ports. */
   readonly host: string;
-  /** The address that the engine binds ports to. Undefined means all interfaces, which only a remote engine needs. */
+  /**
+   * The bind address for published ports. For a remote container engine, the value is undefined and ports are published
+   * on all interfaces.
+   */
   readonly publishAt: string | undefined;
 }
 

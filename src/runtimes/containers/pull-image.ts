@@ -26,7 +26,7 @@ export async function hasImage(engine: DockerApi, image: string, signal?: AbortS
 }
 
 /**
- * Checks through the engine whether the registry can provide the image. Each request times out after `limit`
+ * Asks the container engine whether the image is available from its registry. Each request times out after `limit`
  * milliseconds.
  */
 export async function canPull(engine: DockerApi, image: string, limit: number, signal?: AbortSignal): Promise<boolean> {
@@ -37,7 +37,8 @@ export async function canPull(engine: DockerApi, image: string, limit: number, s
     // libpod requests with a 404.
     const path = `/v4.0.0/libpod/manifests/${encodeURI(withRegistry(image))}/json`;
     const manifest = await engine.request(path, { limit, signal });
-    // This error means that Podman downloaded the manifest of an image built for one platform.
+    // Podman returns the "single images" error for a single-platform image. The error still proves that the image
+    // exists in the registry.
     return manifest.status === 200 || /single images as manifest lists/i.test(engineMessage(manifest.body));
   } catch {
     signal?.throwIfAborted();
@@ -50,7 +51,7 @@ function withRegistry(image: string): string {
   return /^(localhost|[^/]*[.:][^/]*)\//.test(image) ? image : `docker.io/${image}`;
 }
 
-/** A line of the engine's progress stream. */
+/** A progress message that the container engine sends during an image pull. */
 interface Line {
   readonly id?: string;
   readonly status?: string;

@@ -16,13 +16,15 @@ export interface ContainerOptions {
   readonly limits: Settings['containers'];
   /** The address that the engine binds ports to, or undefined for all interfaces. */
   readonly publishAt: string | undefined;
-  /** Called with the new container's ID. The container starts after the returned promise resolves. */
+  /** A callback that receives the new container's ID. The container does not start until the callback has finished. */
   readonly onCreated: (id: string) => Promise<void>;
 }
 
 let loading: Promise<typeof import('testcontainers')> | undefined;
 
-/** The environment variables that Testcontainers uses to select an engine. It takes the first engine that it finds. */
+/**
+ * The environment variables that affect container engine discovery. Testcontainers uses the first engine that it finds.
+ */
 const engineVariables = ['DOCKER_HOST', 'DOCKER_TLS_VERIFY', 'DOCKER_CERT_PATH'];
 
 /**
@@ -33,7 +35,7 @@ const engineVariables = ['DOCKER_HOST', 'DOCKER_TLS_VERIFY', 'DOCKER_CERT_PATH']
  */
 async function load(engine: DockerApi, host: string): Promise<typeof import('testcontainers')> {
   const [{ default: module }, { default: Modem }] = await Promise.all([
-    // A bundled CommonJS package has only a default export.
+    // Use the default exports, because CommonJS packages have no named exports after bundling.
     import('testcontainers'),
     import('docker-modem'),
   ]);
@@ -91,7 +93,7 @@ export async function container(engine: DockerApi, host: string, options: Contai
   }
 
   class LabContainer extends GenericContainer {
-    /** Applies settings for which Testcontainers has no options. */
+    /** Applies container settings that the Testcontainers API does not expose. */
     protected override async beforeContainerCreated(): Promise<void> {
       this.autoCleanup = false;
       this.hostConfig.Memory = limits.memory * 1024 * 1024;

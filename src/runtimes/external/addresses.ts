@@ -29,8 +29,8 @@ export function parseAddresses(kind: CommonKind, setting: string): readonly Endp
   try {
     return parts.filter((part) => part !== '').map((part) => parseAddress(kind, part));
   } catch {
-    // Pass the whole setting. A password that contains a comma is split across parts, and could not be redacted from a
-    // single part.
+    // Build the error from the whole setting rather than from one address. If a password contains a comma, splitting
+    // the setting breaks the password into fragments that cannot be redacted.
     throw badAddress(kind, setting);
   }
 }

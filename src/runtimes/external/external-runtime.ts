@@ -191,8 +191,8 @@ function noAddress(id: string, kind: ServerKind, given: number): HumanError {
 }
 
 /**
- * Returns the error for an attempt to use an external server as a member of a lab's cluster. External servers have
- * their own peers, and a lab must not partition the user's network.
+ * Creates an error explaining that an external server cannot join a lab's cluster. External servers have their own
+ * peers, and a lab must not partition the user's network.
  */
 function noGroup(id: string): HumanError {
   return new HumanError(

@@ -13,7 +13,7 @@ import type { Peers } from '../../servers/core/executable.ts';
 
 /** An unreachable placeholder address for a server that has not started yet. */
 const nowhere: Address = { host: '127.0.0.1', port: 0 };
-/** The sender ID for traffic whose source cannot be determined. */
+/** A placeholder member ID for traffic from an unknown sender. */
 const unknownMember = '';
 
 interface PeerLink {
@@ -104,8 +104,8 @@ export class ClusterLinks {
   }
 
   /**
-   * Returns whether a link is cut. Traffic from an unknown sender is blocked during any partition, because it could
-   * come from an isolated member.
+   * Returns whether a partition blocks a link. Every partition blocks traffic from unknown senders, because the sender
+   * could be an isolated member.
    */
   #isCut({ from, to }: Pick<PeerLink, 'from' | 'to'>): boolean {
     return this.#isolated.has(from) || this.#isolated.has(to) || (from === unknownMember && this.#isolated.size > 0);
@@ -124,8 +124,8 @@ export class ClusterLinks {
   }
 
   /**
-   * Finds the link for a connection that the member `from` opens to `port`. The port is either the link's own port,
-   * taken from the member's configuration, or the real port that a peer advertised.
+   * Finds the proxy to use when a cluster member connects to `port`. The member may be connecting to a proxy port from
+   * its configuration or to a real port that a peer advertised.
    */
   #route(from: string, port: number): Link | undefined {
     const peerLinks = this.#open.filter((peerLink) => peerLink.from === from);

@@ -43,8 +43,8 @@ export class ServerProcess {
   }
 
   /**
-   * Starts the server and records it for cleanup. It gets its own process group, so that Ctrl+C in a terminal does not
-   * reach it.
+   * Starts the server and registers it for cleanup. The server runs in its own process group, so pressing Ctrl+C in a
+   * terminal does not interrupt it.
    * @throws HumanError 'server-not-started' if the process cannot be spawned.
    */
   static async start(launch: Launch, cwd: string, log: (line: string) => void): Promise<ServerProcess> {
@@ -103,7 +103,7 @@ export class ServerProcess {
       );
     }
     const frozen = await freezeTree(this.#pid);
-    // A frozen child cannot detect that its parent has exited, so record each child for cleanup.
+    // Register each child process for cleanup, because a frozen child will not exit on its own when its parent dies.
     for (const pid of frozen) if (pid !== this.#pid) recordProcess(pid);
     this.#frozen = frozen.filter((pid) => pid !== this.#pid);
   }

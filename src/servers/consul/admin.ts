@@ -7,15 +7,15 @@ import { requestConsul, retryDuringElection } from './http-api.ts';
 import { observeConsul } from './observer.ts';
 import { contentOf } from './stored-data.ts';
 
-/** Milliseconds that a reset may take to replicate to a server. A server that takes longer is restarted. */
+/** Timeout in milliseconds for replicating a reset to a server. If the timeout expires, the server is restarted. */
 const timeout = 2800;
 /** Milliseconds between checks that the reset has been replicated. */
 const pollIntervalMs = 10;
 
 async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
   await retryUntilReady(signal, 30, async () => {
-    // Only the leader serves this request, so success means that this server can reach a leader. A new leader registers
-    // all servers in the catalog.
+    // Only the leader can serve this request, so a successful response proves that this server can reach the leader.
+    // After an election, the new leader registers all servers in the catalog.
     const { body: registered } = await requestConsul<unknown[]>(endpoint, '/v1/catalog/service/consul', { signal });
     const { body: peers } = await requestConsul<unknown[]>(endpoint, '/v1/status/peers', { signal });
     if (registered.length < peers.length) throw new Error('not all servers are registered');

@@ -3,7 +3,7 @@
 import type { ClusterRole, Endpoint } from '../core/admin.ts';
 import { requestConsul } from './http-api.ts';
 
-/** Response header in which the lab's Consul servers are configured to send their advertised address. */
+/** A custom response header that contains the Consul server's advertised address. */
 export const addressHeader = 'x-distributed-lab-address';
 
 /** Reads the server's role. Avoids the more detailed `/v1/agent/self`, which blocks for seconds during an election. */

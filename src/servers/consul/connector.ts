@@ -4,8 +4,8 @@ import type { Tracer } from '../../instrumentation/tracer.ts';
 import type { Consul, ConsulFailure, ConsulReply } from '../../learner-api/api.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
 
-// Importing node:http would load all its exports, including WebSocket, which takes longer than the rest of the client's
-// startup.
+// An `import` of node:http would eagerly load every export, including WebSocket. Loading those exports would more than
+// double the client's startup time.
 const { request: open } = process.getBuiltinModule('node:http');
 
 /**

@@ -35,7 +35,8 @@ export function consulConfiguration({ id, addresses, secret, gossip = 8301 }: Co
     server: true,
     bootstrap_expect: addresses.size,
     node_name: id,
-    // A generated node ID would be lost with the data, so a server that restarted empty would join as an extra member.
+    // Use a deterministic node ID. Otherwise, a server whose data was deleted would generate a new ID and rejoin the
+    // cluster as an extra member.
     node_id: digest('hex', id)
       .slice(0, 32)
       .replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'),
@@ -47,7 +48,7 @@ export function consulConfiguration({ id, addresses, secret, gossip = 8301 }: Co
     performance: { raft_multiplier: 2, rpc_hold_timeout: '3s' },
     gossip_lan: { suspicion_mult: 100 },
     autopilot: { cleanup_dead_servers: false },
-    // By default, Consul writes network coordinates to the Raft log every few seconds.
+    // Prevent Consul from writing network coordinates to the Raft log every few seconds.
     disable_coordinates: true,
     leave_on_terminate: false,
     disable_update_check: true,

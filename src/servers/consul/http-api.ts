@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Endpoint } from '../core/admin.ts';
 
-/** A healthy server responds within this many milliseconds. */
+/** The default request timeout, which is long enough for any healthy server to respond. */
 const defaultTimeoutMs = 4000;
 
 export interface ConsulRequest {
@@ -52,9 +52,9 @@ export async function requestConsul<Body>(
 }
 
 /**
- * Retries an idempotent operation that needs the leader. During an election, requests fail with status 500 or time out.
- * The failures continue briefly after an election or a network partition, because each server still has to connect to
- * the leader after identifying it.
+ * Retries an idempotent operation that requires a leader. During an election, requests fail with status 500 or time
+ * out. Requests can also fail just after an election or a network partition, while servers are still connecting to the
+ * leader.
  * @throws the last error if the operation is still failing after 20 seconds.
  */
 export async function retryDuringElection<T>(attempt: () => Promise<T>): Promise<T> {

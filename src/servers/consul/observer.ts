@@ -109,11 +109,11 @@ function formatAddresses(registered: readonly Registered[]): string {
 }
 
 /**
- * Observes services by name prefix. Each value is the service's 'host:port'. `cause` is 'register' or 'deregister' for
- * a change, and 'seen' for a call to `look`.
+ * Observes the services whose names match the given prefixes. Each reported value is the service's 'host:port'. Changes
+ * have the cause 'register' or 'deregister'. Values read by `look` have the cause 'seen'.
  * The observer reports this server's local state, even while the server has no leader. If several changes occur within
- * one round trip, only the last change is reported. If the prefixes include 'standing', the server's cluster role is
- * reported too.
+ * one round trip, only the last change is reported. To observe the server's cluster role as well, include the prefix
+ * 'standing'.
  */
 export const observeConsul: Observe = withClusterRole(
   (endpoint, prefixes, saw, onConnection) => new CatalogObserver(endpoint, prefixes, saw).start(onConnection),

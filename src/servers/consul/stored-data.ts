@@ -3,14 +3,14 @@
 import type { Endpoint } from '../core/admin.ts';
 import { type ConsulRequest, ifNotFound, requestConsul } from './http-api.ts';
 
-/** The name under which servers register themselves. */
+/** The service name that Consul servers use for their own catalog entries. */
 const self = 'consul';
 
 type Request = ConsulRequest & { readonly path: string };
 
 /** A stored service, node, key or session. */
 export interface Item {
-  /** Fields that identify the item. They are the same on every server that stores it. */
+  /** The values that identify the item. These values are the same on every server in the cluster. */
   readonly is: readonly unknown[];
   /** The request that deletes the item. Several items may share one request. */
   readonly removal: Request;
@@ -26,8 +26,8 @@ interface Registration {
 }
 
 /**
- * Lists the stored items.
- * @param mode '?stale' reads this server's local state, and '' reads the leader's.
+ * Lists the items stored in Consul.
+ * @param mode Pass '?stale' to read this server's local state, or an empty string to read from the leader.
  */
 export async function contentOf(endpoint: Endpoint, mode: '' | '?stale'): Promise<Item[]> {
   const read = async <Body>(path: string, none: Body): Promise<Body> =>

@@ -13,7 +13,10 @@ export interface Endpoint extends Address {
   readonly database?: string;
 }
 
-/** A state report from an observer. The engine adds the timestamp and works out which process owns the value. */
+/**
+ * A key's state as reported by an observer. The lab engine adds a timestamp and determines which process owns the
+ * value.
+ */
 export interface ObservedState extends Omit<Unrecorded<ServerState>, 'type' | 'time' | 'service' | 'owner' | 'since'> {
   /**
    * Name of the connection that owns the value, or null if the value has no owner. If this field is omitted, the owner
@@ -43,11 +46,14 @@ export type Observe = (
 
 /** One run on an external server. */
 export interface ClaimedRun {
-  /** The lab's clients connect here. Only data written through this address belongs to the lab. */
+  /**
+   * The address that the lab's clients must connect to. Data is attributed to the lab only if it was written through
+   * this address.
+   */
   readonly address: Address;
   /**
-   * Closes the run's connections and records what they created.
-   * @throws HumanError if foreign data interfered with the run.
+   * Closes the run's connections and records which data the run created.
+   * @throws HumanError if another application's data interfered with the run.
    */
   end(): Promise<void>;
 }
@@ -70,7 +76,8 @@ export interface Claim {
    */
   beginRun(setup?: string): Promise<ClaimedRun>;
   /**
-   * Calls the listener once if the claim is lost because the server is unreachable or another window has claimed it.
+   * Registers a listener that is called once if the claim is lost. A claim is lost when the server becomes unreachable
+   * or another editor window claims the server.
    */
   onLost(listener: (reason: string) => void): void;
   /** Deletes the lab's data and ends the reservation. */
@@ -96,11 +103,14 @@ export interface ServerAdmin {
    * @throws HumanError 'access-denied', without retrying, if the server rejects the credentials.
    */
   ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }>;
-  /** Wipes a server that we started. External servers are reset through their {@link Claim} instead. */
+  /**
+   * Deletes all data from a server that Distributed Lab started. To reset an external server, use its {@link Claim}
+   * instead.
+   */
   reset(endpoint: Endpoint): Promise<void>;
   /**
-   * Creates an account with no privileges on a server that we started. The setup SQL passed to `fill` grants its
-   * privileges, and `reset` removes the account. Absent if the server type does not support this.
+   * Creates an unprivileged account on a server that Distributed Lab started. Privileges are granted later by the setup
+   * SQL passed to `fill`. Calling `reset` removes the account. Not all server types implement this method.
    */
   createLogin?(endpoint: Endpoint, login: Login): Promise<void>;
   /** Loads a lab's initial data by running its setup SQL. Absent if the server type always starts empty. */
@@ -108,15 +118,15 @@ export interface ServerAdmin {
   /** Returns a digest of all data that a lab could have written. Equal digests mean equal state. */
   fingerprint(endpoint: Endpoint): Promise<string>;
   /**
-   * Reports the state of the keys that match the prefixes, first immediately and then on every change, until closed.
-   * Uses server notifications where they are available, and polling otherwise.
-   * The observer has its own connection, which bypasses the lab's proxies. It reconnects if that connection is lost,
-   * but may miss changes made while it was disconnected.
+   * Reports the current state of all keys that match the prefixes, then reports every change until the observer is
+   * closed. The observer uses server notifications if they are available, and polls otherwise.
+   * The observer has its own connection, which bypasses the lab's proxies. The observer reconnects automatically, but
+   * may miss changes that occur while it is disconnected.
    */
   observe: Observe;
   /**
-   * Returns the cluster role that the server reports, which may be stale. Absent if the server type has no cluster
-   * roles.
+   * Queries the server for its cluster role. The result may be stale. Only server types that have cluster roles
+   * implement this method.
    * @param limit Timeout in milliseconds.
    * @throws if the server does not respond in time.
    */
@@ -128,7 +138,7 @@ export interface ServerAdmin {
   promote?(endpoint: Endpoint): Promise<void>;
 }
 
-/** The admin for a server type that users can supply as an external server. */
+/** Administrative operations for server types that can be configured as external servers. */
 export interface ClaimableAdmin extends ServerAdmin {
   /**
    * Reserves an external server for `owner`.

@@ -4,7 +4,9 @@ import { closeOnError } from '../../platform/close-resource.ts';
 import type { ClusterRole, Endpoint, Observation, Observe, ObservedState } from './admin.ts';
 import { readWithRetries, repeatUntilAborted } from './polling.ts';
 
-/** The prefix that enables role reports, and the key under which the role is reported. */
+/**
+ * The key used to report a server's cluster role. To receive role updates, include this key in the observed prefixes.
+ */
 export const clusterRoleKey = 'standing';
 
 const pollIntervalMs = 50;
@@ -41,7 +43,7 @@ async function observeRole(
   };
 }
 
-/** Combines two observations. If the second fails to start, the first is closed. */
+/** Combines two running observers into one. Closes the first observer if the second observer fails to start. */
 export async function combineObservations(one: Observation, second: Promise<Observation>): Promise<Observation> {
   const other = await closeOnError(second, () => one.close());
   return {

@@ -9,8 +9,8 @@ function credentials(user: string | undefined, password: string | undefined): st
 }
 
 /**
- * Returns the URL that the server's usual clients accept. ZooKeeper and RocketMQ clients take `host:port` without a
- * scheme.
+ * Returns a connection URL in the format that standard client libraries expect. ZooKeeper and RocketMQ clients take
+ * `host:port` without a scheme.
  */
 export function connectionUrl(kind: ServerKind, endpoint: Endpoint): string {
   const { user, password, database } = endpoint;

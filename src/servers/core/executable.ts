@@ -9,13 +9,16 @@ export interface Account {
   readonly gid: number;
 }
 
-/** An installed server program. */
+/** Describes a server that is installed on this machine. */
 export interface Installation {
   /** Path of the executable or JAR, for display. */
   readonly path: string;
-  /** Download size in MB. Present if the program still has to be downloaded on its first start. */
+  /** Download size in MB. Present only if the server must be downloaded before it can start. */
   readonly toFetch?: number;
-  /** Returns the version that the program reports, or '' if it reports none. May take 200 ms. */
+  /**
+   * Returns the program's version, or an empty string if the program does not report a version. This call can take 200
+   * ms.
+   */
   version(): Promise<string>;
 }
 
@@ -32,11 +35,11 @@ export interface Launch {
   readonly endpoint: Endpoint;
 }
 
-/** Describes the cluster that a server belongs to, and connects the server to the other members. */
+/** Provides the information and network addresses that a server needs to join its cluster. */
 export interface Peers {
   /** This server's ID. */
   readonly id: string;
-  /** IDs of all members, including this server. Every member gets the same order. */
+  /** The IDs of all cluster members, including this server. The IDs are listed in the same order for every member. */
   readonly members: readonly string[];
   /** Random secret that the members use to authenticate to each other, if the program supports it. */
   readonly secret: string;
@@ -46,13 +49,14 @@ export interface Peers {
    */
   listens(port: string, at: Address): void;
   /**
-   * Returns the address of a link to another member's named port. It stays the same if that member's address changes.
+   * Returns the address of a proxy that forwards to the named port on another member. The proxy address stays the same
+   * even if the member's address changes.
    */
   reach(member: string, port: string): Promise<Address>;
   /**
-   * Allocates gateway addresses. Use this method when all cluster members listen on the same ports and advertise their
-   * addresses to each other. Returns this server's bind address, each member's gateway address, and a port number for
-   * each entry in `names`.
+   * Allocates gateway addresses. Use this method if all cluster members listen on the same ports and advertise their
+   * own addresses. The result contains this server's bind address and each member's gateway address. The result also
+   * assigns a port number to each entry in `names`.
    * @throws HumanError 'one-address' if the machine has only one loopback address.
    */
   gateways<Name extends string>(
@@ -63,12 +67,16 @@ export interface Peers {
     readonly ports: Readonly<Record<Name, number>>;
   }>;
   /**
-   * Returns the port of a loopback SOCKS proxy that routes to the other members, including their advertised addresses.
+   * Returns the port of a local SOCKS proxy for connecting to other cluster members. The proxy also handles connections
+   * to the addresses that members advertise.
    */
   socksPort(): Promise<number>;
 }
 
-/** Selects a server's configuration. A sandbox server runs the user's applications and holds the user's data. */
+/**
+ * The server's intended use, which determines its configuration. A sandbox server stores data for the user's own
+ * applications.
+ */
 export type Purpose = 'lab' | 'sandbox';
 
 export interface ServerExecutable {

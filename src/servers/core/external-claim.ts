@@ -69,7 +69,10 @@ export class ClaimLoss {
     for (const listener of this.#listeners) listener(reason);
   }
 
-  /** Marks the claim as released, so that no loss is reported later. Returns whether the claim was still held. */
+  /**
+   * Marks the claim as released, so that `onLost` listeners are not called afterward. Returns whether the claim was
+   * still active.
+   */
   giveUp(): boolean {
     const held = !this.#over;
     this.#over = true;

@@ -29,7 +29,7 @@ export const quickStart: readonly string[] = [
   '-Xmx256m',
 ];
 
-/** The location of a server and of the other members of its cluster. */
+/** The address, data folder and peer addresses needed to launch a server. */
 export interface JarLaunchContext {
   readonly host: string;
   readonly port: number;

@@ -1,5 +1,6 @@
 /**
- * Relays a run's connections to an external server, so that they can be distinguished from other clients' connections.
+ * Proxies a run's connections to an external server. The proxy makes it possible to distinguish lab traffic from other
+ * applications' traffic.
  */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
@@ -7,13 +8,16 @@ import type { Address } from '../../network/link.ts';
 import { listenOnLoopback } from '../../network/listen.ts';
 import { within } from '../../platform/timeouts.ts';
 
-/** Observes one connection. If a method throws, the connection is closed. */
+/** Callbacks that inspect the traffic on one connection. If a callback throws, the connection is closed. */
 export interface Tap {
   /** Runs before any of the client's bytes are forwarded. */
   handshake?(server: Socket): Promise<void>;
   request?(bytes: Buffer): void;
   reply?(bytes: Buffer): void;
-  /** While true, the server connection stays open even if the client is gone. */
+  /**
+   * Returns whether a response is pending. While a response is pending, the server connection stays open even if the
+   * client disconnects.
+   */
   awaitsReply?(): boolean;
   serverEnded?(): void;
 }

@@ -1,4 +1,4 @@
-/** Polling, for state that a server does not push. */
+/** Polls for server state when change notifications are not available. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { NoResponseError } from '../../platform/timeouts.ts';
 import type { ConnectionListener, Observation } from './admin.ts';
@@ -6,13 +6,16 @@ import { reconnectPauseMs, reconnectTimeoutMs } from './reconnecting-observer.ts
 
 /** Milliseconds between reads. */
 const pause = 100;
-/** A single failure only delays the result, because the next read uses a new connection. */
+/**
+ * The number of failed reads before the connection is reported as lost. One failure is tolerated, because the next read
+ * opens a new connection.
+ */
 const failuresUntilLost = 2;
 
 /**
- * Retries a read that opens a new connection when the previous one has broken.
+ * Retries `read` until it succeeds. The `read` callback must reconnect if its connection has been lost.
  * @throws NoResponseError if the server stays unreachable.
- * @throws the read's own error if the signal has aborted.
+ * @throws the error from `read` if the signal has been aborted.
  */
 export async function readWithRetries(read: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
   for (const deadline = performance.now() + reconnectTimeoutMs; ; await delay(reconnectPauseMs)) {
@@ -27,7 +30,8 @@ export async function readWithRetries(read: () => Promise<unknown>, signal: Abor
 }
 
 /**
- * Calls `read` after each pause until the signal aborts. Ignores failures, because a frozen or busy server may recover.
+ * Calls `read` repeatedly until the signal is aborted, waiting `ms` milliseconds before each call. Errors are ignored,
+ * because a frozen or busy server may recover.
  */
 export async function repeatUntilAborted(signal: AbortSignal, ms: number, read: () => Promise<void>): Promise<void> {
   while (!signal.aborted) {

@@ -1,9 +1,14 @@
-/** Reconnects an observation after an election, a change to a container's network, or any other loss of its connection. */
+/**
+ * Reconnects an observer that has lost its connection, for example after a leader election or a container network
+ * change.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { NoResponseError, within } from '../../platform/timeouts.ts';
 import type { ConnectionListener, Endpoint, Observation, Observe, ObservedState } from './admin.ts';
 
-/** Starts an observation on a new connection and reports the current state. Calls `onBroken` when the connection ends. */
+/**
+ * Starts an observer on a new connection and reports the current state. Calls `onBroken` when the connection closes.
+ */
 export type OpenObservation = (saw: (seen: ObservedState) => void, onBroken: () => void) => Promise<Observation>;
 
 export interface ReconnectOptions {
@@ -13,7 +18,7 @@ export interface ReconnectOptions {
 }
 
 export const reconnectPauseMs = 50;
-/** How long a `look` waits for a new connection. */
+/** The maximum time that a call to `look` waits for a new connection. */
 export const reconnectTimeoutMs = 4000;
 /** A driver can reject a query shortly before it reports that the connection has closed. */
 const closeReportMs = 250;
@@ -61,8 +66,8 @@ class ReconnectingObservation implements Observation {
   async close(): Promise<void> {
     this.#closed = true;
     const closing = this.#current.then(({ observation }) => observation.close());
-    // Limit the wait, because an attempt to connect to a frozen server can hang. If the attempt succeeds later, the
-    // connection is closed then.
+    // Use a timeout, because connecting to a frozen server can hang. A connection that is established after the timeout
+    // is still closed.
     await within(reconnectTimeoutMs, closing).catch(() => {});
   }
 
@@ -113,8 +118,8 @@ class ReconnectingObservation implements Observation {
 }
 
 /**
- * Starts an observation and reconnects it until it is closed. After reconnecting, it reports the current state,
- * including keys that have disappeared. Intermediate changes are lost.
+ * Starts an observer that reconnects automatically until it is closed. After reconnecting, the observer reports the
+ * current state and any keys that were deleted. Intermediate changes made during the outage are not reported.
  * @throws if the first call to `begin` fails.
  */
 export function observeWithReconnect(
@@ -125,7 +130,7 @@ export function observeWithReconnect(
   return new ReconnectingObservation(begin, saw, options).begun();
 }
 
-/** Turns an observer of a single connection into one that reconnects. See {@link observeWithReconnect}. */
+/** Adds automatic reconnection to an observer. See {@link observeWithReconnect}. */
 export function reconnecting(
   open: (
     endpoint: Endpoint,

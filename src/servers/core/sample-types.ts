@@ -18,7 +18,10 @@ export interface RedisEntry extends RedisKey {
   readonly subscribers?: number;
 }
 
-/** Contains every tracked key, followed by the candidates that the incremental scan found since the previous sample. */
+/**
+ * A sample of Redis keys. All tracked keys come first, followed by any possible lock keys that the incremental scan has
+ * found since the previous sample.
+ */
 export interface RedisSample {
   readonly kind: 'redis';
   readonly entries: readonly RedisEntry[];
@@ -26,7 +29,10 @@ export interface RedisSample {
 
 export interface SampledZnode {
   readonly path: string;
-  /** '0x…'; undefined for a persistent node, which is listed only if it matches a lock pattern. */
+  /**
+   * The owning session's ID in hexadecimal ('0x…'), or undefined for a persistent znode. Persistent znodes are included
+   * only if they match a lock pattern.
+   */
   readonly session: string | undefined;
   readonly czxid: bigint;
   readonly age: number;
@@ -97,7 +103,7 @@ export type Sample = RedisSample | ZooKeeperSample | SqlSample;
 
 /** Selects the keys that a Redis or ZooKeeper sampler reads. ZooKeeper paths use database 0. */
 export interface SampleScope {
-  /** Keys to read in every sample. */
+  /** Returns the keys that every sample must include. */
   tracked(): readonly RedisKey[];
   /** Classifies a key by its name alone. 'likely' keys are read first, and 'ignored' keys are never read. */
   priority(key: string): 'declared' | 'likely' | 'possible' | 'ignored';

@@ -18,17 +18,21 @@ export interface SamplerOptions {
   readonly scope: SampleScope;
 }
 
-/** Calls must not overlap, except for `close`. After any failure the sampler must be closed. */
+/**
+ * A sampler's methods must be called one at a time, although `close` may be called at any time. If any call fails, the
+ * caller must close the sampler.
+ */
 export interface Sampler {
-  /** Empty when the server does not reveal it. */
+  /** The server's version, or an empty string if the version is unavailable. */
   readonly version: string;
-  /** True until an incremental scan has covered the server once. */
+  /** True until the first incremental scan of the server is complete. */
   readonly inFirstPass?: boolean;
   /**
-   * Minimum pause before the next sample while a caller is waiting for the first pass. Limits the load on the server.
+   * The minimum delay between samples while a caller is waiting for the first scan to finish. The delay limits the load
+   * on the server.
    */
   readonly scanPauseMs?: number;
-  /** Runs before each `read`. Its duration does not count toward the sample's time span. */
+  /** A hook that runs before each call to `read`. Time spent in the hook is excluded from the sample's duration. */
   prepare?(): Promise<void>;
   read(): Promise<Sample>;
   limitations(): Limitation[];
@@ -37,7 +41,7 @@ export interface Sampler {
 
 export type OpenSampler = (endpoint: SecureEndpoint, options: SamplerOptions) => Promise<Sampler>;
 
-/** Maps in batches, so that a long list never becomes one long burst of requests. */
+/** Applies `map` to the items in batches, to avoid flooding the server with requests. */
 export async function inBatches<Item, Result>(
   items: readonly Item[],
   map: (item: Item) => Promise<Result>,

@@ -3,13 +3,13 @@ import type { ServerAdmin } from './admin.ts';
 import type { ContainerFactory } from './container.ts';
 import type { ServerExecutable } from './executable.ts';
 
-/** A server type. Each server's folder exports one as `server` from its `server.ts`. */
+/** Defines a server type. The `server.ts` file in each server's folder exports its definition as `server`. */
 export interface ServerDefinition<Admin extends ServerAdmin = ServerAdmin> {
   /** Checks, resets and observes a running server. */
   readonly admin: Admin;
   /** Runs the server as a local process. */
   readonly executable: ServerExecutable;
-  /** Configures the server's image. */
+  /** Creates the server's container configuration. */
   readonly container: ContainerFactory;
   /**
    * Downloads additional files, unless they are cached.

@@ -68,8 +68,8 @@ async function publish(work: string, path: string, load: (folder: string) => Pro
   try {
     await mkdir(staging, { recursive: true, mode: 0o700 });
     for (const name of await readdir(work)) await copyTree(join(work, name), join(staging, name));
-    // The destination may already exist. Keep it if it loads, because another process has just built the same template.
-    // Otherwise, it is a partly deleted template and must be removed.
+    // Another process may have just built the same template, so keep an existing template if it loads. A template that
+    // fails to load has been partly deleted and must be removed.
     if (!(await load(path).catch(() => undefined))) await rm(path, { recursive: true, force: true });
     await rename(staging, path);
   } catch (error) {
@@ -80,7 +80,10 @@ async function publish(work: string, path: string, load: (folder: string) => Pro
   }
 }
 
-/** Copies a file or a directory with its modes and owners. `cp` is several times as fast as Node for a thousand small files. */
+/**
+ * Copies a file or directory, preserving permissions and ownership. For a thousand small files, the `cp` command is
+ * several times faster than Node's `fs.cp`.
+ */
 export async function copyTree(from: string, to: string, signal?: AbortSignal): Promise<void> {
   if (process.platform === 'win32') await cp(from, to, { recursive: true });
   else await runCommand('cp', ['-Rp', from, to], { timeout: 60_000, ...(signal && { signal }) });

@@ -12,7 +12,7 @@ export const version: string =
     .map((path) => /^eureka-core-([\d.]+)\.jar$/.exec(basename(path))?.[1])
     .find(Boolean) ?? '';
 
-/** A healthy server responds within this many milliseconds. */
+/** The request timeout in milliseconds, which is long enough for any healthy server to respond. */
 const limit = 8000;
 const at = (endpoint: Endpoint): EurekaTarget => ({ ...endpoint, signal: AbortSignal.timeout(limit) });
 
@@ -47,8 +47,8 @@ export const eurekaAdmin: ServerAdmin = {
   kind: 'eureka',
 
   async ready(endpoint, signal) {
-    // Use a reset as the readiness probe, which is harmless because the server starts empty. The probe also warms up
-    // the server, which would otherwise respond too slowly to the first real reset.
+    // Check readiness by resetting the server. The reset is harmless because the server starts empty. Without this
+    // warm-up request, the first real reset would be too slow.
     await retryUntilReady(signal, 100, () => cancelAll(at(endpoint)));
     return { version };
   },

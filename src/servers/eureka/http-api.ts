@@ -1,8 +1,8 @@
 /** Requests to Eureka's REST API. Source: https://github.com/Netflix/eureka/wiki/Eureka-REST-operations */
 import type { Endpoint } from '../core/admin.ts';
 
-// Importing node:http would load all its exports, including WebSocket, which takes longer than the rest of the client's
-// startup.
+// An `import` of node:http would eagerly load every export, including WebSocket. Loading those exports would more than
+// double the client's startup time.
 const { request } = process.getBuiltinModule('node:http');
 
 export interface Instance {
@@ -15,7 +15,7 @@ export interface Instance {
   readonly leaseInfo: { readonly durationInSecs: number; readonly lastRenewalTimestamp: number };
 }
 
-/** A server address and a signal that aborts requests to it. */
+/** A Eureka server's address, with an abort signal for canceling requests. */
 export interface EurekaTarget extends Pick<Endpoint, 'host' | 'port'> {
   readonly signal: AbortSignal;
   /** Marks requests as replication traffic, which the server does not forward to its peers. */

@@ -40,13 +40,13 @@ export const server: ServerDefinition = jarServer({
     // The defaults are too slow for a lab. Responses can be 30 seconds stale, heartbeats are 30 seconds apart, and
     // eviction runs every 60 seconds.
     'eureka.server.use-read-only-response-cache': false,
-    // Disable the read-write cache too. If it is filled while an instance is registering, it omits that instance for
-    // three minutes.
+    // Disable the read-write cache too. An instance that registers while the cache is being populated would be missing
+    // from responses for three minutes.
     'eureka.server.response-cache-auto-expiration-in-seconds': 0,
     'eureka.server.expected-client-renewal-interval-seconds': 1,
     'eureka.server.eviction-interval-timer-in-ms': 200,
-    // Replicate in order, so that updates from one run cannot reach the peer during the next. The timeout allows for a
-    // busy machine.
+    // Use one replication thread to keep updates in order. Otherwise, an update from one run could reach the peer
+    // during the next run. The read timeout is long enough for a busy machine.
     'eureka.server.max-threads-for-peer-replication': 1,
     'eureka.server.peer-node-read-timeout-ms': 3000,
   }),

@@ -32,8 +32,8 @@ async function databases(client: Connection): Promise<string[]> {
 }
 
 /**
- * Wipes the server. First kills the lab's connections, except observers, because a prepared branch cannot be rolled
- * back from another connection while its own connection is open.
+ * Deletes all data from the server. A prepared XA branch cannot be rolled back by another session while the original
+ * session is still connected. The reset therefore starts by killing all lab connections except those used by observers.
  */
 async function reset(endpoint: Endpoint): Promise<void> {
   await withMariaDb({ ...endpoint, database: 'mysql' }, async (client) => {

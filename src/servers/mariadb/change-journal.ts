@@ -15,15 +15,15 @@ interface Entry {
 /** The changes committed since the previous read. */
 export interface Changes {
   readonly seen: readonly ObservedState[];
-  /** True if any change was made before the previous read but committed after it. */
+  /** True if any of these changes had been written but not yet committed when the journal was last read. */
   readonly held: boolean;
 }
 
 export class Journal {
   readonly #client: Connection;
   /**
-   * Sequence numbers already read. An entry is numbered when the change is made, but becomes visible only on commit,
-   * which may be much later.
+   * The sequence numbers of the entries that have been read. Entries can appear out of order, because they are numbered
+   * when written but become visible only when committed.
    */
   readonly #read = new Set<number>();
   #last = performance.now();
@@ -32,7 +32,7 @@ export class Journal {
     this.#client = client;
   }
 
-  /** Opens the journal, skipping existing entries. Returns undefined if the lab has no journal. */
+  /** Opens the change journal and skips its existing entries. Returns undefined if the lab has no journal. */
   static async open(client: Connection): Promise<Journal | undefined> {
     const tables = await rowsOf(client, `SHOW TABLES LIKE 'distributed\\_lab\\_journal'`);
     if (tables.length === 0) return undefined;

@@ -11,7 +11,10 @@ import type { Tracer } from '../../instrumentation/tracer.ts';
 import type { Database } from '../../learner-api/api.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
 
-/** The server status flag for an open transaction. The status comes with every response that has no result set. */
+/**
+ * The server status flag that indicates an open transaction. MariaDB includes status flags in every response that has
+ * no result set.
+ */
 const inTransaction = 1;
 
 const open = new WeakSet<Connection>();

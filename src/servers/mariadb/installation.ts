@@ -14,8 +14,8 @@ export function usualPaths(program: string, platform: NodeJS.Platform = process.
 }
 
 /**
- * Returns the arguments for `mariadb-install-db`. On Windows it is a different program, which rejects the shell
- * script's other options.
+ * Returns the arguments for `mariadb-install-db`. The Windows version is a separate program that rejects the Unix
+ * script's options, so only `--datadir` is passed on Windows.
  * Source: https://mariadb.com/kb/en/mysql_install_dbexe, and sql/mysql_install_db.cc in MariaDB/server
  */
 export async function installArguments(
@@ -40,6 +40,7 @@ export async function installArguments(
 export function platformArguments(platform: NodeJS.Platform = process.platform): string[] {
   // Without this option, startup errors go to a file instead of standard error.
   if (platform === 'win32') return ['--console'];
-  // Relative to the data directory, because a temporary folder's path can be too long for a socket.
+  // The socket path is relative to the data directory, because an absolute path could exceed the length limit for Unix
+  // sockets.
   return ['--socket=socket'];
 }

@@ -1,4 +1,4 @@
-/** Reads which MariaDB sessions are waiting for locks, and what is blocking them. */
+/** Finds the MariaDB sessions that are waiting for locks, and identifies their blockers. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection } from 'mysql2/promise';
 import type { ObservedState } from '../core/admin.ts';
@@ -8,7 +8,7 @@ import type { Branch } from './xa-branches.ts';
 export interface LockWait {
   readonly pid: number;
   readonly table: string;
-  /** The row's key as it appears in the lock data, such as "'ann'". */
+  /** The locked row's key from InnoDB's `lock_data` column. String keys include quotes, as in `'ann'`. */
   readonly row: string | null;
   readonly type: 'RECORD' | 'TABLE';
   /** Thread ID of the blocking session, or 0 for a prepared branch whose session has ended. */
@@ -24,7 +24,7 @@ interface Running {
 }
 
 /**
- * All transactions that have not written yet have the ID 0, so the ID alone does not identify them.
+ * Joining on the transaction ID alone is not enough, because every transaction has ID 0 until its first write.
  * Source: https://mariadb.com/kb/en/information-schema-innodb_lock_waits-table/
  */
 export const waitsQuery = `
@@ -37,10 +37,13 @@ JOIN information_schema.innodb_trx b ON b.trx_id = w.blocking_trx_id AND b.trx_l
 JOIN information_schema.innodb_locks l ON l.lock_id = w.requested_lock_id
 ORDER BY pid`;
 
-/** InnoDB refreshes its cached lock information only after it has gone unread for this many milliseconds. */
+/**
+ * The minimum interval between lock queries. InnoDB refreshes its lock information cache only if the cache has not been
+ * read during this interval.
+ */
 export const innoDbCacheMs = 105;
 
-/** Removes the database and the quotes from InnoDB's name for a table. */
+/** Strips the database prefix and backticks from an InnoDB table name. */
 export function tableName(qualified: string): string {
   return qualified.slice(qualified.lastIndexOf('.') + 1).replaceAll('`', '');
 }
@@ -49,7 +52,10 @@ const runningQuery = `
 SELECT id AS pid, LEFT(info, 200) AS statement, time_ms AS since FROM information_schema.processlist
 WHERE command = 'Query' AND id <> CONNECTION_ID()`;
 
-/** Matches the comment with the client's name that precedes each statement. MariaDB has no connection names. */
+/**
+ * Matches the SQL comment that identifies the client at the start of each statement. The comment is needed because
+ * MariaDB connections cannot be named.
+ */
 const clientTag = /^\/\* (\S+) \*\/ ?/;
 
 export class LockWaits {

@@ -29,7 +29,10 @@ class MariaDbObserver implements Observation {
   readonly #closed = new AbortController();
   readonly #waits: LockWaits;
   #journal: Journal | undefined;
-  /** The rows found by the last `look`, and the last reported branches and lock waits, by key. */
+  /**
+   * `#rows` contains the rows from the last call to `look`. `#transactions` contains the most recently reported XA
+   * branches and lock waits.
+   */
   #rows: ReadonlyMap<string, ObservedState> = new Map();
   #transactions: ReadonlyMap<string, ObservedState> = new Map();
   readonly #serially = serialQueue();
@@ -77,8 +80,8 @@ class MariaDbObserver implements Observation {
     const waits = await this.#waits.read(branches, all);
     const now = new Map([...prepared, ...waits].map((seen) => [seen.key, seen]));
     const changes = (await this.#journal?.read()) ?? { seen: [], held: false };
-    // The server does not report whether a branch committed or rolled back. Infer a commit if changes made before the
-    // previous poll have only just become visible.
+    // The server does not report whether a branch committed or rolled back. Assume that the branch committed if this
+    // poll found changes that were still uncommitted during the previous poll.
     const gone = without(now, this.#transactions, changes.held ? 'committed' : 'aborted');
     const present = [...now.values()].filter(({ key, value }) => all || this.#transactions.get(key)?.value !== value);
     this.#transactions = now;

@@ -11,7 +11,9 @@ export class BranchMatcher {
   #unmatchedBranches: readonly string[] = [];
   #transactions: readonly string[] = [];
 
-  /** Matches a branch with a transaction when they are the only unmatched pair. */
+  /**
+   * Updates the mapping. If exactly one XA branch and one transaction are unmatched, they are paired with each other.
+   */
   update(branches: readonly string[], transactions: readonly string[]): void {
     for (const [transaction, branch] of this.#matched) {
       if (!branches.includes(branch) || !transactions.includes(transaction)) this.#matched.delete(transaction);
@@ -28,7 +30,10 @@ export class BranchMatcher {
     return this.#matched.get(transaction);
   }
 
-  /** Returns the branches that a transaction may belong to, or an empty list if it is not prepared. */
+  /**
+   * Returns the XA branches that could correspond to a transaction. The list is empty if the transaction is not
+   * prepared.
+   */
   candidates(transaction: string): readonly string[] {
     const branch = this.branchOf(transaction);
     if (branch) return [branch];

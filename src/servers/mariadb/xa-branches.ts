@@ -38,7 +38,7 @@ export async function rollBackPrepared(client: Connection): Promise<void> {
     const branches = await preparedBranches(client);
     if (branches.length === 0) return;
     for (const { xid } of branches) {
-      // For a branch that made no changes, the server returns an error reporting that it was rolled back.
+      // If a branch made no changes, XA ROLLBACK returns an error even though the branch is rolled back.
       await client.query(`XA ROLLBACK ${xid}`).catch((error: { readonly sqlState?: string }) => {
         if (left === 0 || !error.sqlState?.startsWith('XA')) throw error;
       });

@@ -35,8 +35,8 @@ const common: BuildOptions = {
 };
 
 /**
- * Excludes two unused dependencies of Testcontainers: ssh2's optional native addons, and undici, which is used for HTTP
- * wait strategies and does not load on Node 20.
+ * Excludes two unused Testcontainers dependencies: undici and the optional native addons in ssh2. Testcontainers needs
+ * undici only for HTTP wait strategies, and undici fails to load on Node 20.
  */
 const lightContainers: Plugin = {
   name: 'light-containers',
@@ -132,8 +132,8 @@ const lightRedis: Plugin = {
       const adding = 'commands.forEach(';
       if (!source.includes(adding))
         throw new Error(`${path} no longer registers its commands as expected. Update the light-redis plugin.`);
-      // ioredis adds 500 methods to this prototype, and V8 copies the property list for each addition. Deleting a
-      // property first prevents the copying.
+      // ioredis adds 500 methods to this prototype, and V8 copies the property list each time. V8 stops making these
+      // copies once a property has been deleted, so add and delete dummy properties first.
       const first = 'Commander.prototype.a = Commander.prototype.b = 0; delete Commander.prototype.a;';
       return { contents: source.replace(adding, `${first} delete Commander.prototype.b; ${adding}`) };
     });
@@ -172,15 +172,15 @@ const extension: BuildOptions = {
   outExtension: { '.js': '.cjs' },
   format: 'cjs',
   platform: 'node',
-  // The Node version of VS Code 1.104.
+  // The Node version that ships with VS Code 1.104.
   target: 'node22.18',
   external: ['vscode'],
   define: { 'import.meta.dirname': '__dirname', 'import.meta.filename': '__filename' },
 };
 
 /**
- * The lab and Inspector processes, the CLI and their supporting scripts. Shared code is split into chunks in the same
- * folder.
+ * Build options for the lab process, the Inspector process, the CLI and their supporting scripts. Shared code is split
+ * into chunks in the same output folder.
  */
 const programs: BuildOptions = {
   ...common,
@@ -211,8 +211,8 @@ const programs: BuildOptions = {
 };
 
 /**
- * Build options for the client process. The bundle uses CommonJS, because importing a built-in module from an ES module
- * eagerly loads all of the built-in module's exports.
+ * Build options for the client process. The bundle uses CommonJS to start faster. When an ES module imports a built-in
+ * module, Node eagerly loads every export.
  */
 const client: BuildOptions = {
   ...common,

@@ -1,7 +1,8 @@
 /**
- * `npm run record [-- <lab>…]` records the runs that unit tests check: each scene with each client and sample solution,
- * on real servers. It skips recordings that are up to date, then writes the golden files. A run with an unexpected
- * verdict is never retried. The script prints the path of its history and exits with code 1.
+ * Records the histories used by the unit tests, and then writes the golden files. Every scene runs on real servers with
+ * every client and sample solution. Recordings that are already up to date are skipped. If a run has an unexpected
+ * verdict, the script does not retry the run. Instead, the script prints the path to the history and exits with code 1.
+ * Usage: npm run record [-- <lab>…]
  */
 import { globSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,8 +25,8 @@ const failures: string[] = [];
 let runCount = 0;
 
 /**
- * Records the runs of a client or sample solution, and stops at the first unexpected verdict. Returns the runs whose
- * recordings should be kept.
+ * Records the scenes for one client or sample solution, stopping at the first unexpected verdict. Returns the runs to
+ * keep.
  */
 async function recordCode(bench: SessionContext, lab: Lab, code: Code): Promise<Run[]> {
   for (let run = firstStaleRun(lab, code); run; run = firstStaleRun(lab, code)) {
@@ -49,8 +50,8 @@ async function record({ session, signal }: SessionContext, lab: Lab, run: Run): 
     retryInfrastructureFailures(() => session.runInBackground({ scene: scene.id, client, mine: own }, signal)),
   );
   const { outcome, reason = '', name = reason, sentence } = verdict;
-  // Accept an aborted run as an expected failure only if the incorrect solution was actually called and caused the
-  // abort.
+  // An incorrect solution may fail by aborting the run. Accept that outcome only if the solution was actually called
+  // and caused the abort.
   const wasCalled = readFileSync(file, 'utf8').includes('"type":"invoke"');
   const isExpected = wasCalled && isAsClaimed(run, outcome) && (outcome !== 'aborted' || isFailure(verdict));
   const line = `${lab.id} · ${scene.id} · ${code.id} · ${outcome} ${name} · ${(duration / 1000).toFixed(1)} s`;

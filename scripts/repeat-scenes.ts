@@ -1,6 +1,7 @@
 /**
- * `npm run test:repeat -- <lab> <times> [runtime…]` repeats every scene with every client and counts the outcomes, by default on
- * both processes and containers. It retries nothing, and exits with code 1 if any verdict is unexpected.
+ * Runs every scene repeatedly with every client and counts the outcomes. By default, both the process runtime and the
+ * container runtime are tested. Runs are never retried. The script exits with code 1 if any verdict is unexpected.
+ * Usage: npm run test:repeat -- <lab> <times> [runtime…]
  */
 import type { SessionContext } from '../src/cli/with-lab-session.ts';
 import type { Lab } from '../src/course/lab.ts';

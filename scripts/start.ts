@@ -23,8 +23,8 @@ const next = text(
 );
 
 /**
- * Ensures that a container engine or local servers are available for the labs. If neither is available, installs the
- * servers, because they are smaller than a container engine.
+ * Ensures that the labs can use either a container engine or local servers. If neither is available, this function
+ * installs local servers, which take less space than a container engine.
  */
 async function provideRuntime(): Promise<void> {
   const found = await installedRuntimes();

@@ -40,8 +40,8 @@ function commandTime({ history, name }: CheckerCase, events: readonly HistoryEve
 }
 
 /**
- * Returns the lab's recording that takes longest to check. Recordings are timed at the smaller size, which is large
- * enough to reveal quadratic behavior.
+ * Finds which of the lab's recordings takes longest to check. Each recording is timed only at the smaller history size.
+ * That size is large enough to reveal quadratic behavior.
  */
 function slowestCase(lab: Lab): CheckerCase {
   const timed = checkerCases(lab).map((one) => ({ one, time: checkerTime(one, enlarged(one, 1)) }));

@@ -1,6 +1,8 @@
 /**
- * `npm run bench:checker -- [lab…]` times the mutual-exclusion checker on synthetic histories, then `dlab check` on
- * repeated recordings of each lab. An operation is an invoke and its completion.
+ * Times the mutual exclusion checker on synthetic histories. Each operation in these histories consists of an
+ * invocation event and a completion event. The benchmark then times `dlab check` on long histories built by repeating
+ * each lab's recordings.
+ * Usage: npm run bench:checker -- [lab…]
  */
 import { analyzeHolds } from '../../src/checkers/locks/model/hold-intervals.ts';
 import { labs } from '../../src/labs/index.ts';

@@ -11,7 +11,7 @@ export interface Variant {
   /** The target throughput, as a fraction of the first variant's throughput. */
   readonly goal?: number | undefined;
   request(): Promise<void>;
-  /** Waits for background work at the end of a batch. The wait is included in the measured time. */
+  /** Waits for background work to finish at the end of a batch. The measured time includes this wait. */
   drain?(): Promise<void> | undefined;
 }
 

@@ -2,14 +2,16 @@
  * Measures the overhead of idempotency keys.
  * Usage: npm run bench:idempotency -- [--payments 5000] [--workers 8]
  *
- * Every payment is new and has a unique key. The variants use no key, a key table or key column in the same Postgres
- * database, or a key in Redis. They are measured first as direct calls and then as HTTP requests over loopback, in
- * short alternating batches so that changes in machine speed affect them equally. The benchmark fails unless every
- * payment is charged exactly once and the balances match to the cent.
+ * Every payment is new and has a unique key. The baseline ignores the key. The other variants store the key either in
+ * Redis or in the payment's Postgres database (as a table or a column). Each variant is measured first with direct
+ * calls and then with HTTP requests over loopback. The variants run in short alternating batches, so that changes in
+ * machine speed affect them equally. The benchmark fails unless every payment is charged exactly once and the balances
+ * match to the cent.
  *
- * The main result is throughput relative to the variant with no key. The goal applies to HTTP requests. A key table
- * adds one statement before the payment and one after it, so a variant with two no-op statements is included for
- * comparison. The last table shows the database work per payment, which does not depend on the machine.
+ * The main result is throughput relative to the baseline. The throughput target applies only to HTTP requests. A key
+ * table requires two extra statements per payment, one before and one after. For comparison, another variant runs two
+ * no-op statements instead. The last table in the output shows the database work per payment, which is the same on
+ * every machine.
  */
 import { createServer, request as open } from 'node:http';
 import type { AddressInfo } from 'node:net';

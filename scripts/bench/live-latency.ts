@@ -1,11 +1,12 @@
 /**
  * Measures end-to-end latency from a client's event to the screen, at about 1,000 events per second. The setup consists
- * of ten client processes, a real Redis, the lab process, the host-side code (in this process) and the panel in a real
- * browser. It reports both the page's first run, before JIT compilation, and the next run.
+ * of ten client processes, a real Redis server, the lab process and the panel in a real browser. The host-side code
+ * runs in this process. The benchmark reports two runs, because the page's code has not been JIT-compiled yet in the
+ * first run.
  * Usage: [CHROMIUM=/usr/bin/chromium] node scripts/bench/live-latency.ts
  *
- * Clients timestamp their events, and the page reports when it paints the frame that contains them. Both use this
- * machine's clock. Messages reach the page as JSON over a socket, as they do from VS Code's extension host.
+ * Clients timestamp their events, and the page reports when each event is painted. All timestamps come from this
+ * machine's clock. Messages reach the page as JSON over a socket, just like messages from VS Code's extension host.
  */
 
 import { fork } from 'node:child_process';
@@ -28,7 +29,7 @@ const browser = await PanelBrowser.start();
 const panel = await browser.open({ connects: true });
 const events: HistoryEvent[] = [];
 const arrivals: number[] = [];
-/** Start of the run in epoch milliseconds, estimated from the message with the lowest delay. */
+/** The run's start time in epoch milliseconds. The time is estimated from the message that was delivered fastest. */
 let zero = Number.POSITIVE_INFINITY;
 /** Whether the run's header has arrived. */
 let counting = false;
@@ -114,7 +115,7 @@ async function measure(which: string): Promise<void> {
   );
   console.log(`  client event to host:   ${latencySummary(toHost)}`);
   console.log(`  client event to screen: ${latencySummary(toScreen)}`);
-  // The monitor's readings include its own sampling interval.
+  // Subtract the 5 ms sampling interval, which is included in every event loop delay reading.
   const blocked = [50, 99, 100].map(
     (share) => `p${share} ${Math.max(0, loop.percentile(share) / 1e6 - 5).toFixed(1)} ms`,
   );

@@ -1,4 +1,4 @@
-/** Event-to-screen latency, from the paints that the panel's test page records. */
+/** Calculates event-to-screen latency from the paint times recorded by the panel's test page. */
 import { quantile } from './statistics.ts';
 
 export interface Painted {

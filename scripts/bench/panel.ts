@@ -2,8 +2,8 @@
  * Measures the panel's event-to-screen latency in a real browser.
  * Usage: node scripts/bench/panel.ts [seconds]
  *
- * This process timestamps events and sends one batch per frame, as the lab process does. After each paint, the page
- * records how many events are in the timeline. Both use this machine's clock.
+ * Like the lab process, this script timestamps events and sends one batch per frame. After each paint, the page records
+ * how many events are in the timeline. The script and the page use the same system clock.
  */
 import { availableParallelism, loadavg } from 'node:os';
 import type { HistoryEvent, RunHeader } from '../../src/protocol/history.ts';

@@ -16,8 +16,8 @@ const rounds = 3;
 const options = { signal: new AbortController().signal, progress: () => {}, log: () => {} };
 
 /**
- * Returns the IDs of the servers to start. If labs always run this kind of server in a group, the whole group is
- * started. Otherwise, one server is started.
+ * Returns the IDs of the servers to start. For a server type that always runs as a cluster, returns every member of the
+ * cluster. For other types, returns a single ID.
  */
 function membersOf(kind: ServerKind): string[] {
   const used = labs.flatMap(({ services }) => services).filter((service) => service.kind === kind);

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { root } from '../setup/project-paths.ts';
 
 /**
- * Returns `page` with `part` between the markers `<!-- name -->` and `<!-- end of name -->`.
+ * Replaces the text between the markers `<!-- name -->` and `<!-- end of name -->` with `part`, and returns the updated
+ * page.
  * @throws Error if either marker is missing.
  */
 export function replaceSection(page: string, name: string, part: string): string {

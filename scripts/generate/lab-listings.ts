@@ -87,7 +87,7 @@ function titleCase(title: string): string {
 export const guideOf = ({ id }: LabInfo, language: Language): string =>
   `src/labs/${id}/${language === 'en' ? 'guide' : 'guide.zh-cn'}.md`;
 
-/** Lists the labs on one line per track. */
+/** Formats a compact list of labs, with one line for each course track. */
 function short(catalogue: readonly LabInfo[], language: Language): string {
   const [colon, comma] = language === 'en' ? [': ', ' · '] : ['：', ' · '];
   return byTrack(catalogue)

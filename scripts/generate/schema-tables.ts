@@ -37,8 +37,8 @@ function typeOf(schema: Schema): string {
 const source = readFileSync(join(root, 'src/protocol/history.ts'), 'utf8');
 
 /**
- * Builds a table of the fields declared by a constant in `history.ts`, using their doc comments as descriptions. Omits
- * the fields common to all events.
+ * Builds a field table for the named schema in `history.ts`. Each field's doc comment becomes its description. Fields
+ * that are common to all events are omitted.
  */
 function declared(name: string, schema: Schema): string {
   const [body = ''] = new RegExp(`const ${name} = .*?^}`, 'ms').exec(source) ?? [];

@@ -25,7 +25,8 @@ interface Manifest {
 const readJson = <T>(file: string): T => JSON.parse(readFileSync(join(root, file), 'utf8'));
 
 /**
- * Returns a table of all settings, followed by a table of values for each setting that describes its values.
+ * Returns a table of all settings. Each setting with `enumDescriptions` also gets a separate table that lists its
+ * allowed values.
  * @throws Error if a description has no translation.
  */
 export function settingsReference(language: Language): string {

@@ -1,4 +1,4 @@
-/** A variant of the `lost-reply` scene whose lease is longer than the libraries' response timeouts. */
+/** A variant of the `lost-reply` scene. In this variant, the lease is longer than any library's response timeout. */
 import { checkLock } from '../../src/checkers/locks/granted-and-released.ts';
 import { checkSelfWait } from '../../src/checkers/locks/waiting/waiting-for-own-lock.ts';
 import type { Scene } from '../../src/course/lab.ts';
@@ -15,7 +15,7 @@ const task = 400;
 
 type TitledScene = Scene & { readonly title: Text };
 
-/** Returns the scenes that libraries run in addition to the lab's own. */
+/** Returns additional scenes that are used only to test third-party libraries. */
 export const extraScenesOf = (lab: string): TitledScene[] => (lab === 'redis-lock' ? [longLease] : []);
 
 const longLease: TitledScene = {

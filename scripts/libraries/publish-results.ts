@@ -1,7 +1,8 @@
 /**
- * `npm run libraries -- [lab…] [--times 10] [--seconds 120]` runs third-party libraries in the scenes and the fault search of their
- * labs, and writes the tables of docs/libraries.md in both languages. One history per table cell is kept in out/libraries/.
- * It exits with code 1 if a result differs from test/fixtures/library-results.ts.
+ * Tests third-party libraries with each lab's scenes and fault search. Writes the result tables to docs/libraries.md
+ * and its Chinese translation. For each table cell, one history is saved in out/libraries/. The script exits with code
+ * 1 if a result differs from the expected result in test/fixtures/library-results.ts.
+ * Usage: npm run libraries -- [lab…] [--times 10] [--seconds 120]
  */
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';

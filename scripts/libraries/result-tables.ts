@@ -7,7 +7,7 @@ import { replaceSection, table, updateFile } from '../generate/generated-section
 
 /** One library's result in one scene. */
 export interface Cell extends Pick<Verdict, 'outcome' | 'sentence' | 'cause'> {
-  /** Number of runs with this outcome. The other runs had better outcomes. */
+  /** Number of runs that had this outcome, which is the worst outcome observed. */
   readonly alike: number;
   readonly runs: number;
 }

@@ -5,10 +5,10 @@ import { type Detail, withoutSteps } from './progress.ts';
 import { run, succeeds } from './run-command.ts';
 
 /**
- * A shell script that installs packages without starting their services. Server packages normally start immediately and
- * on every boot, on their default ports and without a password, but labs start their own servers on demand. The script
- * blocks startup with a temporary policy-rc.d, unless the machine already has one, and then disables any units that the
- * packages enabled.
+ * A shell script that installs packages without starting their services. Normally, these services start on installation
+ * and on every boot, and listen on their default ports without a password. The labs do not need them, because each lab
+ * starts its own servers. To block startup, the script creates a temporary policy-rc.d file if none exists. Afterward,
+ * the script disables any systemd units that the packages enabled.
  */
 const installer = `
 set -e
@@ -32,7 +32,10 @@ for unit in $(units); do
 done
 `;
 
-/** Returns how the current user can install packages, or undefined if they cannot. */
+/**
+ * Returns whether to install packages as root or through sudo. Returns undefined if the current user cannot install
+ * packages.
+ */
 export async function mayInstall(): Promise<'root' | 'sudo' | undefined> {
   const release = osRelease();
   if (!release || !isDebianLike(release)) return undefined;

@@ -123,7 +123,7 @@ export async function serve(workspace: string, home: string, password: string): 
     ...['--disable-telemetry', '--disable-update-check', '--disable-getting-started-override'],
     // The setup script created this workspace, so a trust prompt is unnecessary.
     '--disable-workspace-trust',
-    // Stop labs 5 minutes after the page is closed. The default is 3 hours.
+    // Stop any running labs 5 minutes after the browser tab is closed. By default, code-server waits 3 hours.
     ...['--reconnection-grace-time', '300'],
     workspace,
   ];

@@ -9,7 +9,7 @@ import { install, mayInstall, missing } from './apt.ts';
 import { type Detail, step } from './progress.ts';
 import { run } from './run-command.ts';
 
-/** The last Debian release that has a Consul package. Its binary is self-contained. */
+/** The apt source for the last Debian release that packaged Consul. The Consul binary is self-contained. */
 const source =
   'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian bullseye main\n';
 

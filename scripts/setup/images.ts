@@ -71,8 +71,8 @@ async function importBase(image: string, detail: Detail): Promise<void> {
   const file = join(cache, `${base}-${recipe}.tar`);
   if (!existsSync(file)) {
     mkdirSync(cache, { recursive: true });
-    // Write to a temporary file so that the cache never holds a partial archive. mmdebstrap picks the format from the
-    // suffix.
+    // Write to a temporary file so that the cache never contains a partial archive. Keep the `.tar` extension, because
+    // mmdebstrap uses it to choose the output format.
     const part = file.replace(/\.tar$/, `.${process.pid}.tar`);
     const consul = (await consulExecutable.find()).path;
     const args = [

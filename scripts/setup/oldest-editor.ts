@@ -1,4 +1,7 @@
-/** The oldest VS Code that `engines.vscode` allows, as code-server on the Node version of that release. */
+/**
+ * Installs the oldest VS Code version allowed by `engines.vscode`. The editor runs as code-server, using the Node
+ * version that shipped with that release.
+ */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheFolder } from '../../src/platform/files/cache-folder.ts';

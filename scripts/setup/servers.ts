@@ -15,7 +15,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
 };
 
 export interface InstalledRuntimes {
-  /** Whether a container engine is running and either has the images or can pull them. */
+  /** Whether labs can run in containers. This requires a running container engine with access to the server images. */
   readonly containers: boolean;
   /** The `dlab doctor` finding for each server that is not installed. */
   readonly missing: readonly DoctorFinding[];

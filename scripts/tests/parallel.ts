@@ -31,7 +31,8 @@ export function outputQueue(print: Write): () => OutputSlot {
 }
 
 /**
- * Runs a task as soon as `width` lanes (one by default) are free.
+ * Runs a task as soon as enough lanes (concurrency slots) are free. `width` is the number of lanes required and
+ * defaults to 1.
  * @throws the abort reason if the script is interrupted before the task starts.
  */
 export type Lane = <T>(work: () => Promise<T>, width?: number) => Promise<T>;
@@ -43,8 +44,8 @@ interface Waiting {
 }
 
 /**
- * Extra lanes for running more tests while the CPU is idle. A fast machine is often idle, because waiting for leases
- * and leader elections takes the same time on any hardware.
+ * Extra lanes for running more tests while the CPU is idle. Tests spend a fixed amount of time waiting for leases and
+ * leader elections, so a fast CPU is often idle.
  */
 export interface SpareLanes {
   readonly count: number;
@@ -57,7 +58,7 @@ export function lanes(count: number, spare?: SpareLanes): (rank: number) => Lane
   const waiting: Waiting[] = [];
   let free = count;
   let isWatching = false;
-  // If the next task is waiting for enough free lanes, tasks that need fewer lanes must not start ahead of it.
+  // Start tasks strictly in rank order. A small task must not overtake a larger task that is waiting for capacity.
   const begin = (room: number): boolean => {
     const [next] = waiting.sort((a, b) => a.rank - b.rank);
     if (!next || next.width > room) return false;

@@ -41,8 +41,8 @@ export function installPrerequisites(needs: ReadonlySet<Prerequisite>): Readonly
 }
 
 /**
- * Installs all Debian packages in a single call, because apt cannot run concurrently. Returns the doctor's findings for
- * missing servers that cannot be installed.
+ * Installs all Debian packages in a single call, because only one apt process can run at a time. Returns a `dlab
+ * doctor` finding for each missing server that cannot be installed.
  */
 async function providePackages(needs: ReadonlySet<Prerequisite>): Promise<readonly DoctorFinding[]> {
   const servers = needs.has('servers') ? await installedRuntimes() : undefined;

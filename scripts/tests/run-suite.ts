@@ -15,20 +15,21 @@ interface SuiteOptions {
   /** Base folder for the suite's file patterns. */
   readonly folder?: string;
   /**
-   * Time allowed for a suite to exit after its last test, in milliseconds. A suite that takes longer has left something
-   * running.
+   * Time allowed for a suite to exit after its last test, in milliseconds. Exceeding this limit indicates a resource
+   * leak.
    */
   readonly grace?: number;
   /** Receives the suite's output. */
   readonly write?: Write;
   readonly lane?: Lane;
-  /** A pattern that selects tests by their full title. It is not a failure if a suite has no matching tests. */
+  /** A pattern that selects tests by their full title. A suite with no matching tests does not fail. */
   readonly grep?: string;
 }
 
 /**
- * Runs a suite in a child process and streams its output. With `apart`, runs each file in its own process and prints
- * its output when it finishes. Adds one failure if the suite has no tests, hangs or crashes.
+ * Runs a suite in a child process and streams its output. If `suite.apart` is set, each file runs in a separate
+ * process, and the output is printed when that process exits. A suite that hangs, crashes or contains no tests is
+ * reported as one additional failure.
  */
 export async function runSuite(suite: Suite, options: SuiteOptions = {}): Promise<Tally> {
   const { folder = root, write = () => {}, lane = (work) => work() } = options;
@@ -75,7 +76,7 @@ async function runFiles(suite: Suite, files: readonly string[], options: SuiteOp
 }
 
 interface Ending {
-  /** The reason for killing Mocha, or undefined if Mocha exited on its own. */
+  /** The reason why Mocha was killed, or undefined if Mocha exited by itself. */
   readonly stopped: string | undefined;
   /** Mocha's exit code or signal. */
   readonly exit: string;

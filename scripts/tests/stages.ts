@@ -15,7 +15,10 @@ export interface Stage extends Pick<Suite, 'name' | 'needs' | 'after' | 'exclusi
   readonly run: (lane: Lane, write: Write) => Promise<Tally>;
 }
 
-/** Wraps a tool from node_modules as a stage that counts as one test, which passes if the tool exits successfully. */
+/**
+ * Creates a stage that runs a tool from node_modules. The stage is reported as a single test, which passes if the tool
+ * exits successfully.
+ */
 function check(name: string, script: string, ...args: string[]): Stage {
   const work = async (write: Write): Promise<Tally> => {
     try {

@@ -62,7 +62,8 @@ export const suites: readonly Suite[] = [
     files: ['test/containers/{ensemble-*,jar-servers,service}.test.ts', 'test/containers/**/*.test.ts'],
     needs: ['servers', 'addon', 'engine', 'package'],
     apart: true,
-    // Each file starts JVMs or runs clients in infinite loops, and the container engine adds its own load.
+    // These tests are CPU-intensive, because they start JVMs or run clients in infinite loops. The container engine
+    // adds further load.
     wide: '**',
     // Chromium aborts its pending requests whenever a network is added or removed.
     after: 'e2e',
@@ -76,8 +77,8 @@ export const suites: readonly Suite[] = [
     wide: '**',
     after: 'containers',
   },
-  // The contract tests spend most of their time waiting. Running them alongside the editor tests adds little to the
-  // total time, whereas running them last would add a lot.
+  // The contract tests spend most of their time waiting. Run them alongside the editor tests, which is much faster
+  // overall than running them last.
   {
     name: 'contract',
     files: ['test/contract/**/{zookeeper*,published-clients}.test.ts', 'test/contract/**/*.test.ts'],
@@ -93,7 +94,8 @@ export const suites: readonly Suite[] = [
     ],
     needs: ['servers', 'addon', 'package'],
     apart: true,
-    // This file runs up to eight servers, including five JVMs, and proxies all their traffic in the test process.
+    // services.test.ts is CPU-intensive. It runs up to eight servers (including five JVMs) and proxies all of their
+    // traffic in the test process.
     wide: '**/services.test.ts',
   },
   ...(isFullSuite ? [libraries] : []),

@@ -8,7 +8,10 @@ import { hasFlag, parse, type Request, requestOf } from './arguments/parse.ts';
 import { failureOf } from './output/errors-and-exit-codes.ts';
 import { openOutput, printFailure, printResult, progress } from './output/output.ts';
 
-/** Handlers resolve with the exit code. They load on demand, which keeps help and usage errors fast. */
+/**
+ * The command handlers, each of which resolves with an exit code. Handlers are loaded on demand, so that help text and
+ * usage errors appear quickly.
+ */
 const handlers: { [Name in CommandName]: () => Promise<(args: Arguments<Name>) => Promise<number>> } = {
   list: async () => (await import('./commands/list.ts')).list,
   run: async () => (await import('./commands/run.ts')).run,

@@ -23,7 +23,7 @@ import { interruptible } from './signals.ts';
 
 type ClientValues = ValuesOf<typeof clientOptions>;
 
-/** Returns the label for the code under test, or an empty string if neither option was specified. */
+/** Returns a label for the code under test. The label is empty if neither `--client` nor `--command` was specified. */
 export function clientLabel({ client, command = '' }: ClientValues): string {
   return client ?? maskByPosition(command);
 }

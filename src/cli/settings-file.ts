@@ -20,10 +20,10 @@ const backslashAdvice = text(
 );
 
 /**
- * Reads settings from a file and applies the `--runtime` override. The file may be VS Code's settings.json, so comments
- * are allowed, unrelated settings are ignored, and dotted names are expanded into nested objects.
- * @throws HumanError 'no-file', 'not-unicode', 'file-too-large' or 'file-too-deep' if the file cannot be read, or
- * 'bad-setting' if a value is invalid.
+ * Reads settings from a file and applies the `--runtime` override. The format is compatible with VS Code's
+ * settings.json. Comments and unrelated settings are ignored, and dotted names are expanded into nested objects.
+ * @throws HumanError 'no-file', 'not-unicode', 'file-too-large' or 'file-too-deep' if the file cannot be read.
+ * @throws HumanError 'bad-setting' if a value is invalid.
  */
 export async function readSettings(file: string | undefined, runtime: string | undefined): Promise<Settings> {
   const raw = file === undefined ? {} : await readOwnSettings(file);

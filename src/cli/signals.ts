@@ -24,9 +24,9 @@ export function exitCodeOf(signal: NodeJS.Signals): number {
 }
 
 /**
- * Runs `work` with a signal that aborts on interruption, and waits for its cleanup. A second Ctrl+C terminates the
- * process immediately.
- * @throws Interrupted if a signal was received, regardless of the outcome of `work`.
+ * Runs `work` with an AbortSignal that fires when the process is interrupted. After an interruption, waits for `work`
+ * to clean up. A second Ctrl+C terminates the process immediately.
+ * @throws Interrupted if the process was interrupted, even if `work` succeeded.
  */
 export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const controller = new AbortController();

@@ -1,7 +1,7 @@
 /**
- * Starts a client from the packaged bundle. Startup uses a V8 code cache that a similar client saved after running its
- * code. Node's own compile cache is of little use here, because it contains only the few functions that run while a
- * file is loading.
+ * Starts a client from the packaged bundle. Clients save a V8 code cache after running their code, so that similar
+ * clients can start faster. Node's built-in compile cache helps very little, because it covers only the functions that
+ * run while a file is loading.
  */
 import { isAscii } from 'node:buffer';
 import { createHash } from 'node:crypto';
@@ -24,7 +24,8 @@ type Code = (
 const pendingSaves: (() => void)[] = [];
 
 process.once('message', (first: ToClient) => {
-  // Redis and Postgres clients run different functions, so each combination of server types has its own cache.
+  // Use a separate cache for each combination of server types. For example, Redis clients and Postgres clients run
+  // different functions.
   const kinds = first.type === 'load' ? Object.values(first.links).map(({ kind }) => kind) : [];
   const { runClientProcess } = load('./client-code.cjs', [...new Set(kinds)].sort().join('-')) as typeof client;
   const warm = (): void => {

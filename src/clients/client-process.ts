@@ -81,8 +81,8 @@ let lagMonitor: LagMonitor | undefined;
 let prepared: Promise<void> | undefined;
 
 /**
- * Loads the connectors, then registers the TypeScript loader. The order matters because modules loaded after
- * registration report source-mapped locations. A connector with such locations would be mistaken for client code.
+ * Loads the connectors, then registers the TypeScript loader. Modules that load after the loader is registered have
+ * source-mapped stack frames. The connectors must load first, or their frames would be mistaken for client code.
  */
 async function prepare(links: RoleContext['links']): Promise<void> {
   await Promise.all(Object.values(links).map(({ kind }) => loadConnector(kind)));

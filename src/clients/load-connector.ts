@@ -1,4 +1,4 @@
-/** Loads the client-side code of a server type on demand, because each driver is slow to load and most clients need only one. */
+/** Loads each server type's connector on demand. Drivers are slow to load, and most clients need only one driver. */
 
 import type { Tracer } from '../instrumentation/tracer.ts';
 import type { WireProtocol } from '../instrumentation/wire/wire-protocol.ts';
@@ -8,7 +8,7 @@ export type Connect = (link: ClientLink, tracer: Tracer, service: string) => Pro
 
 /** Loads the `connect` function from a server type's `connector.ts`. */
 export async function loadConnector(kind: string): Promise<Connect> {
-  // The bundler includes every file that matches this pattern.
+  // The bundler treats this dynamic import as a glob and includes every matching file.
   return (await import(`../servers/${kind}/connector.ts`)).connect;
 }
 

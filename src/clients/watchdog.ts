@@ -1,7 +1,7 @@
 /**
- * A worker thread that monitors user code when the lab process cannot do so from outside. It keeps running while the
- * main thread is at a breakpoint or in an infinite loop, and reports the stall. It kills the process if memory use
- * exceeds the limit or the lab process exits.
+ * A worker thread that monitors user code when external monitoring is unavailable. The worker reports when the main
+ * thread is blocked by a breakpoint or an infinite loop. The worker also kills the client if it exceeds the memory
+ * limit or if the lab process exits.
  */
 import { Socket } from 'node:net';
 import { workerData } from 'node:worker_threads';

@@ -80,8 +80,9 @@ function minutesOf({ words }: Guide, scenes: number): number {
 }
 
 /**
- * Combines the interview cards of both guides. Returns an empty object if they have none.
- * @throws HumanError 'bad-guide' if the cards refer to different scenes, or to an unknown scene or client.
+ * Combines the interview cards from the English and Chinese guides. Returns an empty object if the guides have no
+ * cards.
+ * @throws HumanError 'bad-guide' if the two cards list different scenes or refer to an unknown scene or client.
  */
 function cardOf(lab: Lab, { card: en }: Guide, { card: zh }: Guide, folder: string): { card?: InterviewCard } {
   const shown = (card: Guide['card']): string =>

@@ -9,12 +9,15 @@ import type { Lab, Scene } from './lab.ts';
 import { scheduledScene } from './lab-plan.ts';
 import { findScene } from './lookup.ts';
 
-/** Maximum number of words to try masking one at a time. Each attempt runs the checker on the whole history. */
+/**
+ * Maximum number of words to test individually for masking. Each test is expensive, because it rechecks the whole
+ * history.
+ */
 const maxAttempts = 10;
 
 /**
- * Returns the scene whose checker applies to a stored run. A run from a fault search can be checked without its fault
- * schedule.
+ * Returns the scene to use for checking a stored run. For a fault search run, the scene has no fault schedule because
+ * the checker does not need it.
  */
 export function storedScene(lab: Lab, id: string): Scene {
   return id === searchSceneId && lab.search ? scheduledScene(lab.search) : findScene(lab, id);
@@ -30,8 +33,8 @@ function checkResultOf(lab: Lab, { header, events }: History): unknown {
 }
 
 /**
- * Returns the words that can be masked in a history file without changing the verdict. If the verdict quotes a word,
- * masking that quotation is not considered a change.
+ * Returns the words that can be masked in a history file without changing the verdict. Two verdicts are considered
+ * equal if they differ only in the masked words.
  */
 export async function maskableWords(lab: Lab, file: string, words: readonly string[]): Promise<readonly string[]> {
   const { history } = await readHistory(file);

@@ -6,6 +6,6 @@ import type { SearchPlan, SearchSpace } from '../engine/search/search-plan.ts';
 export interface LabSearch extends SearchSpace, Pick<SearchPlan, 'sharing' | 'watch'> {
   readonly processes: readonly Participant[];
   readonly run: SearchPlan['workload'];
-  /** The checker, which must accept correct code under every fault in the search space. */
+  /** Checks each run. Correct code must pass regardless of which faults the search injects. */
   readonly check: Checker;
 }

@@ -62,9 +62,9 @@ export interface Lab {
 }
 
 /**
- * Returns whether a run had the outcome that the lab expects. If the scene declares no outcome for a client, the client
- * is expected to pass, unless the scene is impossible to pass. When faults are disabled, no violation is expected,
- * except in scenes that can fail without faults.
+ * Returns whether a run had the expected outcome. A scene can declare an expected outcome for each client. Other
+ * clients are expected to pass, except in scenes that are impossible to pass. When faults are disabled, a violation is
+ * acceptable only in scenes that can fail without faults.
  */
 export function isExpected(
   scene: Scene,
@@ -77,8 +77,8 @@ export function isExpected(
 }
 
 /**
- * Returns the exercise's scenes. Scenes with an expected failure come first, because they are the most likely to catch
- * incorrect code.
+ * Returns the scenes used to test the exercise. Scenes with an expected failure come first, because those scenes are
+ * most likely to expose a bug.
  */
 export function hardestFirst({ scenes }: Lab): Scene[] {
   const breaks = ({ expect }: Scene): number => Number(Object.values(expect).includes('violated'));

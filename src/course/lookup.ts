@@ -1,4 +1,4 @@
-/** Finds labs, scenes and clients by ID, and defines the errors for those that are missing. */
+/** Looks up labs, scenes and clients by ID, and defines the errors for unknown IDs. */
 
 import { isAbsolute, resolve } from 'node:path';
 import { labsFolder } from '../platform/package-paths.ts';
@@ -8,7 +8,7 @@ import { libraryIn } from '../protocol/library-list.ts';
 import { text } from '../protocol/text.ts';
 import type { Lab, Scene } from './lab.ts';
 
-/** Code that clients can run. */
+/** A client implementation and its source file. */
 export interface Code {
   /** The client ID, such as 'naive' or 'mine'. */
   readonly id: string;

@@ -9,10 +9,15 @@ export interface TestPlan extends ProcessLayout {
   readonly servers: readonly ServerSpec[];
   /** Prefixes of the keys and tables whose changes are recorded. */
   readonly watch: readonly string[];
-  /** Invokes operations on the processes. A script that needs an exact order may also inject faults through the stage. */
+  /**
+   * Invokes operations on the processes. If faults must occur in an exact order, the workload can inject them directly
+   * through `stage`.
+   */
   workload(stage: Stage): Promise<void>;
   readonly faults: readonly FaultInjector[];
-  /** The first checker always has a result. The others may return undefined if they have nothing to report. */
+  /**
+   * The first checker must always return a result. Later checkers may return undefined if they have nothing to report.
+   */
   readonly checkers: readonly [Checker, ...Checker<CheckResult | undefined>[]];
 }
 
@@ -25,7 +30,10 @@ export type FaultInjector = (stage: Stage) => Promise<{ stop(): Promise<void> }>
 /** A pure function of a history whose events are sorted by time. */
 export type Checker<Result = CheckResult> = (events: readonly HistoryEvent[]) => Result;
 
-/** Returns the first violation, otherwise the first unknown outcome, otherwise the first checker's result. */
+/**
+ * Runs the checkers and returns the first violation. If there is no violation, returns the first inconclusive result.
+ * If every check passes, returns the first checker's result.
+ */
 export function runCheckers([first, ...others]: TestPlan['checkers'], events: readonly HistoryEvent[]): CheckResult {
   let result = first(events);
   for (const checker of others) {

@@ -1,7 +1,7 @@
 /**
- * Measures command-to-pixel latency in a real VS Code (code-server in Chromium). Timing starts when a Redis command is
- * sent, and ends when the Inspector paints a frame that shows the reply. Every command acquires or releases a lock, and
- * the Inspector's window of recent events is full.
+ * Measures command-to-screen latency in a real VS Code instance (code-server in Chromium). Timing starts when a Redis
+ * command is sent, and ends when the Inspector paints a frame that shows the reply. Every command acquires or releases
+ * a lock. The benchmark sends enough commands to fill the Inspector's buffer of recent events.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';

@@ -1,4 +1,7 @@
-/** Measures retained memory over a million commands on distinct keys: half lock commands, half cache commands. */
+/**
+ * Measures how much memory is retained after a million commands on distinct keys. Half of the commands operate on
+ * locks, and the other half operate on cache entries.
+ */
 import { randomUUID } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
@@ -51,8 +54,8 @@ async function throughProxy(): Promise<string[]> {
 }
 
 /**
- * Measures the analysis without the proxy. At this command rate the proxy skips decoding some commands, whereas this
- * measurement analyzes every command.
+ * Sends commands directly to the Inspector, so that every command is analyzed. The proxy is bypassed because it would
+ * skip some commands at this rate.
  */
 function analysisAlone(): Promise<string[]> {
   const inspector = new Inspector({ mode: 'sandbox', runtime: '', patterns: { lockKeys: [], ignoreKeys: [] } });

@@ -13,8 +13,8 @@ interface Contender {
   readonly name: string;
   readonly port: number;
   /**
-   * Whether to report the first run separately. After an idle period, the sandbox proxy fully decodes an initial burst
-   * of commands.
+   * Whether to report the first run separately. The sandbox proxy behaves differently in that run, because it fully
+   * decodes the first burst of commands after an idle period.
    */
   readonly hasBurst?: boolean;
   cpuMicroseconds?(): Promise<number>;
@@ -107,7 +107,10 @@ async function toxiproxy({ host, port }: Endpoint): Promise<Contender> {
   throw new Error('Toxiproxy did not start within 10 seconds.');
 }
 
-/** The first contender is the baseline. The Node contenders warm up first, and the order rotates between rounds. */
+/**
+ * Compares each proxy with the first contender, which is the baseline. Proxies written in Node get a warm-up run. The
+ * contenders run in a different order in each round.
+ */
 async function compare(
   workload: Workload,
   endpoint: Endpoint,

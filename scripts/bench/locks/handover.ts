@@ -21,7 +21,7 @@ interface Measured {
   readonly fairness: number;
 }
 
-/** The lower bound for a handover: a single message from one process to the next. */
+/** A baseline that sends one message from each process to the next. No lock handover can be faster. */
 const bare: Contender = {
   name: 'message',
   commands: ['publish'],
@@ -31,9 +31,9 @@ const bare: Contender = {
 /**
  * Prints each lock's handover cost for the given number of waiters. For comparison, also prints the cost of passing a
  * plain message among the same number of processes.
- * The plain message is the real lower bound, because a process takes longer to wake up after many other processes have
- * run. Latency is also shown as a multiple of the idle round-trip time from the same run. That time is measured in a
- * single process and serves only as a unit.
+ * Latency is also shown as a multiple of the round-trip time on an idle connection, measured in the same run. The
+ * round-trip time is not a realistic lower bound, because it is measured in a single process. With many processes, each
+ * process takes longer to wake up. Use the plain message as the lower bound instead.
  */
 export async function handover(
   endpoint: Endpoint,

@@ -112,7 +112,10 @@ const faults = [
 const pairs = 400;
 const timeout = 2000;
 
-/** Prints acquire and release latency under each fault, and the time to fail with three servers frozen. */
+/**
+ * Prints the lock and unlock latency under each fault. Also prints how long an acquisition takes to fail when three
+ * servers are frozen.
+ */
 export async function quorum(nodes: readonly ServerNode[], rounds: number): Promise<void> {
   process.stdout.write('Redlock on five servers: acquire + release latency (p50), or time to fail with 3 frozen\n');
   const columns = new Map<string, string[]>(contenders.map(({ name }) => [name, []]));

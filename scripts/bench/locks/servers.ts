@@ -10,8 +10,8 @@ import { connect } from './contenders.ts';
 const options = { signal: new AbortController().signal, progress: () => {}, log: () => {} };
 
 /**
- * ZooKeeper with its default settings: it syncs writes to disk before responding and uses full JIT compilation. The
- * labs disable both.
+ * Runs ZooKeeper with its default settings. By default, ZooKeeper syncs writes to disk before responding and uses full
+ * JIT compilation. The labs disable both features.
  */
 const durableZooKeeper: ServerExecutable = {
   ...servers.zookeeper.executable,

@@ -86,7 +86,9 @@ async function passOn({ place, of }: Task, until: number): Promise<Done> {
   return { acquired, released, trips: [] };
 }
 
-/** Measures round trips after a short idle period, to match the state of a waiter's connection. */
+/**
+ * Measures round-trip times. Pauses briefly before each request, because a waiting client's connection is also idle.
+ */
 async function roundTrips(until: number): Promise<Done> {
   const trips: number[] = [];
   while (now() < until) {

@@ -51,7 +51,8 @@ export class Bank {
   }
 
   /**
-   * Opens a new connection pool. It has a lock timeout, because neither server can detect a deadlock that spans both.
+   * Opens a new connection pool. The connections use a lock timeout, because Postgres cannot detect a deadlock that
+   * spans two servers.
    */
   database(where: Side | 'coordinator'): TestDatabase {
     if (!this.#nodes) throw new Error("The bank's servers are not running. Call start() first.");
@@ -78,7 +79,7 @@ export class Bank {
     await client.query(`LISTEN ${channel}`);
   }
 
-  /** Creates a transfer between random accounts. The audit expects it to complete. */
+  /** Creates a transfer between random accounts. The caller must complete the transfer, or {@link audit} will fail. */
   nextTransfer(): Transfer {
     const any = (limit: number): number => 1 + Math.floor(Math.random() * limit);
     this.#transfers += 1;

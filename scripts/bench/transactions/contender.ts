@@ -14,8 +14,8 @@ export interface Mover {
   /** Resolves once the transfer has completed or is guaranteed to complete. */
   move(transfer: Transfer): Promise<void>;
   /**
-   * Resolves once every transfer has been credited. The wait counts toward the measured time. Omit it if `move` already
-   * waits for the credit.
+   * Resolves once every transfer has been credited. The measured time includes this wait. Omit this method if `move`
+   * already waits until the account is credited.
    */
   arrived?(): Promise<void>;
   /** Describes any unfinished work, such as prepared transactions, pending TCC branches and unsent messages. */

@@ -17,7 +17,8 @@ interface Measured {
 }
 
 /**
- * Prints each contender's latency and its throughput relative to the first contender, as a median over all batches.
+ * Prints each contender's latency and throughput. Throughput is the median over all batches and is shown relative to
+ * the first contender.
  * @throws Error if the balances do not match or any work is still unfinished after 10 s.
  */
 export async function measure(world: Bank, contenders: readonly Contender[], load: Load): Promise<void> {

@@ -8,8 +8,8 @@ const stream = 'transfers';
 const unsent = 'SELECT id FROM outbox WHERE sent_at IS NULL';
 
 /**
- * The transactional outbox from end to end: outbox, relay, stream and inbox. All workers share one relay and one
- * consumer.
+ * Benchmarks the complete transactional outbox pipeline: outbox, relay, stream and inbox. All workers share one relay
+ * and one consumer.
  */
 export const messageTable: Contender = {
   name: 'message table',

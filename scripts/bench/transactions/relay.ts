@@ -48,7 +48,10 @@ export async function measureRelay(world: Bank): Promise<void> {
   );
 }
 
-/** Measures messages per second for the relay, and for a baseline that only reads each batch and then publishes it. */
+/**
+ * Measures the relay's throughput in messages per second. Also measures a baseline that simply reads and publishes each
+ * batch.
+ */
 async function throughput(
   world: Bank,
   north: TestDatabase,
@@ -99,8 +102,8 @@ async function inOrder(entries: readonly [string, string[]][]): Promise<void> {
 }
 
 /**
- * Sends one message at a time and measures the time from COMMIT returning to the consumer receiving it. Also times a
- * plain single-row commit as a baseline.
+ * Sends one message at a time and measures its delivery latency. Timing starts when COMMIT returns and ends when the
+ * consumer receives the message. Also times a plain single-row commit as a baseline.
  */
 async function latency(world: Bank, north: TestDatabase): Promise<Record<'delivery' | 'commit', number[]>> {
   const database = world.database('north');

@@ -5,7 +5,7 @@ import type { Contender } from './contender.ts';
 /** One side of a transfer: an account and an amount in cents. */
 type Part = { readonly account: number; readonly cents: number };
 
-/** The debit side, which reserves the money in Try. */
+/** The participant that debits the account. It reserves the money during the Try phase. */
 const leaving: Resource<Part> = {
   async reserve(session, { account, cents }) {
     const { rowCount } = await session.query(

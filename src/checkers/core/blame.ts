@@ -12,7 +12,7 @@ export interface Explanation {
   readonly line?: SourceLine;
 }
 
-/** Blames an operation, including its source line if known. */
+/** Attributes a violation to an operation. The result includes the operation's source line, if known. */
 export function blame(operations: Operations, op: number): Omit<Explanation, 'cause'> {
   const line = lineOf(operations, op);
   return line === undefined ? { guilty: op } : { guilty: op, line };

@@ -22,7 +22,10 @@ export function allOf(...results: readonly [CheckResult, ...CheckResult[]]): Che
   };
 }
 
-/** Combines checkers to run in order. The result is the first violation, or the last checker's result. */
+/**
+ * Returns a checker that runs the given checkers in order and stops at the first violation. If there is no violation,
+ * the last checker's result is returned.
+ */
 export function inSequence(...checks: readonly [LockChecker, ...LockChecker[]]): LockChecker {
   return (events, key) => {
     let result = checks[0](events, key);

@@ -7,8 +7,8 @@ import { commandPhrase } from './message-formatting.ts';
 import { lastCommandOf, type Operations } from './operations.ts';
 
 /**
- * Attributes a violation to an operation's last command. The explanation includes a cause if that command received a
- * negative response or if the operation sent no commands.
+ * Attributes a violation to an operation's last command. A cause is reported in two cases: the server refused that
+ * command, or the operation sent no commands at all.
  */
 export function explainResponse(operations: Operations, op: number): Partial<Explanation> {
   const last = lastCommandOf(operations, op);

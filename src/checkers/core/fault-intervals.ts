@@ -1,4 +1,7 @@
-/** Finds the periods in which faults affected a process, so that checkers do not blame its code for their effects. */
+/**
+ * Finds the periods when a process was affected by faults. Checkers use these periods to avoid mistaking an injected
+ * fault for a bug.
+ */
 import type { HistoryEvent } from '../../protocol/history.ts';
 
 /** A time range, in ns since the start of the run. `to` is Infinity if the range extends to the end of the run. */

@@ -22,7 +22,10 @@ export function statesByService(events: readonly HistoryEvent[], key: string): G
   return indexByTime(statesOf(events, key), ({ service }) => service);
 }
 
-/** Indexes each process's operations by invocation time, optionally only those with a given name and key. */
+/**
+ * Indexes each process's operations by invocation time. If `name` or `key` is given, only matching operations are
+ * included.
+ */
 export function operationsByProcess(
   operations: Operations,
   name?: string,
@@ -42,7 +45,7 @@ export function faultsByProcess(events: readonly HistoryEvent[]): GroupedIndex<s
   return memoized((process) => indexIntervals(faultIntervalsOf(events, process)));
 }
 
-/** Returns the begin event of the most recent fault that is active on a target at a time. */
+/** Finds the most recent fault that is active on `target` at `time`, and returns the fault's `begin` event. */
 export type FaultAt = (target: string, time: number) => Fault | undefined;
 
 export function activeFaults(events: readonly HistoryEvent[]): FaultAt {

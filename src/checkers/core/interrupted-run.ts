@@ -2,8 +2,8 @@ import { text } from '../../protocol/text.ts';
 import type { CheckResult } from './check-result.ts';
 
 /**
- * Violations that later events cannot undo. In an interrupted run, any other violation might have been resolved if the
- * run had continued.
+ * Violations that later events cannot undo. Only these violations are reported for an interrupted run, because other
+ * problems might have been resolved if the run had continued.
  */
 const irreversibleViolations: ReadonlySet<string> = new Set([
   'held-by-two',

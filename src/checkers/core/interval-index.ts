@@ -70,7 +70,7 @@ export class IntervalIndex<T> {
   }
 }
 
-/** Returns the index of one group, which is empty for an unknown key. */
+/** Returns the interval index for a key. An unknown key yields an empty index. */
 export type GroupedIndex<K, T> = (key: K) => IntervalIndex<T>;
 
 /** Groups items by key. Each group's index is built on first use. */

@@ -1,6 +1,6 @@
 /**
- * Restricts a replicated group's states to those observed on the leader, because a replica's copy of a key may be
- * stale.
+ * Filters a replicated group's state events to keep only the leader's events. Replicas are ignored because their data
+ * may be stale.
  */
 import type { HistoryEvent } from '../../protocol/history.ts';
 

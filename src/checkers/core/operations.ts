@@ -30,7 +30,7 @@ export function operationsNamed(operations: Operations, name: string, key: strin
   return [...operations.values()].filter(({ invoke }) => invoke.operation === name && invoke.key === key);
 }
 
-/** Returns the acquires of `key` that reported success, in order of completion. */
+/** Returns the successful `acquire` calls for `key`, in order of completion. */
 export function successfulAcquires(operations: Operations, key: string): Completed[] {
   return operationsNamed(operations, 'acquire', key)
     .filter((operation): operation is Completed => operation.completion?.type === 'ok')
@@ -63,7 +63,7 @@ export function isWrite(operation: string): boolean {
   return /\.(set|setnx|setex|psetex|getset|eval|evalsha|fcall)$/.test(operation);
 }
 
-/** Returns the source line of an operation, or of its nearest ancestor that has a line. */
+/** Returns an operation's source line. If no line was recorded, searches the chain of parent operations. */
 export function lineOf(operations: Operations, op: number): SourceLine | undefined {
   // Limit the number of steps, because parent references in a corrupted history can form a cycle.
   let steps = operations.size;
@@ -93,7 +93,7 @@ export function childrenOf(operations: Operations, op: number | undefined): read
   return byParent(operations).get(op) ?? [];
 }
 
-/** Returns the `op` of the last command that an operation issued, or its own `op` if it issued none. */
+/** Returns the ID of an operation's last command. If the operation sent no commands, returns the operation's ID. */
 export function lastCommandOf(operations: Operations, op: number): number {
   return childrenOf(operations, op).at(-1)?.invoke.op ?? op;
 }
@@ -124,7 +124,7 @@ export function statesOf(events: readonly HistoryEvent[], key: string): ServerSt
   return events.filter((event) => event.type === 'state' && event.key === key) as ServerState[];
 }
 
-/** Returns the first exit of an operation's process at or after the invocation. */
+/** Finds the process's first exit event at or after the given invocation. */
 export function exitAfter(events: readonly HistoryEvent[], { process, time }: Invoke): Life | undefined {
   return events.find(
     (event): event is Life =>

@@ -51,8 +51,8 @@ export function rowId({ service, key }: Pick<ServerState, 'service' | 'key'>): s
 }
 
 /**
- * The commands that could have written to each table. They are indexed by process, by service and by the period in
- * which they could have taken effect.
+ * An index of the commands that could have written to each table. Commands are grouped by process and service. Each
+ * command's interval covers the time when it could have taken effect.
  */
 const writesByTable = cachedIndex((operations) =>
   memoized((table: string) =>
@@ -66,8 +66,9 @@ const writesByTable = cachedIndex((operations) =>
 );
 
 /**
- * Returns the command that changed a row. This is the writer's last preceding command that could have modified the
- * table, preferably a command that names the row. Returns undefined if the writer is unknown or no command matches.
+ * Returns the command that changed a row. The candidates are the writer's earlier commands that could have modified the
+ * table. The last candidate that mentions the row is preferred. If no candidate mentions the row, the last candidate is
+ * used. Returns undefined if the writer is unknown or there are no candidates.
  */
 export function commandOf(
   operations: Operations,
@@ -82,7 +83,10 @@ export function commandOf(
   );
 }
 
-/** Returns the operation during which a row was changed, if {@link commandOf} can identify the command. */
+/**
+ * Returns the operation that changed a row. Returns undefined if {@link commandOf} cannot identify the command
+ * responsible.
+ */
 export function operationOf(operations: Operations, state: ServerState): Operation | undefined {
   const parent = commandOf(operations, state)?.invoke.parent;
   return parent === undefined ? undefined : operations.get(parent);

@@ -15,9 +15,11 @@ import { type Acquisition, acquisitionsOf, type Grant, withGrantedLeases } from 
 const slack = 100e6;
 
 /**
- * Checks a lock against the observed server state. First runs `check` using the leases that the server granted. If that
- * finds no violation, verifies that every successful acquire had a grant, every release freed the lock, and the lock
- * would expire if its holder froze.
+ * Checks a lock against the observed server state. First runs `check` using the leases that the server granted. If
+ * `check` finds no violation, three more rules are verified:
+ * - An `acquire` call must succeed only if the server granted the lock.
+ * - Every `release` call must free the lock.
+ * - The lock must expire if its holder freezes.
  */
 export function checkLock(history: readonly HistoryEvent[], key: string, check: LockChecker): CheckResult {
   const events = withInferredOwners(history, key);
@@ -64,8 +66,8 @@ function checkGranted(
 }
 
 /**
- * Returns whether ZooKeeper confirmed creating an ephemeral node for the acquire but the observer missed the node. A
- * watch only signals that something changed, and the lock may be released before the observer can read it.
+ * Returns whether the observer missed an ephemeral node that an `acquire` call successfully created. A ZooKeeper watch
+ * only signals that something changed, so the node may be deleted before the observer can read it.
  */
 function wasMissedByObserver(
   operations: Operations,
@@ -143,8 +145,8 @@ function checkReleased(
 }
 
 /**
- * Returns the latest time at which a grant existed on the server, or 0 if the grant was explicitly removed.
- * @param again computes the result if the grant ended without expiring, for example because the key was overwritten
+ * Returns the last time that the lock was still held on the server, or 0 if the lock was explicitly removed.
+ * @param again computes the result if the lock ended without expiring, for example because the key was overwritten
  */
 function keptUntil({ gone, seen }: Grant, again: () => number = () => 0): number {
   if (!gone) return seen;
@@ -154,14 +156,14 @@ function keptUntil({ gone, seen }: Grant, again: () => number = () => 0): number
 interface Turn {
   readonly from: Invoke;
   readonly release: Invoke;
-  /** The same process's next acquire. */
+  /** The next `acquire` call from the same process. */
   readonly next: Invoke | undefined;
 }
 
 /**
- * Returns the latest time after a release at which the key still held a value that the process had written earlier.
- * Such a value remains when a client acquires a lock twice, possibly unknowingly, but releases it only once. Returns 0
- * if no such value was observed or if the value was explicitly removed.
+ * Detects a value that a process left in the key after releasing the lock. A value is left behind when a client
+ * acquires a lock twice, possibly unknowingly, but releases it only once. Returns the last time that the value existed.
+ * Returns 0 if no value was left behind or if the value was explicitly removed.
  */
 function heldAgain(states: IntervalIndex<ServerState>, { from, release, next }: Turn): number {
   const isOwn = ({ owner }: ServerState): boolean => owner === from.process;
@@ -176,6 +178,6 @@ function heldAgain(states: IntervalIndex<ServerState>, { from, release, next }: 
     return false;
   });
   if (!other) return until;
-  // Stop at the first different value. Later states have an unrelated cause, such as a server restart.
+  // Ignore everything after the first change in value. Later changes have unrelated causes, such as a server restart.
   return until > 0 && other.cause === 'expired' ? other.time : 0;
 }

@@ -1,6 +1,6 @@
 /**
- * Checks a lock under arbitrary faults. It reports only behavior that a correct lock could never show, and accepts
- * anything that an injected fault could explain.
+ * Checks a lock under arbitrary faults. The checker reports only behavior that is impossible for a correct lock. Any
+ * behavior that could result from an injected fault is allowed.
  */
 
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
@@ -19,17 +19,22 @@ import { findUnknownGrants, isSelfWait, selfWaitViolation } from './waiting/wait
 /** Limits on how long a client may wait before the checker reports a violation. */
 export interface WaitLimits {
   /**
-   * After detecting a lost response, a client must discover within this many milliseconds that it holds the lock. Only
-   * fault-free time is measured. Omit this limit for clients that handle a lost response by releasing the lock.
+   * Time allowed for a client to discover that it holds the lock, in milliseconds. Timing starts when the client
+   * detects a lost response. Periods with an active fault are excluded. Omit this limit for clients that handle a lost
+   * response by releasing the lock.
    */
   readonly toFindItself?: number;
-  /** Time without progress after which a client counts as stuck, in ms. */
+  /** A client is considered stuck after this many milliseconds without progress. */
   readonly quiet: number;
 }
 
 /**
- * Checks, in order, for two holders, a lock that was never granted or not released, a client waiting for its own lock,
- * a stuck client, and an overestimated lease.
+ * Checks for the following violations, in order:
+ * - Two clients held the lock at the same time.
+ * - A client reported success, but the lock was never granted or never released.
+ * - A client waited for a lock that it already held.
+ * - A client was stuck.
+ * - A client overestimated its lease.
  */
 export function checkLockUnderFaults(history: readonly HistoryEvent[], key: string, limits: WaitLimits): CheckResult {
   const events = withInferredOwners(history, key);
@@ -45,8 +50,8 @@ export function checkLockUnderFaults(history: readonly HistoryEvent[], key: stri
 }
 
 /**
- * Detects a successful acquire that the server never granted, or a lock that remained after its release. Ignores
- * violations that an injected fault could explain.
+ * Detects an `acquire` or `release` call that reported success but had no effect on the server. Ignores violations that
+ * could result from an injected fault.
  */
 function checkGrantsAndReleases(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
   const result = checkLock(events, key, checkExclusion);
@@ -60,16 +65,17 @@ function checkGrantsAndReleases(events: readonly HistoryEvent[], key: string): C
     const { invoke, completion } = blamed;
     return mayHaveOwned(events, key, invoke.process, invoke.time, completion.time) ? undefined : result;
   }
-  // A release is allowed to leave the key in place if a response was lost. The same applies if the client considered
-  // its lease expired and sent no command.
+  // A `release` call may leave the key in place in two cases. Either a response was lost, or the client sent no command
+  // because it considered its lease expired.
   const commands = childrenOf(operations, op);
   const answered = commands.length > 0 && commands.every(({ completion }) => completion?.type === 'ok');
   return answered && blamed.completion.value !== false ? result : undefined;
 }
 
 /**
- * Returns whether the process owned the key during the interval. The ownership may come from an earlier acquire whose
- * response was lost. Also returns true if the observer could have missed the grant because of a server fault.
+ * Returns whether the process owned the key during the interval. The process may have obtained the key in an earlier
+ * `acquire` call that received no response. Also returns true if a server fault could have hidden the acquisition from
+ * the observer.
  */
 function mayHaveOwned(
   events: readonly HistoryEvent[],
@@ -96,7 +102,10 @@ function mayHaveOwned(
   return before?.owner === process;
 }
 
-/** Finds a client that waited for a lock it already held, despite having enough time to discover that. */
+/**
+ * Finds a client that kept waiting for a lock even though it had enough time to discover that it was already the
+ * holder.
+ */
 function waitedForItself(events: readonly HistoryEvent[], key: string, limits: number): CheckResult | undefined {
   const operations = operationsOf(events);
   const states = indexStates(events, key);

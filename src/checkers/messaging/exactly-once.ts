@@ -45,17 +45,17 @@ export function findMiscount(
 }
 
 /**
- * Checks that every confirmed message or request took effect exactly once, and that no unconfirmed one took effect. A
- * request with an unknown outcome may take effect at most once. The check counts effects, not deliveries, because
- * exactly-once processing is at-least-once delivery plus deduplication. The result is inconclusive if no effects were
- * expected.
+ * Checks that every confirmed message or request took effect exactly once. A request with an unknown outcome may take
+ * effect at most once. Other unconfirmed messages and requests must have no effect. Duplicate deliveries are allowed,
+ * because exactly-once processing combines at-least-once delivery with deduplication. The result is inconclusive if no
+ * effects were expected.
  */
 export function checkExactlyOnce(events: readonly HistoryEvent[], options: ExactlyOnceOptions): CheckResult {
   const found = effectsOf(events, options.effect);
   const wanted = options.wanted(events);
   const operations = operationsOf(events);
   const miscount = findMiscount(found, wanted);
-  /** Builds the violation for a duplicate or unexpected effect. `last` is the offending effect. */
+  /** Reports a duplicate or unexpected effect as a violation. `last` is the effect that should not have occurred. */
   const excess = (name: string, sentence: Text, first: ObservedEffect, last: ObservedEffect = first): CheckResult => ({
     outcome: 'violated',
     name,

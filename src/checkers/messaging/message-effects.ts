@@ -29,11 +29,14 @@ export interface ExpectedEffect {
   readonly id: string;
   /** False if the outcome is unknown, in which case the effect is allowed but not required. */
   readonly certain: boolean;
-  /** When the effect became expected, in ns since the start of the run. */
+  /**
+   * The time when the message or request was confirmed, in ns since the start of the run. If the outcome is unknown,
+   * the invocation time is used.
+   */
   readonly time: number;
   /** The process or service that confirmed the message or request. */
   readonly by: string;
-  /** The evidence that the effect is expected: either an acknowledged operation's ID or a committed row. */
+  /** The reason for expecting this effect: either a committed row or the ID of an acknowledged operation. */
   readonly proof: number | ServerState;
 }
 
@@ -49,7 +52,10 @@ export function effectsOf(events: readonly HistoryEvent[], effectIn: EffectReade
   });
 }
 
-/** Expects an effect for each committed row, such as an outbox row, for which `idIn` returns an ID. */
+/**
+ * Returns a reader that expects one effect per committed row, such as an outbox row. A row is ignored if `idIn` returns
+ * undefined.
+ */
 export function committed(idIn: (state: ServerState) => string | undefined): ExpectationReader {
   return (events) => {
     const expected = new Map<string, ExpectedEffect>();
@@ -64,8 +70,8 @@ export function committed(idIn: (state: ServerState) => string | undefined): Exp
 }
 
 /**
- * Returns a reader that expects one effect for each successful request. A request that received no response may or may
- * not take effect.
+ * Returns a reader that expects one effect for each successful request. If a request received no response, its effect
+ * is optional.
  */
 export function acknowledged(idIn: (invoke: Invoke) => string | undefined): ExpectationReader {
   return (events) => {

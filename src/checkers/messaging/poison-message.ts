@@ -22,9 +22,9 @@ export interface PoisonOptions {
 }
 
 /**
- * Checks the handling of a message that always fails. It must not block other keys or be overtaken by later messages
- * with the same key, and it must be recorded as a dead letter so that an operator can find it. The result is
- * inconclusive if the message never failed.
+ * Checks the handling of a poison message, which fails on every attempt. Messages with other keys must not be blocked.
+ * Later messages with the same key must not overtake the poison message. The poison message must be recorded as a dead
+ * letter so that an operator can find it. The result is inconclusive if the message never failed.
  */
 export function checkPoisonMessage(events: readonly HistoryEvent[], options: PoisonOptions): CheckResult {
   const { poison, behind, others, effect, parked } = options;

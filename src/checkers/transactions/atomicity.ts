@@ -1,6 +1,7 @@
 /**
- * Determines from the servers' final state which branches of each transaction took effect. A transaction is atomic if
- * all or none of its branches did. See Jim Gray, "Notes on Data Base Operating Systems" (1978), section 5.8.3.
+ * Uses the final server state to determine which transaction branches took effect. A transaction is atomic if either
+ * all of its branches or none of them took effect. See Jim Gray, "Notes on Data Base Operating Systems" (1978), section
+ * 5.8.3.
  */
 
 import { formatDuration } from '../../protocol/duration.ts';
@@ -17,13 +18,18 @@ export interface BranchState {
   readonly transaction: string;
   /** The branch's display name, usually its service, such as 'accounts'. */
   readonly branch: string;
-  /** Whether the branch is in effect. False if it was never attempted, or is canceled, compensated or undecided. */
+  /**
+   * Whether the branch's changes are in effect. False for canceled, compensated and undecided branches, and for
+   * branches that never ran.
+   */
   readonly done: boolean;
 }
 
 /** Lab-specific rules for identifying transactions and their branches in a history. */
 export interface Transactions {
-  /** The branches of every transaction. Either all or none of them must take effect. */
+  /**
+   * The names of the branches that make up each transaction. These branches must take effect together or not at all.
+   */
   readonly branches: readonly string[];
   /**
    * Returns the branch states recorded in a row at the end of the run. If several rows describe the same branch, the
@@ -79,9 +85,9 @@ function reportedOutcome(operations: readonly Operation[], { said }: Transaction
 }
 
 /**
- * Checks against the servers' final state that each transaction took effect in all or none of its branches, and that
- * the reported outcome is correct. A transaction without a response may commit or roll back, but must still be atomic.
- * The result is inconclusive if there were no transactions.
+ * Checks atomicity using the final server state. A transaction's branches must take effect together or not at all. The
+ * outcome reported to the caller must match the actual outcome. If the caller received no response, the transaction may
+ * either commit or roll back. The result is inconclusive if there were no transactions.
  */
 export function checkAtomicity(events: readonly HistoryEvent[], transactions: Transactions): CheckResult {
   const outcomes = transactionOutcomes(events, transactions);
@@ -108,7 +114,10 @@ export function checkAtomicity(events: readonly HistoryEvent[], transactions: Tr
   };
 }
 
-/** Returns the recovery operation: the last operation that the crashed process completed after restarting. */
+/**
+ * Returns the last operation that a crashed process completed after restarting. That operation is treated as the
+ * recovery attempt.
+ */
 function recoveryAfter(
   events: readonly HistoryEvent[],
   operations: Operations,
@@ -203,7 +212,8 @@ function describeCrash(events: readonly HistoryEvent[], asked: Operation): Text 
     );
   }
   const [phrase, to] = [commandPhrase(last.invoke), last.invoke.service ?? ''];
-  // Reword an RPC name such as 'call charge' to 'charge call' so that it fits the English sentence.
+  // Reorder the words in an RPC name to make the sentence grammatical. For example, 'call charge' becomes 'charge
+  // call'.
   const request = phrase.startsWith('call ')
     ? `${phrase.slice('call '.length)} call to ${to}`
     : `${phrase} on ${formatStore(to)}`;

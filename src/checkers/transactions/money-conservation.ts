@@ -29,13 +29,13 @@ export interface CommitTotal {
 }
 
 export interface Conservation {
-  /** The total before the first operation, in cents. Undefined if no row holds money. */
+  /** The sum of all balances before the first operation, in cents. Undefined if there are no balances. */
   readonly start: number | undefined;
   readonly points: readonly CommitTotal[];
   /**
-   * The commit that caused the imbalance, if any. By default, the search starts at the last correct total, so that
-   * money that was only temporarily in transit is ignored. It selects the first later commit whose total equals the
-   * final total. With `throughout`, the search selects the first commit with an incorrect total.
+   * The commit that caused the imbalance, if any. By default, commits before the last correct total are ignored,
+   * because any missing money was only in transit. The first remaining commit that produced the final total is
+   * selected. If `throughout` is set, the first commit that produced an incorrect total is selected instead.
    */
   readonly wrong: CommitTotal | undefined;
 }
@@ -84,9 +84,9 @@ function byTransaction(changes: readonly Change[]): Change[][] {
 }
 
 /**
- * Checks that the total across all rows equals the initial total at the end of the run or, with `throughout`, after
- * every database transaction. Blames the change that caused the difference. The result is inconclusive if no row holds
- * money.
+ * Checks that the sum of all balances is the same at the start and end of the run. If `throughout` is set, the sum is
+ * checked after every database transaction. A violation is attributed to the change that caused the imbalance. The
+ * result is inconclusive if there are no balances.
  */
 export function checkMoneyConserved(events: readonly HistoryEvent[], money: Money): CheckResult {
   const { start, points, wrong } = trackTotals(events, money);

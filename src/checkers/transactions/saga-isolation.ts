@@ -28,9 +28,10 @@ export interface Isolation {
   /** Returns the row's tracked value, such as a balance in cents or a stock count, if it has one. */
   value(state: ServerState): number | undefined;
   /**
-   * Returns the saga step that wrote a row, if known. The row may be the data row or another row from the same
-   * transaction, such as a log entry.
-   * @param madeIn returns the operation that changed the row. Use it when the row itself does not identify the step.
+   * Returns the saga step that wrote a row, if known. This method may receive any row from the step's transaction,
+   * including a log entry.
+   * @param madeIn returns the operation that changed the row. Call this function when the row itself does not identify
+   * the step.
    */
   step(state: ServerState, madeIn: () => Operation | undefined): SagaStep | undefined;
   /**
@@ -51,7 +52,7 @@ export type Anomaly =
   | {
       readonly kind: 'lost update';
       readonly time: number;
-      /** The version that overwrote `lost` but was computed from the older version `base`. */
+      /** The row version that overwrote `lost`. Its value was computed from `base`, which was already out of date. */
       readonly written: Version;
       readonly base: Version;
       readonly lost: Version;
@@ -131,8 +132,8 @@ function lostUpdates(versions: readonly Version[]): Anomaly[] {
 }
 
 /**
- * Returns a function that detects dirty reads. A read may match several versions of the row. The read is dirty only if
- * all of those versions contain a change that was later compensated.
+ * Returns a function that detects dirty reads. The value that a process read may match several row versions. A dirty
+ * read is reported only if every matching version contains a change that was later compensated.
  */
 function dirtyReadFinder(versions: readonly Version[]): (read: Operation, value: number) => Anomaly | undefined {
   const changes = compensatedChanges(versions);
@@ -189,9 +190,9 @@ export interface IsolationOptions extends Isolation {
 }
 
 /**
- * Checks that no process read a change that a saga later compensated (a dirty read), and that no step or compensation
- * overwrote a value it had not read (a lost update). Reports the first anomaly. The result is inconclusive if no saga
- * wrote anything.
+ * Checks for dirty reads and lost updates, and reports the first anomaly. A dirty read occurs when a process reads a
+ * change that a saga later compensates. A lost update occurs when a step or compensation overwrites a value without
+ * having read it. The result is inconclusive if no saga wrote anything.
  */
 export function checkIsolation(events: readonly HistoryEvent[], options: IsolationOptions): CheckResult {
   const [first] = anomaliesOf(events, options);

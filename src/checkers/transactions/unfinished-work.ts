@@ -26,9 +26,9 @@ export type OpenItemReader = (state: ServerState) => OpenItem | undefined;
 
 export interface UnfinishedItem extends OpenItem {
   readonly service: string;
-  /** The first state that reported the item. */
+  /** The first server state that contained the item. */
   readonly state: ServerState;
-  /** When the item was opened, in ns since the start of the run. */
+  /** The time when the item became pending, in ns since the start of the run. */
   readonly since: number;
 }
 
@@ -36,9 +36,9 @@ const prepared = text('a prepared transaction', '已准备事务');
 const pending = text('a delivered but unacknowledged message', '已投递但未确认的消息');
 
 /**
- * Returns all unfinished items at the end of the run, oldest first. The items include prepared transactions, pending
- * entries in a stream's consumer groups, and anything that `openIn` finds. If an item was resolved and then reopened,
- * its age is measured from the latest reopening.
+ * Returns all work that is unfinished at the end of the run, oldest first. Unfinished work includes prepared
+ * transactions, unacknowledged stream entries and any items returned by `openIn`. If a resolved item becomes pending
+ * again, its age is reset.
  */
 export function findUnfinished(
   events: readonly HistoryEvent[],
@@ -72,8 +72,8 @@ function pendingIn(value: string): string[] {
 }
 
 /**
- * Checks that the servers' final state contains no prepared transactions, unacknowledged messages or items that
- * `openIn` finds. Reports the oldest item and blames the command that created it.
+ * Checks that no unfinished work remains on the servers. Unfinished work includes prepared transactions, unacknowledged
+ * messages and any items returned by `openIn`. A violation is attributed to the command that created the oldest item.
  */
 export function checkUnfinished(events: readonly HistoryEvent[], openIn?: OpenItemReader): CheckResult {
   const [oldest, ...others] = findUnfinished(events, openIn);

@@ -1,4 +1,4 @@
-/** The definition of each command. Parsing, help and suggestions are derived from it. */
+/** Defines the CLI commands. Argument parsing, help text and suggestions are all based on these definitions. */
 import { starterLanguages } from '../../course/exercises/starter-code.ts';
 import { searchSeconds } from '../../protocol/search-result.ts';
 import { type Text, text } from '../../protocol/text.ts';

@@ -5,7 +5,10 @@ import { type Text, text } from '../../protocol/text.ts';
 
 export interface Option {
   readonly help: Text;
-  /** The placeholder shown in help. An option without one is a flag. A `<file>` may start with `~`. */
+  /**
+   * The placeholder for the option's value in the help text. Boolean flags have no placeholder. If the placeholder is
+   * `<file>`, the path may start with `~`.
+   */
   readonly value?: string;
   readonly short?: string;
   /** The permitted values, in lower case. */

@@ -49,7 +49,10 @@ export class Changes {
     }
   }
 
-  /** Returns the content for the next report. Each lock release appears in only one report. */
+  /**
+   * Returns the data for the next report. Clears the list of released locks, so that each release is reported only
+   * once.
+   */
   take(now: number): ReportInput {
     const input = { ...this.#state.snapshot(now), released: this.#released, releasedOmitted: this.#omitted };
     this.#released = [];

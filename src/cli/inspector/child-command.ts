@@ -11,7 +11,7 @@ import { text } from '../../protocol/text.ts';
 import { exitCodeOf } from '../signals.ts';
 import type { Invocation } from './invocation.ts';
 
-/** The time between a forwarded signal and SIGKILL. */
+/** How long to wait after forwarding a signal before sending SIGKILL. */
 const graceMs = 10_000;
 
 /**

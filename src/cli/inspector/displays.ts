@@ -11,7 +11,7 @@ export type LineFields = Pick<ReportLine, 'type' | 'environment' | 'runtime' | '
 export interface Display {
   /** The normal interval between updates. */
   readonly intervalMs: number;
-  /** Whether to update even when nothing has changed, to keep durations current. */
+  /** Whether to redraw even when nothing has changed, so that the displayed durations stay up to date. */
   readonly animated?: boolean;
   /** Whether to print an extra update for a lock that is acquired and released between two regular updates. */
   readonly showsBriefLocks?: boolean;
@@ -36,8 +36,8 @@ export function jsonDisplay(language: Language): Display {
 }
 
 /**
- * Returns a function that accumulates lock releases across reports. The function replaces each report's release list
- * with the most recent releases overall.
+ * Returns a function that keeps a rolling list of recently released locks. The function adds each report's releases to
+ * the list and returns the report with the combined list.
  */
 function recentReleases(): (input: ReportInput) => ReportInput {
   let released: ReportInput['released'] = [];

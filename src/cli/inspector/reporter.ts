@@ -8,9 +8,12 @@ import { Changes } from './changes.ts';
 import type { Display, LineFields } from './displays.ts';
 import type { TextOutput } from './output-stream.ts';
 
-/** The maximum fraction of time spent on formatting, which shares a thread with the proxies. */
+/**
+ * The maximum fraction of time to spend formatting reports. Formatting is limited because it runs on the same thread as
+ * the proxies.
+ */
 const maxTimeShare = 0.1;
-/** Maximum number of characters to print about short-lived locks between two regular updates. */
+/** Limits the extra output for short-lived locks, in characters per update interval. */
 const briefLockBudget = 32_000;
 const heartbeatMs = { first: 2000, longest: 60_000 } as const;
 

@@ -10,15 +10,18 @@ import { junitXml, type TestCase } from './junit-xml.ts';
 import { printResult } from './output.ts';
 
 export interface Result extends TestCase {
-  /** The `--json` representation. A result without this field is not printed, either as JSON or as text. */
+  /**
+   * The object to print when `--json` is given. If this field is omitted, the result is not printed in any output mode.
+   */
   readonly json?: object;
 }
 
 export type Report = (result: Result) => void;
 
 /**
- * Resolves with the exit code, which is 1 if `work` reported a failure. The JUnit report contains an error until `work`
- * finishes, so a killed process never leaves a passing or stale report. Errors from `work` are rethrown.
+ * Runs `work` and resolves with the exit code, which is 1 if any failure was reported. A placeholder error is written
+ * to the JUnit report before `work` starts. If the process is killed, the report therefore shows an error instead of a
+ * stale or passing result. Errors from `work` are rethrown.
  * @throws HumanError 'wrong-use' if the report cannot be written.
  */
 export async function collectResults(

@@ -15,7 +15,7 @@ import type { Failure } from './errors-and-exit-codes.ts';
  */
 export type Line = string | { readonly verbatim: string };
 
-/** Outside a terminal, the minimum time between two progress updates. */
+/** Minimum interval between progress updates when the output is not a terminal. */
 const updateIntervalMs = 3000;
 const eraseLine = '\r\x1b[K';
 /** JSON fields that contain paths. These fields are not redacted, because scripts need to open the files. */

@@ -11,7 +11,10 @@ interface Task {
 
 export class OperationTracker {
   readonly #open = new Map<number, Task>();
-  /** The latest operation. Commands sent between operations, such as a watchdog's renewals, are attributed to it. */
+  /**
+   * The most recent operation. Commands sent between operations, such as background lease renewals, are attributed to
+   * this operation.
+   */
   #last: Task = { within: (act) => act(), connections: new Set() };
 
   /** Associates a request to the program with the current operation. */

@@ -12,7 +12,8 @@ import { ProgramProcess } from './program-process.ts';
 
 /**
  * Starts the program and waits until it is ready.
- * @returns the exports of an equivalent TypeScript module, and the links that its role should connect through
+ * @returns an adapter with the same exports as a TypeScript client module, and the server links to use with that
+ * adapter
  * @throws InvalidClientError if the program cannot be started or does not follow the protocol.
  */
 export async function adaptProgram(
@@ -59,8 +60,8 @@ function lockOf(program: ProgramProcess, tracer: RoleContext['tracer'], { refusa
     async acquire(key, ttl) {
       const { ok, refused, token, fence, valid, lost } = await program.ask({ op: 'acquire', key, ttl });
       if (typeof refused === 'string' || ok === false) throw refusal(refused ?? 'the program returned "ok":false');
-      // The reported lease time may be out of date, because this process is frozen whenever the program is frozen. The
-      // lease started no later than the last request, which gives an upper bound on the remaining time.
+      // This process freezes along with the program, so the reported lease time may be out of date when it is read. Cap
+      // the remaining time by assuming that the lease started with the last request.
       const left = ttl - (tracer.now() - tracer.lastSent) / 1e6;
       return {
         lost,

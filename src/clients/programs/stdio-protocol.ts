@@ -32,7 +32,8 @@ const responseSchema = v.object({
   /** Remaining lease time in milliseconds. */
   valid: v.nullish(v.number()),
   /**
-   * The operation's return value, for a program that implements a component such as a coordinator instead of a lock.
+   * The operation's return value. Used by programs that implement something other than a lock, such as a transaction
+   * coordinator.
    */
   reply: v.optional(v.unknown()),
 });

@@ -1,4 +1,7 @@
-/** The tools passed to a lock client: a connection to each of the lab's servers, through its link. */
+/**
+ * Opens the connections that are passed to a lock client. The client gets one proxied connection to each server in the
+ * lab.
+ */
 import { loadConnector } from '../load-connector.ts';
 import { InvalidClientError, type RoleContext } from './role.ts';
 

@@ -1,4 +1,7 @@
-/** The 'lock' role. The client's code implements a lock, and the scene invokes acquire, work, write and release. */
+/**
+ * Implements the 'lock' role. The client's code provides a lock, and the scene invokes the `acquire`, `work`, `write`
+ * and `release` operations.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Outcome } from '../../instrumentation/tracer.ts';
 import type { LockFactory, LockLease, Tools, WritingLock } from '../../learner-api/api.ts';
@@ -36,8 +39,8 @@ export async function lockRole({ code, links, name, tracer }: RoleContext): Prom
         throw error;
       }
       if (lease?.lost instanceof AbortSignal) lost = lease.lost;
-      // If the client reports an expiration time, derive the lease's start from that time. Otherwise, start the lease
-      // when the client sent its final, successful request.
+      // If the client reports an expiration time, use it to calculate when the lease started. Otherwise, assume that
+      // the lease started when the client sent its last request.
       const from =
         lease?.validUntil === undefined
           ? Math.max(began, tracer.lastSent)

@@ -1,6 +1,6 @@
 /**
- * The role for a process that runs one component of a lab, called a "part". A part is an exported function that takes
- * the process's connections and returns an object with one method per operation.
+ * Runs one lab component, called a "part", in a client process. A part is an exported factory function. The function
+ * receives the server connections and returns an object with one method per operation.
  */
 
 import type { Tracer } from '../../instrumentation/tracer.ts';
@@ -62,7 +62,7 @@ async function connectServers({ links, tracer }: RoleContext): Promise<Members> 
   return Object.assign({ databases: {} }, ...(await Promise.all(connecting)));
 }
 
-/** Returns the connection under `name` if there is exactly one, or an empty object otherwise. */
+/** Returns `{ [name]: connection }` if there is exactly one connection. Otherwise, returns an empty object. */
 function ifSingle(name: string, all: Readonly<Record<string, unknown>>): Members {
   const [one, another] = Object.values(all);
   return one && !another ? { [name]: one } : {};

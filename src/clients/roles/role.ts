@@ -8,7 +8,7 @@ export interface RoleContext {
   readonly code: Readonly<Record<string, unknown>>;
   readonly links: Readonly<Record<string, ClientLink>>;
   readonly tracer: Tracer;
-  /** Calls an operation on another process that this client has a link to. */
+  /** Calls an operation on another process. The client must have a link to that process. */
   readonly call: Call;
 }
 

@@ -7,7 +7,10 @@ import type { Language } from '../../protocol/text.ts';
 import { text } from '../../protocol/text.ts';
 import { readTranslations, translateComments } from './translate-comments.ts';
 
-/** The only package files that can be opened: code and guides for labs and patterns, and library clients. */
+/**
+ * Matches the packaged files that users are allowed to open: guides and the source code of labs, patterns and library
+ * clients.
+ */
 const readable = /^\/((labs|patterns)\/[^?#\\]+\.(ts|md)|libraries\/[\w-]+\/(lock|Client)\.\w+)$/;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Translates the comments in a lab's clients into Chinese for display. They are replaced line by line, so that line
- * numbers in verdicts stay valid. A unit test checks for missing and unused translations.
+ * Translates the comments in a lab's client code into Chinese for display. Comments are replaced line by line, so that
+ * the line numbers in verdicts stay valid. A unit test checks for missing and unused translations.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Selects the language of an exercise's comments. The source file contains both languages: a comment with `zh-cn`
- * directly after its marker is the Chinese translation of the comment above it.
+ * Selects either the English or the Chinese comments in an exercise. In the source file, each Chinese comment follows
+ * the English original and starts with a tag such as `//zh-cn`.
  */
 import type { Language } from '../../protocol/text.ts';
 

@@ -1,4 +1,7 @@
-/** Reads and writes the learner's progress file as a whole, and backs it up before discarding any of its content. */
+/**
+ * Reads and writes the learner's progress file. Every write replaces the whole file. A backup is made before any
+ * content is discarded.
+ */
 import { randomBytes } from 'node:crypto';
 import { constants } from 'node:fs';
 import { copyFile, mkdir, open, rename, rm } from 'node:fs/promises';

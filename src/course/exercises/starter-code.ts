@@ -12,7 +12,7 @@ interface Syntax {
   /** Separator between declarations. */
   readonly gap: string;
   /**
-   * Returns the header that goes between the task and the code.
+   * Returns the file header, which appears between the task description and the code.
    * @param imports sorted import lines
    */
   head(imports: readonly string[]): string;

@@ -43,7 +43,7 @@ export interface Card {
 export interface FollowUp {
   readonly question: string;
   readonly answer: string;
-  /** Defaults to the guide's own lab. */
+  /** The lab that contains the scene. Defaults to the lab that this guide describes. */
   readonly lab?: string;
   readonly scene: string;
   /** The client to run. Defaults to the lab's first client. If the scene is in another lab, defaults to 'naive'. */
@@ -58,8 +58,8 @@ export function guideFile(language: Language): string {
 }
 
 /**
- * Parses a guide. The first paragraph under a scene's heading becomes its text in the panel.
- * @throws HumanError 'bad-guide' if the title is missing or a scene has no text.
+ * Parses a guide. The first paragraph under each scene heading becomes the scene's description in the panel.
+ * @throws HumanError 'bad-guide' if the title is missing or a scene has no description.
  */
 export function parseGuide(markdown: string, name: string): Guide {
   const title = /^# +(.+?) *$/m.exec(markdown)?.[1];

@@ -19,7 +19,7 @@ import type { Code } from '../lookup.ts';
 import type { RunPresenter } from './run-presenter.ts';
 
 export interface SearchLimits extends Pick<RunSearchOptions, 'seconds' | 'seed' | 'most' | 'extent' | 'onRun'> {
-  /** Receives the results so far, before an aborted search rejects. */
+  /** Called with the partial results if the search is aborted. The search's promise is rejected afterward. */
   onAborted?(partial: SearchResult): void;
 }
 
@@ -29,11 +29,13 @@ interface Options extends SearchLimits, Pick<RunSearchOptions, 'signal' | 'progr
   readonly code: Code;
   /** Called with the empty coverage map before the search starts. */
   onStart(map: InjectionCoverage): void;
-  /** Called with the scene that reproduces the failure, just before that scene is replayed. */
+  /** Called just before a failure is replayed. Receives the scene that reproduces the failure. */
   onFound(scene: Scene, info: SceneInfo): void;
 }
 
-/** Timing varies between runs, so a failure may need several replays to recur. */
+/**
+ * Maximum number of attempts to reproduce a failure. Several attempts may be needed because timing varies between runs.
+ */
 const maxReplays = 8;
 
 export async function breakMyCode(

@@ -1,4 +1,7 @@
-/** The servers of a lab session. Starts them according to the settings, and replaces them when the settings change. */
+/**
+ * Manages a lab session's servers. The servers start with the current settings and are replaced when the settings
+ * change.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { PlanRunner } from '../../engine/run/plan-runner.ts';
@@ -20,7 +23,7 @@ export class LabServers {
   readonly runner: PlanRunner;
   /** Changes take effect at the next {@link start}. */
   settings: Settings = parseSettings({});
-  /** The settings that the running servers were started with. */
+  /** The settings that were used to start the current servers. */
   #applied: Settings = this.settings;
   readonly #options: LabServersOptions;
   readonly #servers: ServerSet;
@@ -35,8 +38,8 @@ export class LabServers {
   }
 
   /**
-   * Whether the settings have changed since the session connected to its external servers. If so, the session must stop
-   * using those servers.
+   * Whether the session is connected to external servers that no longer match the settings. The session must stop using
+   * such servers.
    */
   get outdated(): boolean {
     return this.#servers.runtime?.kind === 'external' && !sameServers(this.#applied, this.settings);

@@ -1,4 +1,4 @@
-/** Shows runs in the panel and writes their histories, either live or after they have finished. */
+/** Displays runs in the panel and saves their histories. Supports both live runs and completed background runs. */
 
 import { rm } from 'node:fs/promises';
 import type { RunResult } from '../../engine/run/plan-runner.ts';
@@ -57,7 +57,10 @@ export class RunPresenter {
     await this.#run?.fault(fault, target, on);
   }
 
-  /** Runs a plan live. Repeats the run if the machine was too busy for a verdict. */
+  /**
+   * Runs a plan and displays its events as they happen. Retries if the machine was too overloaded to produce a reliable
+   * verdict.
+   */
   async runLive(request: RunRequest): Promise<SavedRun> {
     const began = performance.now();
     for (let attempt = 1; ; attempt++) {
@@ -106,7 +109,7 @@ export class RunPresenter {
     }
   }
 
-  /** Saves a background run and publishes its result. Returns the file and the verdict as stored. */
+  /** Saves a background run and publishes its result. Returns the path to the history file and the saved verdict. */
   async save({ header, events, verdict }: RunResult): Promise<Pick<SavedRun, 'file' | 'verdict'>> {
     const file = await newHistoryFile(this.#options.historyFolder(), header.run);
     const writer = await HistoryWriter.create(file, header);

@@ -1,4 +1,4 @@
-/** Publishes the view state as a snapshot on request, followed by numbered batches of changes. */
+/** Publishes the view state. A full snapshot is sent on request, and later changes are sent in numbered batches. */
 
 import type { HistoryEvent, RunHeader } from '../../protocol/history.ts';
 import {

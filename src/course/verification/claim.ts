@@ -1,4 +1,4 @@
-/** The claims that lab verification checks. */
+/** Defines the properties ("claims") that are checked when a lab is verified. */
 import { HumanError } from '../../protocol/errors.ts';
 import { type Text, text } from '../../protocol/text.ts';
 
@@ -35,12 +35,12 @@ export interface Claim {
   readonly complete?: boolean;
   readonly seed?: number;
   readonly sentence: Text;
-  /** Absolute path of the history that supports the result. */
+  /** Absolute path to the history file that provides the evidence for this result. */
   readonly history?: string;
 }
 
 /**
- * Waits for the result of verifying a sample solution. If the sample's patch cannot be applied, returns a refuted claim
+ * Waits for a sample solution to be verified. If the sample's patch cannot be applied, reports a verification failure
  * instead of throwing.
  */
 export async function refuteIfPatchFails(

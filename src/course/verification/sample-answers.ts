@@ -1,6 +1,7 @@
 /**
- * Sample solutions that learners might write, stored in a lab's `answers/right`, `answers/wrong` and
- * `answers/searched`. Each is a complete file (`.ts`) or a patch against the solution (`.diff`, in `diff -u` format).
+ * Loads sample solutions, which imitate code that learners might write. The samples are stored in a lab's
+ * `answers/right`, `answers/wrong` and `answers/searched` folders. Each sample is either a complete file (`.ts`) or a
+ * patch against the lab's solution (`.diff`, in `diff -u` format).
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join, parse, resolve } from 'node:path';
@@ -54,8 +55,8 @@ export function sourceOf(lab: Lab, file: string): string {
 }
 
 /**
- * Calls `use` with a runnable file. Patched solutions and built-in sample solutions are written to a hidden file next
- * to the solution, so that their imports resolve and recordings contain no absolute paths.
+ * Calls `use` with the path to a runnable sample solution. Patched and built-in samples are first written to a hidden
+ * file next to the lab's solution. That location lets their imports resolve and keeps absolute paths out of recordings.
  * @throws HumanError 'unfit-answer'
  */
 export async function withAnswerFile<T>(lab: Lab, file: string, use: (file: string) => Promise<T>): Promise<T> {

@@ -14,9 +14,15 @@ import { type Claim, refuteIfPatchFails } from './claim.ts';
 import { type Answer, answersOf, withAnswerFile } from './sample-answers.ts';
 import { verifySearch } from './verify-search.ts';
 
-/** Verdict reasons that indicate incomplete code. Like a violation, they count as a failure. */
+/**
+ * Abort reasons that indicate an incomplete implementation. A run that ends for one of these reasons is treated as a
+ * failure.
+ */
 const unfinished = ['threw', 'hung', 'operation-failed', 'scene-stuck'];
-/** Verdict reasons that can occur when faults are disabled, because the scene waits for an event that never happens. */
+/**
+ * Abort reasons that are acceptable when faults are disabled. Without its faults, a scene may wait for an event that
+ * never happens.
+ */
 const stuck = ['scene-stuck', 'hung', 'operation-failed', 'timeout'];
 
 interface VerifyOptions extends Partial<Pick<SearchLimits, 'seed' | 'onAborted'>> {
@@ -59,7 +65,7 @@ export async function* verifyLab(
       if (!claim.proven) refuted.add(claim.client);
       yield claim;
     }
-    // Leave some data on the servers for the reset to remove. With no other run in progress, this scene uses the same
+    // Run one more scene so that the reset has some data to remove. No other run is in progress, so the scene uses the
     // servers that were fingerprinted above.
     const [scene, client] = [lab.scenes.at(-1), lab.clients.at(-1)];
     if (scene && client) await run(scene, { client: client.id });
@@ -107,7 +113,9 @@ function claimsOf(
   return [starter, ...solved, ...outcomes, ...answers];
 }
 
-/** Checks that the guides have hints. `describeLab` has already verified that the two guides match. */
+/**
+ * Checks that the guides contain hints. `describeLab` has already verified that the English and Chinese guides match.
+ */
 function guides({ scenes, exercise: { hints } }: LabInfo): Claim {
   const [n, m] = [scenes.length, hints.length];
   if (m > 0) {

@@ -47,7 +47,10 @@ function callerPosition(): Position | undefined {
   return undefined;
 }
 
-/** Returns the current call's origin, or undefined if it is unknown or the category is over budget. Never throws. */
+/**
+ * Returns the current call's origin. Returns undefined if the origin is unknown or the rate limit for `category` has
+ * been exceeded. Never throws.
+ */
 export function captureOrigin(category: keyof typeof budgets): Origin | undefined {
   if (!budgets[category]()) return undefined;
   const position = safely(callerPosition);

@@ -18,7 +18,10 @@ export function safely<T>(action: () => T): T | undefined {
   }
 }
 
-/** Wraps a method if it exists. An inherited method is looked up on each call, so later patches to it still apply. */
+/**
+ * Wraps a method if it exists. Inherited methods are looked up on every call, so that later changes to the prototype
+ * still take effect.
+ */
 export function wrapMethod<Self>(
   target: object,
   name: string,

@@ -1,4 +1,7 @@
-/** Hooks for pg, and for the places where pg-pool and Knex call it after the user's call has left the stack. */
+/**
+ * Hooks for pg, pg-pool and Knex. pg-pool and Knex need their own hooks because they call pg asynchronously, when the
+ * user's code is no longer on the stack.
+ */
 import type { Origin } from '../channel.ts';
 import { captureOrigin } from './capture.ts';
 import { beforeMethod, type Class, type Method, type ModuleHook, safely, wrapMethod } from './patch.ts';
@@ -16,7 +19,7 @@ interface Call {
   readonly origin: Origin | undefined;
 }
 
-/** Maps each pg client to the statement that a library is about to send on the user's behalf. */
+/** For each pg client, the statement that pg-pool or Knex is about to send on the user's behalf. */
 const delegated = new WeakMap<object, Call>();
 const queryOrigins = new WeakMap<object, Origin | undefined>();
 

@@ -1,6 +1,7 @@
 /**
- * Loaded into users' programs through NODE_OPTIONS, always as a CommonJS bundle (see `preloadBundle`). It hooks drivers as they
- * load. All supported drivers are CommonJS, so this also covers programs that import them from ES modules.
+ * Installs hooks in database drivers as the drivers load. This script is injected into the user's program through
+ * NODE_OPTIONS, always as a CommonJS bundle (see `preloadBundle`). The hooks also work in ES module programs, because
+ * all supported drivers are CommonJS modules.
  */
 import { Module } from 'node:module';
 import { channelVariable } from '../channel.ts';

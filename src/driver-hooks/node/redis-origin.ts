@@ -8,7 +8,10 @@ const token = /^(?=.*\d)(?=.*[a-z])[\w+/=-]{20,64}$/i;
 const maxScriptCalls = 500;
 const maxScriptArguments = 16;
 
-/** Recent script calls by script and arguments. Null marks a call that was made from several lines. */
+/**
+ * The origins of recent script calls, keyed by script and arguments. The value is null if identical calls came from
+ * different source lines.
+ */
 const scriptCalls = new Map<string, Origin | null>();
 const digests = new Map<string, string>();
 

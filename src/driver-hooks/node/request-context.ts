@@ -71,7 +71,7 @@ function startTask(request: object, response: ServerResponse): Task | undefined 
     if (args[0] === 'close') endTask(task);
     return emit.apply(self, args);
   });
-  // Run the request's listeners in the task, because body parsers call the next handler from the 'end' event.
+  // Preserve the request context in event listeners, because body parsers call the next handler from an 'end' listener.
   wrapMethod(request, 'emit', (emit, self, args) => runIn(task, emit, self, args));
   stopPromiseHooks ??= followPromises();
   openTasks.add(task);

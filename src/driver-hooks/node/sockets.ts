@@ -1,4 +1,4 @@
-/** Records which bytes of a connection belong to which origin, just before a driver writes them. */
+/** Records the origin of each byte range just before a driver writes the bytes to a socket. */
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Origin } from '../channel.ts';
@@ -14,8 +14,8 @@ export interface Span {
 }
 
 /**
- * Returns the consecutive byte spans that begin with this chunk. Returns undefined if the driver hook was not expecting
- * this write.
+ * Returns the length and origin of each upcoming byte range, starting with this chunk. Returns undefined if the driver
+ * hook was not expecting this write.
  */
 type DescribeWrite = (socket: Socket, chunk: Chunk) => readonly Span[] | undefined;
 
@@ -28,11 +28,11 @@ interface Recording {
   offset: number;
 }
 
-/** Null marks a connection to something other than a sandbox. */
+/** The recording state for each socket. The value is null if the socket is not connected to a sandbox. */
 const recordings = new WeakMap<Socket, Recording | null>();
 let describeWrite: DescribeWrite | undefined;
 
-/** Applies `describe` to the writes that `action` makes synchronously. */
+/** Runs `action` and calls `describe` for each synchronous socket write. */
 export function describingWrites<T>(describe: DescribeWrite, action: () => T): T {
   const outer = describeWrite;
   describeWrite = describe;

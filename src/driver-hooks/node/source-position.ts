@@ -15,7 +15,7 @@ type Locate = (line: number, column: number, offset: number) => Position | undef
 
 const maxScripts = 2000;
 const scripts = new Map<string, { locate: Locate | undefined; positions: Map<number, Position | undefined> }>();
-/** The inline maps of files that were compiled in memory, for example by ts-node or @babel/register. */
+/** Inline source maps for files that were compiled in memory by a tool such as ts-node or @babel/register. */
 const inlineMaps = new Map<string, string>();
 
 export function isLibrary(file: string): boolean {
@@ -38,8 +38,8 @@ export function noteCompiled(file: string, code: string): void {
 function throughMap(map: SourceMap, base: URL, sourceRoot = ''): Locate {
   return (line, column) => {
     const entry = map.findEntry(line, column);
-    // If the line has no mapping, `findEntry` returns the nearest entry. Ignore that entry, because it refers to
-    // unrelated code.
+    // For an unmapped line, `findEntry` returns the nearest mapping from another line. Ignore that mapping, because it
+    // refers to unrelated code.
     if (!('originalSource' in entry) || entry.generatedLine !== line) return undefined;
     const source = sourceRoot.replace(/[^/]$/, '$&/') + entry.originalSource;
     const file = isAbsolute(source) ? source : fileURLToPath(new URL(source, base));

@@ -28,7 +28,7 @@ export class ActiveFaults {
     return this.#find(fault, target) !== undefined;
   }
 
-  /** Returns whether a fault is preventing this server from responding. */
+  /** Returns whether the server is unresponsive because of an active fault. */
   isSilenced(server: string): boolean {
     return [...this.#active].some(({ fault, target }) => target === server && faults[fault].server?.silences);
   }
@@ -47,7 +47,7 @@ export class ActiveFaults {
     // finishes, so that fault must stay active.
     const over = [...this.#active].filter((other) => other.target === target && effect.ends?.includes(other.fault));
     this.#active.add(active);
-    // A freeze is recorded once it has taken effect. All other faults are recorded before they are injected.
+    // Record a `freeze` fault only after it has taken effect. Record all other faults before injecting them.
     if (fault === 'freeze') await effect.inject();
     this.#record(active, 'begin');
     if (fault !== 'freeze') await this.#recorder.suspendTimeouts(effect.inject());

@@ -1,4 +1,7 @@
-/** Injects and heals the faults defined in `src/protocol/faults.ts`. The types require an effect for each one. */
+/**
+ * Injects and heals the faults defined in `src/protocol/faults.ts`. The type checker ensures that every fault has an
+ * implementation.
+ */
 import type { Link } from '../../network/link.ts';
 import {
   appliesTo,
@@ -30,7 +33,10 @@ export interface Effect {
   inject(): Promise<void> | void;
   /** Heals the fault. Absent if the fault is permanent (a killed client) or instantaneous. */
   readonly heal?: (() => Promise<void> | void) | undefined;
-  /** Faults on the same target that this fault ends. For example, a restarted server is no longer down or frozen. */
+  /**
+   * Injecting this fault clears the listed faults on the same target. For example, a restarted server is no longer down
+   * or frozen.
+   */
   readonly ends?: readonly FaultKind[];
   /**
    * Whether the fault is left unhealed when the scene ends. Client faults use this option because the clients are no
@@ -82,7 +88,7 @@ const onLink: Effects<'link', Link> = {
   sever: (link) => ({ inject: () => link.sever() }),
 };
 
-/** Returns the target's kind and the fault's effect, which is undefined if the target does not support the fault. */
+/** Returns the target type and the fault's effect. The effect is undefined if the target does not support the fault. */
 export function effectOf(
   fault: FaultKind,
   name: string,
@@ -98,7 +104,10 @@ function clockSkew(client: ClientProcess, minutes: number): Effect {
   return { inject: () => client.setClock(minutes * 60_000), heal: () => client.setClock(0), outlastsRun: true };
 }
 
-/** Rootless Podman closes all connections to a container when its networks change, including the observer's. */
+/**
+ * Applies a network change and waits for the observer to catch up. The observer may need to reconnect, because rootless
+ * Podman closes all connections to a container when its networks change.
+ */
 async function changeNetwork(change: () => Promise<void>, name: string, targets: FaultTargets): Promise<void> {
   // Start the change without waiting for the observer. Otherwise, the requests to create and heal a partition could
   // reach the runtime out of order.

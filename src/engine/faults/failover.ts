@@ -28,12 +28,12 @@ export class Failover {
     return this.#firsts.has(id);
   }
 
-  /** Returns the ID of the server that currently serves a service's clients. */
+  /** Returns the server ID of a service's current leader. */
   leaderOf(id: string): string {
     return this.#promoted.get(id) ?? id;
   }
 
-  /** Returns the endpoint that links to a service currently connect to. */
+  /** Returns the endpoint of a service's current leader. Client connections are forwarded to this endpoint. */
   endpoint(id: string): Endpoint {
     const running = this.#services.get(this.leaderOf(id));
     if (!running) throw new Error(`There is no service ${id}.`);
@@ -41,8 +41,8 @@ export class Failover {
   }
 
   /**
-   * Returns a promotion effect for each follower. Promotion makes the follower the leader and severs client connections
-   * to the previous leader. Healing restarts the promoted server as an empty follower.
+   * Returns the effects that promote each follower to leader. A promotion also closes all client connections to the
+   * previous leader. When the fault is healed, the promoted server restarts as a follower with no data.
    */
   promotions(links: ReadonlyMap<string, Link>, observers: FaultTargets['observers']): Map<string, Effect> {
     const effects = [...this.#firsts].map(([id, first]): [string, Effect] => {

@@ -14,9 +14,10 @@ export class ArmedCrashPoints {
   #last = 0;
 
   /**
-   * Arms a crash point at a command boundary. Resolves when the client acknowledges it or exits.
-   * @param onHit Called when the client reaches the crash point, with a function that resumes the client.
-   * @returns A function that disarms the crash point. It has no effect once the point has been reached.
+   * Sets a crash point at a command boundary. Resolves when the client acknowledges the request or exits.
+   * @param onHit Called when the client reaches the crash point. Receives a function that resumes the client.
+   * @returns A function that removes the crash point. The function does nothing if the client has already reached the
+   * crash point.
    */
   async arm(
     client: ClientProcess,

@@ -1,4 +1,7 @@
-/** Builds the message that specifies which code a process loads and how it reaches servers and other processes. */
+/**
+ * Builds the `load` message for a client process. The message specifies the code to run and the connection settings for
+ * servers and other processes.
+ */
 
 import { dirname } from 'node:path';
 import type { Link } from '../../network/link.ts';
@@ -11,13 +14,13 @@ import { namesOf, type ProcessLayout, type ProcessSpec } from './process-spec.ts
 export interface LoadOptions {
   readonly plan: ProcessLayout;
   readonly services: RunServers;
-  /** The process that waits for a debugger. Debugging disables all of the run's timeouts. */
+  /** If set, the named process waits for a debugger to attach. All timeouts in the run are disabled while debugging. */
   readonly debug?: { readonly process: string; onReady(port: number): void } | undefined;
   readonly links: ReadonlyMap<string, Link>;
   readonly logins: Logins;
 }
 
-/** The timeout while debugging: the longest that a timer supports, in milliseconds. */
+/** The timeout used while debugging, in milliseconds. This value is the longest delay that Node's timers support. */
 export const debugTimeout = 2 ** 31 - 1;
 
 /**
@@ -50,8 +53,8 @@ export function loadMessage(
 }
 
 /**
- * Returns the source root. The default is inside the product, so that the product's own stack frames are never mistaken
- * for the code under test.
+ * Returns the source root. The default is a folder inside Distributed Lab, so that internal stack frames are never
+ * mistaken for the code under test.
  */
 export function sourceRootOf({ sourceRoot }: ProcessLayout): string {
   return sourceRoot ?? dirname(clientEntry);

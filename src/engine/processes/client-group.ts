@@ -1,4 +1,4 @@
-/** The client processes of a run. Starts and stops them together, and passes their messages to the recorder. */
+/** Starts and stops a run's client processes as a group, and forwards their messages to the recorder. */
 
 import { randomBytes } from 'node:crypto';
 import type { Address } from '../../network/link.ts';
@@ -19,9 +19,14 @@ import { ProcessAllocator, type ProcessOptions } from './process-allocator.ts';
 import { namesOf, type ProcessSpec } from './process-spec.ts';
 
 interface ClientGroupOptions extends LoadOptions, ProcessOptions {
-  /** Called when a client's code fails in a way that is not the outcome of an operation. */
+  /**
+   * Called when a client itself fails, for example by crashing or hanging. Ordinary operation failures do not trigger
+   * this callback.
+   */
   onFailure(error: HumanError): void;
-  /** Called with a client's scheduling lag in milliseconds. The lag excludes delays caused by the client's own work. */
+  /**
+   * Reports a client's scheduling delay in milliseconds. Time that the client spends running its own code is excluded.
+   */
   onLate(ms: number): void;
 }
 
@@ -45,7 +50,7 @@ export class ClientGroup {
   readonly #waiting = new Map<string, (error?: Error) => void>();
   /** For each blocked client, a function that cancels hang detection. */
   readonly #hanging = new Map<string, () => void>();
-  /** Pending waits for a client to connect to a server, by link name ('A>redis'). */
+  /** Promises that resolve when a client connects to a server, keyed by link name (such as 'A>redis'). */
   readonly #connecting = new Map<string, PromiseWithResolvers<void>>();
   readonly #loaded = new Set<string>();
   readonly #crashHandlers = new Map<string, () => void>();
@@ -141,7 +146,10 @@ export class ClientGroup {
     return waiting.promise;
   }
 
-  /** Makes the next uncaught error in a process kill only that process and call `crashed`, without aborting the run. */
+  /**
+   * Allows a process to crash once without aborting the run. On the next uncaught error, the process is killed and
+   * `crashed` is called.
+   */
   tolerateCrash(process: string, crashed: () => void): void {
     this.#crashHandlers.set(process, crashed);
   }
@@ -154,7 +162,10 @@ export class ClientGroup {
     await this.#processes.end();
   }
 
-  /** Loads these clients into one process. Messages without a client name are attributed to the first client. */
+  /**
+   * Loads the given clients into a single process. Any message that does not name a client is attributed to the first
+   * client.
+   */
   #loadTogether(participants: readonly ProcessSpec[]): void {
     const { log } = this.#options;
     const names = namesOf(participants);
@@ -187,7 +198,7 @@ export class ClientGroup {
     }
   }
 
-  /** Reports every client that has not finished loading as hung. */
+  /** Reports a hang for every client that is still loading. */
   #late(): void {
     for (const name of this.#waiting.keys()) {
       if (this.#loaded.has(name)) continue;

@@ -1,4 +1,7 @@
-/** The lab process's handle to a forked client process: exchanges messages with it, and freezes or kills it. */
+/**
+ * A handle to a forked client process. The lab process uses the handle to exchange messages with the client and to
+ * freeze or kill the client.
+ */
 import { type ChildProcess, type ForkOptions, fork } from 'node:child_process';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
@@ -31,24 +34,27 @@ export interface ClientEvents {
 /** A resource limit that a client can exceed. */
 export type ExceededLimit = 'output' | 'memory';
 
-/** Output limits per client: lines kept, characters per line, and total output before the client is killed. */
+/**
+ * Output limits for each client. `lines` is the number of lines to keep, and `characters` is the maximum line length.
+ * The client is killed if its output exceeds `total`.
+ */
 const outputLimit = { lines: 1000, characters: 2000, total: 4 * 2 ** 20 };
 /** Status messages from Node's inspector. */
 const inspectorMessage =
   /^(Debugger listening on |Debugger attached|For help, see: https:\/\/nodejs|Waiting for the debugger)/;
 /**
- * Maximum number of messages per second. Built-in clients send a few hundred per second and never send invalid or
- * unexpected messages. Each invalid or unexpected message counts as several, so that a flood is detected even when a
- * busy machine slows it down.
+ * Maximum number of messages per second. Built-in clients send a few hundred messages per second, all of them valid and
+ * expected. Invalid or unexpected messages are weighted more heavily. The extra weight ensures that a flood of such
+ * messages exceeds the limit even on a busy machine.
  */
 const messageLimit = 20_000;
 const unexpectedMessageWeight = 20;
 
 /**
- * Returns the platform-sensitive fork options. `stdio` lists stdin, stdout, stderr, Node's IPC channel and {@link
- * descriptors}. The watchdog reads and writes concurrently, which requires an overlapped pipe on Windows; other
- * platforms treat it as an ordinary pipe. Without `windowsHide`, Windows opens a console for each client if the lab
- * process has no console.
+ * Returns the fork options whose behavior depends on the platform. `stdio` lists stdin, stdout, stderr, Node's IPC
+ * channel and the extra {@link descriptors}. The watchdog reads and writes concurrently, which requires an overlapped
+ * pipe on Windows. On other platforms, 'overlapped' creates an ordinary pipe. `windowsHide` prevents Windows from
+ * opening a console window for each client when the lab process has no console.
  * Source: https://nodejs.org/api/child_process.html#optionsstdio, https://github.com/nodejs/node/issues/29238,
  * https://github.com/nodejs/node/pull/15380
  */
@@ -81,8 +87,9 @@ export class ClientProcess {
    */
   constructor(mark: string, watchdog: boolean) {
     const outside = watchdog && canMonitor();
-    // Node's inspector does not listen until it is activated, and then it picks a free loopback port.
-    // V8's semi-space is sized to hold everything that is loaded at startup. With the default size, garbage collection
+    // `--inspect-port` does not start Node's inspector. If the inspector is activated later, it listens on a free
+    // loopback port.
+    // V8's semi-space is enlarged to fit everything that loads at startup. With the default size, garbage collection
     // takes a fifth of the startup time.
     const options = [`--max-old-space-size=${clientHeap}`, '--min-semi-space-size=16', '--inspect-port=127.0.0.1:0'];
     const [command, ...withCommand] = outside ? [...dieWithParent, process.execPath] : [process.execPath];
@@ -94,7 +101,8 @@ export class ClientProcess {
         // The compile cache reduces a client's load time by a third.
         NODE_COMPILE_CACHE: join(cacheFolder(), 'compiled'),
         ...process.env,
-        // Clients connect over loopback without TLS, and reading certificates takes a fifth of the startup time.
+        // Skip loading extra CA certificates, which takes a fifth of the startup time. Clients connect over loopback
+        // and do not use TLS.
         NODE_EXTRA_CA_CERTS: undefined,
         ELECTRON_RUN_AS_NODE: '1',
         [markVariable]: mark,
@@ -178,7 +186,7 @@ export class ClientProcess {
     });
     const { pid } = this.#child;
     if (pid === undefined) return;
-    // Lets a later cleanup find the client if the lab process crashes.
+    // Record the PID so that the client can still be cleaned up if the lab process crashes.
     recordProcess(pid);
     void this.exited.then(() => forgetProcess(pid));
   }
@@ -187,7 +195,7 @@ export class ClientProcess {
     return this.#child.pid;
   }
 
-  /** Attaches the process to a run and starts reporting its events. */
+  /** Attaches the process to a run. All later process events are sent to `events`. */
   join(events: ClientEvents): void {
     this.#events = events;
     this.#left = undefined;
@@ -234,7 +242,7 @@ export class ClientProcess {
 
   /** Returns the line of client code being executed, even in an infinite loop, or undefined if it is unknown. */
   async currentLine(sourceRoot: string): Promise<SourceLine | undefined> {
-    // Starts the inspector from outside. Source: https://nodejs.org/api/process.html#signal-events
+    // SIGUSR1 activates Node's inspector in the client. Source: https://nodejs.org/api/process.html#signal-events
     if (process.platform === 'win32' || !this.#child.kill('SIGUSR1')) return undefined;
     return findBlockedLine(await this.#inspector.promise, sourceRoot);
   }

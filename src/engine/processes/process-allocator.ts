@@ -10,8 +10,8 @@ import type { ProcessSpec } from './process-spec.ts';
 
 export interface ProcessOptions extends Pick<LoadOptions, 'plan' | 'debug'> {
   /**
-   * Pools of reusable processes: one for trusted code and one for the code that a fault search is testing. Any other
-   * code runs in a newly forked process.
+   * Pools of reusable processes. `trusted` is for built-in code, and `searched` is for the code under test in a fault
+   * search. All other code runs in a newly forked process.
    */
   readonly kept?: { readonly trusted: ProcessPool; readonly searched?: ProcessPool | undefined } | undefined;
   /** Aborts the run immediately. The abort reason is reported in the verdict. */

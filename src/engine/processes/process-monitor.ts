@@ -1,7 +1,7 @@
 /**
- * Monitors a client from outside its process on Linux, because a watchdog thread would double its startup time. The
- * kernel reports the client's memory usage and kills it when the lab process exits. The client reports its own event
- * loop turns.
+ * Monitors a client process externally on Linux. This avoids a watchdog thread, which would double the client's startup
+ * time. The kernel reports memory usage and kills the client when the lab process exits. The client sends heartbeats
+ * from its event loop.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -21,8 +21,8 @@ export function canMonitor(): boolean {
 
 /**
  * Starts monitoring a process.
- * @param at Returns the number of event loop turns so far and whether the process is deliberately frozen, or undefined
- * before the first turn.
+ * @param at Returns the event loop's heartbeat count and whether the process is deliberately frozen. Returns undefined
+ * before the first heartbeat.
  * @returns A function that stops monitoring.
  */
 export function monitorProcess(
@@ -39,8 +39,8 @@ export function monitorProcess(
 }
 
 /**
- * Returns the total time that a process's main thread has been runnable but waiting for a CPU, in milliseconds, or 0 if
- * the system does not report it. This delay is caused by machine load, not by the code.
+ * Returns the total time that a process's main thread has spent waiting for a CPU, in milliseconds. This delay is
+ * caused by machine load rather than by the client's code. Returns 0 if the system does not provide this statistic.
  * Source: https://docs.kernel.org/scheduler/sched-stats.html#proc-pid-schedstat
  */
 export function cpuWaitTime(pid: number | undefined): number {

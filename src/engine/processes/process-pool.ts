@@ -1,6 +1,6 @@
 /**
- * Reuses idle client processes across runs, because process startup dominates a short run. All processes in a pool have
- * run the same code: either built-in lab code or the one file being searched.
+ * Reuses idle client processes, because process startup takes most of the time in a short run. Each pool is dedicated
+ * either to built-in lab code or to the file under test in a fault search.
  */
 import { randomBytes } from 'node:crypto';
 import type { ClientProcess } from './client-process.ts';
@@ -13,7 +13,7 @@ const idleTimeout = 10_000;
 type Poolable = Pick<ClientProcess, 'leave' | 'kill' | 'exited'>;
 
 export class ProcessPool<Client extends Poolable = ClientProcess> {
-  /** The environment mark shared by the pool's processes and their descendants. */
+  /** A random ID that is set in the environment of every pooled process and inherited by its descendants. */
   readonly mark = randomBytes(12).toString('hex');
   /** The pooled processes, each with the timer that will kill it. */
   readonly #all = new Map<Client, NodeJS.Timeout>();
@@ -27,7 +27,10 @@ export class ProcessPool<Client extends Poolable = ClientProcess> {
     return client;
   }
 
-  /** Detaches a process from its run and adds it to the pool. Resolves when it is ready for reuse or has exited. */
+  /**
+   * Detaches a process from its run and returns the process to the pool. Resolves when the process is ready for reuse
+   * or has exited.
+   */
   async keep(client: Client): Promise<void> {
     this.#endAfter(settleTimeout, client);
     if (!(await client.leave()) || !this.#all.has(client)) return this.#end(client);

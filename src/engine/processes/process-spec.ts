@@ -11,9 +11,9 @@ export interface Participant {
   readonly runs: ClientEntry;
   /** The process's source file. Defaults to the code under test. */
   readonly file?: string;
-  /** IDs of the servers that the process has links to. Defaults to all. */
+  /** IDs of the servers that the process can connect to. Defaults to all servers. */
   readonly reaches?: readonly string[];
-  /** The login to use on those servers. Defaults to the administrator. */
+  /** The account that the process uses to log in to its servers. Defaults to the administrator account. */
   readonly as?: string;
   /** Names of the processes that this process may call, each over a separate link ('orders>accounts'). */
   readonly calls: readonly string[];
@@ -37,16 +37,21 @@ export interface ProcessLayout {
    * Each participant still has its own sessions and links.
    */
   readonly sharing?: readonly (readonly string[])[] | undefined;
-  /** Whether processes block their main thread on purpose, which disables hang detection. */
+  /** Disables hang detection. Set this option if processes intentionally block their main thread. */
   readonly allowBlocking?: boolean | undefined;
-  /** The folder of the trusted code. Histories name its source files relative to this folder. */
+  /**
+   * The folder that contains the trusted code. In a history, paths to trusted source files are relative to this folder.
+   */
   readonly sourceRoot?: string;
 }
 
 /** Default call timeout in milliseconds, well above the latency that a busy machine adds. */
 const defaultCallTimeout = 2000;
 
-/** Declares clients that run the selected code's default export in the given role and can reach every server. */
+/**
+ * Declares clients with the given role. Each client runs the default export of the code under test and can connect to
+ * every server.
+ */
 export function clients(role: string, ...names: readonly string[]): Participant[] {
   return names.map((name) => ({ name, runs: { role }, calls: [], callLimit: defaultCallTimeout }));
 }
@@ -54,13 +59,15 @@ export function clients(role: string, ...names: readonly string[]): Participant[
 interface PartOptions extends Partial<Pick<Participant, 'file' | 'reaches' | 'as' | 'calls' | 'callLimit'>> {
   /** The name of the export. Defaults to the process name. */
   readonly part?: string;
-  /** The operations that the scene or other processes invoke. The export must provide a method for each. */
+  /**
+   * The operations that the scene or other processes can invoke. The component must implement one method per operation.
+   */
   readonly operations: readonly string[];
 }
 
 /**
- * Declares a process that runs a named export of the selected code or of a lab file. The process can reach only the
- * listed servers and processes.
+ * Declares a process that runs a named export. The export comes from the code under test, unless `file` is set. The
+ * process can connect only to the servers in `reaches` and the processes in `calls`.
  */
 export function part(
   name: string,

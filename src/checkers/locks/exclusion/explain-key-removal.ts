@@ -20,7 +20,10 @@ import {
 } from '../../core/operations.ts';
 import type { Hold } from '../model/hold-intervals.ts';
 
-/** Returns the operation that could have deleted `key` within the window, or undefined unless there is exactly one. */
+/**
+ * Finds the operation that deleted `key` within the time window. Returns undefined if there is no candidate or more
+ * than one.
+ */
 export function findRemoval(operations: Operations, key: string, window: Interval): Operation | undefined {
   const possible: Operation[] = [];
   for (const operation of operations.values()) {
@@ -44,7 +47,8 @@ function removes(operations: Operations, operation: Operation, key: string): boo
 }
 
 /**
- * Explains that `removal` deleted the holder's lock, and why the deleting process had no right to do so.
+ * Explains an overlap caused by a command that deleted the holder's lock. The explanation also says why the command's
+ * sender did not own the lock.
  * @param window the period in which the key was deleted
  */
 export function explainRemoval(
@@ -105,7 +109,10 @@ function explainOwnership(
   );
 }
 
-/** Returns when a lease expired (ns) by the client's calculation, falling back to the observed expiration. */
+/**
+ * Returns a lease's expiration time as calculated by the client, in ns. If the client reported no lease, returns the
+ * expiration time observed on the server.
+ */
 function leaseEnd(events: readonly HistoryEvent[], key: string, acquire: Operation): number | undefined {
   const lease = acquire.completion?.lease;
   if (lease !== undefined) return lease.from + lease.length;

@@ -1,6 +1,6 @@
 /**
- * Explains why two clients held a lock at the same time. It uses only evidence from the history: the key's server
- * states between the two grants, and the commands that could have caused them.
+ * Explains why two clients held a lock at the same time. The explanation is based only on the history. The evidence
+ * consists of the changes to the key between the two acquisitions and the commands that could have made those changes.
  */
 import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../protocol/history.ts';
@@ -26,7 +26,10 @@ import { acquisitionsOf } from '../model/server-grants.ts';
 import { explainRemoval, findRemoval } from './explain-key-removal.ts';
 import { explainEarlyEntry, explainOldSession } from './explain-queue-jump.ts';
 
-/** A client that lost its lock, with the server states that show the grant and the loss. */
+/**
+ * A client's loss of a lock. `granted` and `gone` are the server states observed when the lock was granted and when it
+ * was lost.
+ */
 interface Loss {
   readonly loser: Hold;
   readonly granted: ServerState;
@@ -65,7 +68,7 @@ export function explainExclusion(
     return explainOverwriting(operations, key, loser, gone, window);
   const removal = findRemoval(operations, key, window);
   if (removal !== undefined) return explainRemoval(events, operations, key, removal, loser, window);
-  // A session-owned node is usually deleted by its own holder, so the deletion does not explain the overlap.
+  // An ephemeral node is usually deleted by the client that owns it, so the deletion does not explain the overlap.
   if (granted.session !== undefined) return undefined;
   const at = formatDuration(gone.time);
   return {
@@ -76,7 +79,7 @@ export function explainExclusion(
   };
 }
 
-/** Explains an overlap in which one of the two clients was never granted the lock by any observed server. */
+/** Explains an overlap caused by a client that reported success although no observed server had granted it the lock. */
 function explainUngranted(
   events: readonly HistoryEvent[],
   operations: Operations,
@@ -104,8 +107,9 @@ function explainUngranted(
 }
 
 /**
- * Explains an overlap when no server states are available. Without them, the only detectable cause is deletion of the
- * key. That cause is reported only if the acquisition order is certain and the first holder's lease had not expired.
+ * Explains an overlap when the history contains no server states. In that case, the only detectable cause is a command
+ * that deleted the key. A deletion is reported only if the acquisition order is certain and the first holder's lease
+ * had not expired.
  */
 function explainUnseen(
   events: readonly HistoryEvent[],
@@ -136,14 +140,16 @@ function findLoss(
   return granted && gone && { loser, granted, gone };
 }
 
-/** Returns the index of the state in which the server granted the lock for this hold, or -1 if there is none. */
+/**
+ * Returns the index of the server state that shows the holder receiving the lock. Returns -1 if there is no such state.
+ */
 function grantOf(states: readonly ServerState[], operations: Operations, hold: Hold): number {
   const acquire = operations.get(hold.op);
   const token = acquire?.completion?.token;
   const withSameToken = [...operations.values()].filter(({ completion }) => completion?.token === token);
   if (token !== undefined && withSameToken.length === 1) return states.findIndex((state) => state.value === token);
-  // After a lost response, the server may grant the lock twice during one acquire. Use the last grant before the
-  // process's next acquire.
+  // After a lost response, the server may grant the lock twice during one `acquire` call. Use the last grant before the
+  // process calls `acquire` again.
   const since = acquire?.invoke.time ?? hold.from;
   const until = nextAcquire(operations, hold);
   const owners = new Map<string, string | null>();
@@ -155,7 +161,7 @@ function grantOf(states: readonly ServerState[], operations: Operations, hold: H
   return last;
 }
 
-/** Returns when the process invoked its next acquire, in ns. */
+/** Returns the start time of the process's next `acquire` call, in ns. */
 function nextAcquire(operations: Operations, hold: Hold): number {
   for (const { invoke } of operations.values()) {
     if (invoke.operation !== 'acquire' || invoke.process !== hold.process || invoke.op === hold.op) continue;

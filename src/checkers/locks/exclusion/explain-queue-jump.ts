@@ -43,8 +43,8 @@ export function explainEarlyEntry(
 }
 
 /**
- * Explains an overlap in which the first holder relied on a node from an abandoned session. Returns undefined for any
- * other overlap.
+ * Explains an overlap that occurred because the first holder relied on a znode from an abandoned session. Returns
+ * undefined if the overlap has a different cause.
  */
 export function explainOldSession(
   events: readonly HistoryEvent[],

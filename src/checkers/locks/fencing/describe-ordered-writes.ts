@@ -19,8 +19,8 @@ interface Writes {
 }
 
 /**
- * Describes a run in which no stale write was accepted. If two clients believed that they held the lock at the same
- * time, the description also says what happened to the stale write.
+ * Describes a run in which the store accepted no stale writes. If two clients both believed that they held the lock,
+ * the description also explains what prevented a stale write.
  */
 export function describeOrderedWrites(
   events: readonly HistoryEvent[],
@@ -83,7 +83,10 @@ function describePreventedWrite(
   return { name: 'late-write-refused', sentence };
 }
 
-/** Returns the first overlap between two clients' holds, measured from acquire to release and ignoring leases. */
+/**
+ * Returns the first period when two clients both believed that they held the lock. Lease expiration is ignored, so each
+ * client is assumed to hold the lock until it calls `release`.
+ */
 function overlapIgnoringLeases(events: readonly HistoryEvent[], key: string): Overlap | undefined {
   const believed = events.map((event) => {
     if (event.type !== 'ok' || event.lease === undefined) return event;

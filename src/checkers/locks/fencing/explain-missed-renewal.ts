@@ -6,7 +6,10 @@ import { blame, type Explanation } from '../../core/blame.ts';
 import { childrenOf, lastCommandOf, operationsOf } from '../../core/operations.ts';
 import type { RequestedWrite } from './store-writes.ts';
 
-/** Describes and blames the last renewal attempt, or blames the acquire if the lease was never renewed. */
+/**
+ * Attributes a lost lock to the last renewal attempt. If the client never tried to renew the lease, attributes the loss
+ * to the `acquire` call.
+ */
 export function explainMissedRenewal(
   events: readonly HistoryEvent[],
   { write, turn }: RequestedWrite,
@@ -15,7 +18,8 @@ export function explainMissedRenewal(
   if (!turn) return blame(operations, lastCommandOf(operations, write.invoke.op));
   const { op, process, to } = turn;
   const acquiredAt = operations.get(op)?.completion?.time ?? turn.from;
-  // Background renewals are recorded as commands of the acquire operation, but are sent after the acquire has returned.
+  // Background renewals are recorded as children of the `acquire` call, even though they are sent after that call
+  // returns.
   const last = childrenOf(operations, op).findLast(({ invoke }) => invoke.time > acquiredAt && invoke.time < to);
   const expiredAt = formatDuration(to);
   if (!last) {

@@ -15,8 +15,8 @@ export function explainStale(events: readonly HistoryEvent[], { newer, late }: S
 }
 
 /**
- * Explains that the fencing tokens did not increase or were not compared. Returns undefined if the row did not contain
- * the newer holder's token.
+ * Explains why fencing tokens did not prevent a stale write: either the tokens did not increase, or they were never
+ * compared. Returns undefined if the row did not contain the newer holder's token.
  */
 function tokens(operations: Operations, newer: AcceptedWrite, late: AcceptedWrite): Text | undefined {
   const [a, b] = [late.write.invoke.process, newer.write.invoke.process];
@@ -55,7 +55,7 @@ function noToken(events: readonly HistoryEvent[], { write, turn, state }: Accept
       );
 }
 
-/** Returns the fencing token that an acquire returned, if it is numeric. */
+/** Returns the fencing token from an `acquire` call, or undefined if there is no numeric token. */
 export function fenceOfTurn(operations: Operations, acquire: number | undefined): bigint | undefined {
   const fence = acquire === undefined ? undefined : operations.get(acquire)?.completion?.fence;
   return fence !== undefined && /^\d+$/.test(fence) ? BigInt(fence) : undefined;

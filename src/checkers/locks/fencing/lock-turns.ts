@@ -8,24 +8,30 @@ import { acquisitionsOf } from '../model/server-grants.ts';
 
 /** A period in which a client owned a lock, according to the servers. */
 export interface Turn {
-  /** The acquire that started the turn. */
+  /** The ID of the `acquire` call that obtained the lock. */
   readonly op: number;
   readonly process: string;
-  /** When the servers granted the lock, in ns since the start of the run. */
+  /** The time when the servers granted the lock, in ns since the start of the run. */
   readonly from: number;
-  /** When the lock was released, expired or was lost on the servers. Infinity if the turn never ended. */
+  /**
+   * The time when ownership ended because the lock was released, expired or was lost. Infinity if ownership never
+   * ended.
+   */
   readonly to: number;
   /**
-   * The time at which the observer reported that the holder's session had ended. `to` is set to an earlier time to
-   * allow for observer lag.
+   * The time when the observer reported the end of the holder's session. This time is later than `to`, which is
+   * adjusted for observer lag.
    */
   readonly told?: number | undefined;
 }
 
-/** Returns all turns for the lock `key`, in the order that the servers granted them. */
+/** Returns all ownership periods for the lock `key`, in acquisition order. */
 export type TurnsOf = (events: readonly HistoryEvent[], key: string) => readonly Turn[];
 
-/** Returns the turns for a single-server lock by matching the server's grants to acquires that reported success. */
+/**
+ * Returns the ownership periods for a single-server lock. Each period pairs a successful `acquire` call with the grant
+ * observed on the server.
+ */
 export const turnsAtOneServer: TurnsOf = (events, key) =>
   acquisitionsOf(events, key)
     .flatMap(({ invoke: { op, process }, grant }) => {

@@ -16,24 +16,25 @@ import { acceptedWrites, findStale, requestedWrites } from './store-writes.ts';
 export interface WritesOptions {
   /** The resource that the lock protects. */
   readonly store: Store;
-  /** Extracts the lock's ownership periods from a history. The function depends on the kind of lock. */
+  /** Extracts the lock's ownership periods from a history. Each type of lock needs its own implementation. */
   readonly turnsOf: TurnsOf;
   /** A process that is slow but otherwise healthy. All of its writes must be accepted. */
   readonly slow?: string;
 }
 
 /**
- * Tolerance in ns. If a client's ownership ends within this time after a write, the client may already have considered
- * its lease expired.
+ * A safety margin in ns. A client is allowed to skip a write this close to losing its lock, because the client may
+ * already consider its lease expired.
  */
 const slack = 100e6;
 
 /**
- * Checks the writes protected by `key` against the observed state of the store and the lock servers.
+ * Checks the writes protected by `key`, using the state observed in the store and on the lock servers.
  *
- * The store must not accept a write after a write from a later turn. Two clients may believe they hold the lock at the
- * same time, as long as no stale write is accepted. It is also a violation to report success for a write that the store
- * never accepted, or to skip a write when no fault prevented it. The result is inconclusive if nothing was written.
+ * Once the store has accepted a lock holder's write, it must reject writes from all earlier holders. Two clients may
+ * believe they hold the lock at the same time, as long as no stale write is accepted. A client must not report success
+ * for a write that the store never accepted. A client also must not skip a write unless a fault interfered. The result
+ * is inconclusive if nothing was written.
  */
 export function checkWrites(events: readonly HistoryEvent[], key: string, options: WritesOptions): CheckResult {
   const { store, turnsOf, slow } = options;
@@ -68,7 +69,7 @@ export function checkWrites(events: readonly HistoryEvent[], key: string, option
   );
 }
 
-/** Finds a write that the client reported as successful but the store never accepted. */
+/** Detects a client that reported a successful write even though the store never accepted that write. */
 function checkFalseSuccess(events: readonly HistoryEvent[], asked: readonly RequestedWrite[]): CheckResult | undefined {
   const claimed = asked.find(
     ({ write: { completion }, taken }) => !taken && completion?.type === 'ok' && completion.value !== false,
@@ -88,7 +89,7 @@ function checkFalseSuccess(events: readonly HistoryEvent[], asked: readonly Requ
   };
 }
 
-/** Finds a write that was never stored even though the client held the lock throughout and no fault interfered. */
+/** Detects a client that skipped a write even though it held the lock and was not affected by any fault. */
 function checkSkippedWrite(
   events: readonly HistoryEvent[],
   key: string,

@@ -1,8 +1,8 @@
 /**
- * Lists the writes that a store accepted, in order, and matches each write to its lock turn.
+ * Lists a store's accepted writes in order, and matches each write to the period when its writer held the lock.
  *
- * Writes must follow the lock acquisition order: a write from an earlier turn must not be stored after a write from a
- * later turn. Fencing tokens enforce this order. See Martin Kleppmann, "How to do distributed locking",
+ * Writes must follow the lock acquisition order. An earlier holder's write must not be stored after a later holder's
+ * write. Fencing tokens enforce this order. See Martin Kleppmann, "How to do distributed locking",
  * https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
  */
 
@@ -67,7 +67,9 @@ export function acceptedWrites(
   return taken;
 }
 
-/** Returns the first write that the store accepted after a write from a later turn. */
+/**
+ * Returns the first stale write. A write is stale if the store has already accepted a write from a later lock holder.
+ */
 export function findStale(taken: readonly AcceptedWrite[], turns: readonly Turn[]): StaleWrite | undefined {
   const ranks = new Map(turns.map((turn, rank) => [turn, rank]));
   let newest = -1;

@@ -1,4 +1,7 @@
-/** Checks that a crashed holder's lock becomes available when its lease expires, and no sooner. */
+/**
+ * Checks lock recovery after the holder crashes. The lock must become available when the lease expires, but not
+ * earlier.
+ */
 
 import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../protocol/history.ts';
@@ -8,10 +11,13 @@ import { type CheckResult, inconclusive, passed } from '../../core/check-result.
 import { type Operations, operationsNamed, operationsOf, statesOf, successfulAcquires } from '../../core/operations.ts';
 import { analyzeHolds, type Hold } from '../model/hold-intervals.ts';
 
-/** A lock holder's crash and its aftermath. Durations are in ns, and times are in ns since the start of the run. */
+/**
+ * Describes the recovery after a lock holder crashes. Durations are in ns, and times are in ns since the start of the
+ * run.
+ */
 export interface Recovery {
   readonly dead: string;
-  /** The acquire whose lock the process held when it crashed. */
+  /** The ID of the `acquire` call that gave the crashed process its lock. */
   readonly op: number;
   readonly killedAt: number;
   /**
@@ -34,8 +40,8 @@ export interface Successor {
   /** Time from the crash to the acquisition. */
   readonly waited: number;
   /**
-   * Time remaining on the crashed holder's lease when the successor acquired the lock. The value is 0 unless the
-   * history proves that the acquisition was early.
+   * Time remaining on the crashed holder's lease when the next client acquired the lock. The value is 0 unless the
+   * history proves that the lease had not yet expired.
    */
   readonly tooEarly: number;
 }
@@ -58,7 +64,8 @@ export function findRecovery(events: readonly HistoryEvent[], key: string, dead?
     ({ invoke, completion }) => invoke.process !== lost.process && completion.time >= killedAt,
   )?.completion;
   const isKept = seen?.owner === lost.process;
-  // If the key has no server-side expiration, use the client's lease only when another client later acquired the lock.
+  // The key may have no TTL on the server. In that case, trust the lease reported by the client only if another client
+  // later acquired the lock.
   const leaseEnd = isKept && (seen.left !== null || !successor) ? seen.left && seen.time + seen.left : clientLeaseEnd;
   return {
     dead: lost.process,
@@ -70,8 +77,8 @@ export function findRecovery(events: readonly HistoryEvent[], key: string, dead?
       op: successor.op,
       acquiredAt: successor.time,
       waited: successor.time - killedAt,
-      // The client starts timing its lease before the server does. An acquisition before the client-side lease ends is
-      // therefore definitely too early.
+      // The client starts timing its lease before the server does, so the lease always ends on the client first. Any
+      // acquisition before that time is definitely too early.
       tooEarly: Math.max(0, (clientLeaseEnd ?? 0) - successor.time, leaseLeftAtRemoval(states, lost)),
     },
     wantedFor: wantedFor(operations, key, lost, events.at(-1)?.time ?? killedAt),
@@ -104,16 +111,16 @@ export interface RecoveryOptions {
   /** The process that crashes while holding the lock. Defaults to the first holder to crash. */
   readonly dead?: string;
   /**
-   * Allowed delay between lease expiration and the next acquisition, in ms. Set it to the waiters' longest retry
-   * interval.
+   * Allowed delay between lease expiration and the next acquisition, in ms. Use the longest retry interval of any
+   * waiting client.
    */
   readonly slack: number;
 }
 
 /**
- * Checks recovery after a holder of `key` crashes. Another client must acquire the lock within the remaining lease plus
- * the slack, but not before the lease expires. The result is inconclusive if no holder crashed, the lease is unknown,
- * or the run ended before that deadline.
+ * Checks recovery after a holder of `key` crashes. Another client must acquire the lock within `options.slack` ms after
+ * the lease expires, and never before it expires. The result is inconclusive if no holder crashed, the lease duration
+ * is unknown, or the run ended too soon.
  */
 export function checkCrashRecovery(
   events: readonly HistoryEvent[],

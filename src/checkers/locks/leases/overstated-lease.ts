@@ -10,12 +10,13 @@ import { type GroupedIndex, type IntervalIndex, indexByTime } from '../../core/i
 import { lastCommandOf, type Operation, operationsOf, statesOf } from '../../core/operations.ts';
 import { type Acquisition, acquisitionsOf } from '../model/server-grants.ts';
 
-/** Tolerance in ns. Smaller differences are indistinguishable from observer lag. */
+/** Tolerance for comparing lease times, in ns. A smaller difference could be caused by observer lag. */
 const margin = 250e6;
 
 /**
- * Detects a client that started timing its lease later than it sent the successful request. Such a client may still
- * rely on the lock after the lease has expired on the server. Returns undefined if no client overestimated its lease.
+ * Detects a client that overestimated its lease. A client must start timing the lease when it sends the request.
+ * Otherwise, the client may still rely on the lock after the lease has expired on the server. Returns undefined if
+ * there is no violation.
  */
 export function checkLeaseValidity(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
   const operations = operationsOf(events);

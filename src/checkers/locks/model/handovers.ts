@@ -5,8 +5,8 @@ import { IntervalIndex, indexByTime } from '../../core/interval-index.ts';
 import { type Operation, operationsOf } from '../../core/operations.ts';
 
 /**
- * A waiter woken by a release. `op` identifies the waiter's acquire. `request` identifies the command that set the
- * watch or retried the acquisition.
+ * A waiter that was woken when the lock was released. `op` identifies the waiter's `acquire` call. `request` identifies
+ * the command that set the watch or retried the acquisition.
  */
 export interface Woken {
   readonly process: string;
@@ -21,11 +21,11 @@ export interface Handover {
   readonly waiters: number;
   /** Waiters that received a watch notification, or that had no watch and polled. */
   readonly woken: readonly Woken[];
-  /** The acquire that obtained the lock next, if any. */
+  /** The next `acquire` call that obtained the lock, if any. */
   readonly next: { readonly op: number; readonly process: string } | undefined;
-  /** When the next client acquired the lock, or the end of the period if none did. */
+  /** The time when the next client acquired the lock. Defaults to the end of the period if no client acquired it. */
   readonly until: number;
-  /** Number of requests sent by the release and the waiters that it woke. */
+  /** Total number of requests sent by the releasing client and by the waiters that woke up. */
   readonly requests: number;
 }
 
@@ -35,7 +35,7 @@ export function handoversOf(events: readonly HistoryEvent[], key: string): Hando
   const end = events.at(-1)?.time ?? 0;
   const asked = [...operations.values()].filter(({ invoke }) => invoke.parent === undefined && invoke.key === key);
   const acquires = asked.filter(({ invoke }) => invoke.operation === 'acquire');
-  // Ignore unsuccessful releases. They wake no waiters, so they cannot be the cause of later requests.
+  // Ignore unsuccessful `release` calls, because they do not wake any waiters or trigger any requests.
   const releases = asked.filter(
     ({ invoke, completion }) => invoke.operation === 'release' && (completion?.type ?? 'ok') === 'ok',
   );

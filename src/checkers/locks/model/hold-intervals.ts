@@ -1,19 +1,19 @@
 /**
  * Determines from the history alone whether two processes ever held a lock at the same time.
  *
- * A hold begins when an acquire completes with `ok`. It ends when the process invokes its next release of the key, the
- * lease expires or the process exits, whichever comes first. A hold therefore covers only the time in which the process
- * may assume exclusive access, and overlapping holds are a violation regardless of network behavior.
+ * A hold interval begins when an `acquire` call completes with `ok`. The interval ends as soon as the process calls
+ * `release` for the key, the lease expires or the process exits. During the interval, the process is entitled to assume
+ * exclusive access. Overlapping intervals are therefore a violation regardless of network behavior.
  *
- * An acquire with an unknown outcome (`info`, or no completion) never reported success, so it neither proves nor hides
- * a violation. Overlapping holds by the same process (reentrant acquires) are allowed.
+ * An `acquire` call with an unknown outcome (`info`, or no completion) is ignored, because the call never reported
+ * success. Intervals from the same process may overlap, which allows reentrant locks.
  */
 import type { Completion, HistoryEvent } from '../../../protocol/history.ts';
 
 /** A period in which a process held the lock: the half-open interval [from, to), in ns since the start of the run. */
 export interface Hold {
   readonly process: string;
-  /** The acquire that started the hold. */
+  /** The ID of the `acquire` call that obtained the lock. */
   readonly op: number;
   readonly from: number;
   readonly to: number;
@@ -21,7 +21,10 @@ export interface Hold {
   readonly end: 'release' | 'lease' | 'death' | 'history';
 }
 
-/** Two concurrent holds, where `second` began during `first`. They overlap between `from` and `to` (ns). */
+/**
+ * Two overlapping hold intervals. `second` began before `first` ended. `from` and `to` are the bounds of the overlap,
+ * in ns.
+ */
 export interface Overlap {
   readonly first: Hold;
   readonly second: Hold;
@@ -32,13 +35,13 @@ export interface Overlap {
 /** The result of analyzing a lock's hold intervals for mutual exclusion. */
 export interface Exclusion {
   readonly key: string;
-  /** The earliest overlap. If several begin at the same time, this is the shortest. */
+  /** The earliest overlap. If several overlaps begin at the same time, the shortest overlap is reported. */
   readonly violation: Overlap | undefined;
   /** All holds, ordered by start time. */
   readonly holds: readonly Hold[];
   /** Number of acquires that reported success. */
   readonly acquisitions: number;
-  /** Number of acquires with an unknown outcome. */
+  /** Number of `acquire` calls with an unknown outcome. */
   readonly unknown: number;
 }
 
@@ -133,7 +136,10 @@ function endHold(hold: OpenHold, time: number, end: Hold['end']): void {
   hold.end = end;
 }
 
-/** Drops empty holds and orders the rest by start time. Skips sorting if they are already in order, as is usual. */
+/**
+ * Returns the non-empty hold intervals, ordered by start time. The input is usually in order already, in which case
+ * sorting is skipped.
+ */
 function inOrder(all: readonly OpenHold[]): readonly Hold[] {
   const holds: Hold[] = [];
   let sorted = true;

@@ -7,7 +7,10 @@ import type { HistoryEvent, ServerState } from '../../../protocol/history.ts';
 import { memoized } from '../../core/interval-index.ts';
 import { isUnanswered, isWrite, keyOf, type Operation, operationsOf, wasRefused } from '../../core/operations.ts';
 
-/** Returns the history with each ownerless value of `key` assigned to the only process that could have written it. */
+/**
+ * Returns a copy of the history with the missing owners of `key` filled in. An owner is inferred only if exactly one
+ * process could have written the value.
+ */
 export function withInferredOwners(events: readonly HistoryEvent[], key: string): readonly HistoryEvent[] {
   const isOwnerless = (event: HistoryEvent): event is ServerState =>
     event.type === 'state' && event.key === key && event.value !== null && event.owner === null;

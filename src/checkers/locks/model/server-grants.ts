@@ -1,6 +1,6 @@
 /**
- * Matches the clients' acquires to the server's grants. Client code can misreport the state of its lock, so grants,
- * lease durations and releases are read from the key's observed server state.
+ * Matches each `acquire` call to the lock that the server actually granted. Client code can misreport the state of its
+ * lock. This module therefore reads ownership, lease durations and releases from the observed server state.
  */
 
 import type { Completion, HistoryEvent, ServerState } from '../../../protocol/history.ts';
@@ -28,18 +28,21 @@ export interface Grant {
    * The lease's expiration time, or Infinity if there is no lease. Deleting the key early does not change this time.
    */
   leaseEnd: number;
-  /** When and why the key was reported as deleted or overwritten. Undefined if that never happened. */
+  /**
+   * The reported time and cause of the key's deletion or replacement. Undefined if the key was never deleted or
+   * overwritten.
+   */
   gone: { readonly at: number; readonly cause: string } | undefined;
-  /** When the grant was last observed on the server. */
+  /** The last time that the key was observed with this owner. */
   seen: number;
 }
 
 export interface Acquisition extends Completed {
-  /** Undefined if none of the server's grants matches this acquire. */
+  /** The matching server grant, or undefined if the server never granted the lock for this call. */
   readonly grant: Grant | undefined;
 }
 
-/** Returns every acquire of `key` that reported success, with the matching server grant. */
+/** Pairs each successful `acquire` call for `key` with the matching server grant. */
 export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Acquisition[] {
   const grants = grantsOf(statesOf(events, key));
   const free = new Set(grants);
@@ -81,7 +84,7 @@ export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Ac
   return acquisitions;
 }
 
-/** Returns the last successful response that an acquire received before it completed. */
+/** Returns the last successful server response received during an `acquire` call. */
 export function lastResponseOf(operations: Operations, acquire: number): Completion | undefined {
   const won = operations.get(acquire)?.completion?.time ?? 0;
   return childrenOf(operations, acquire).findLast(
@@ -90,8 +93,8 @@ export function lastResponseOf(operations: Operations, acquire: number): Complet
 }
 
 /**
- * Returns whether an acquire completed in a new session although its node belonged to an older session that had not
- * ended yet.
+ * Returns whether an `acquire` call relied on a znode from an earlier session. This happens when the call completes in
+ * a new session before the old session has ended.
  */
 export function isOfOldSession({ state, gone }: Grant, response: Completion | undefined): boolean {
   if (!state.session || !response?.session || gone?.cause !== 'closeSession') return false;
@@ -99,16 +102,17 @@ export function isOfOldSession({ state, gone }: Grant, response: Completion | un
 }
 
 /**
- * Returns the expiration time of a lease that the server does not enforce, using the lease recorded for the client. An
- * example is a stored timestamp that clients compare with the server's clock. Returns Infinity for a session-based
- * lock, which lasts until its session ends.
+ * Returns the lease expiration time recorded for the client. This time is used when the server does not enforce the
+ * lease. For example, a lock may store a timestamp that clients compare with the server's clock. Returns Infinity for a
+ * session-based lock, which lasts until its session ends.
  */
 function leaseByClock({ lease }: Completion, { session }: ServerState): number {
   return lease && !session ? lease.from + lease.length : Number.POSITIVE_INFINITY;
 }
 
 /**
- * Returns the history with each acquire's lease replaced by the granted lease. Acquires with no grant are unchanged.
+ * Returns a copy of the history that uses the leases granted by the server instead of the leases reported by clients.
+ * An `acquire` call with no matching grant is left unchanged.
  */
 export function withGrantedLeases(
   events: readonly HistoryEvent[],
@@ -134,7 +138,8 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
     const written = state.value !== null && (state.value !== value || !/^(seen|p?expire|persist)$/.test(state.cause));
     if (current && (written || state.value === null)) {
       current.gone ??= { at: state.time, cause: state.cause };
-      // Treat the end of a session like a lease expiration, and subtract the delay with which it was observed.
+      // Treat the end of a session as a lease expiration. Subtract the observer lag, because the session ended before
+      // it was reported.
       if (state.cause === 'closeSession') current.leaseEnd = Math.min(current.leaseEnd, state.time - observerLag);
     }
     if (written) {
@@ -144,7 +149,7 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
       current = undefined;
     }
     if (current) {
-      // Extending or shortening an active lease moves its end without creating a new grant.
+      // Extending or shortening an active lease only changes its expiration time. No new grant is created.
       current.leaseEnd = state.left === null ? Number.POSITIVE_INFINITY : state.time + state.left - ttlResolution;
       current.seen = state.time;
     }
@@ -154,8 +159,8 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
 }
 
 /**
- * Returns the grant made during an acquire, ignoring grants to other processes.
- * @param next the start time of the process's next acquire, in ns. Grants after this time belong to the next acquire.
+ * Returns the server grant that matches an `acquire` call. Grants to other processes are ignored.
+ * @param next the start time of the process's next `acquire` call, in ns. Later grants belong to that call.
  */
 function grantFor(
   { invoke, completion }: Completed,
@@ -164,7 +169,8 @@ function grantFor(
   isEligible: (grant: Grant) => boolean,
 ): Grant | undefined {
   const possible = { from: invoke.time, to: completion.time + maxGrantLag };
-  // If the lock was granted, lost and granted again, use the last grant, which may be observed after the acquire ends.
+  // If the lock was granted, lost and granted again, use the last grant. The observer may report that grant after the
+  // `acquire` call returns.
   const before = grants.findLast({ from: invoke.time, to: completion.time }, isEligible);
   const after = grants.find(
     { from: completion.time, to: Math.min(next, possible.to) },

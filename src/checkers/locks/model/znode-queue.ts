@@ -9,7 +9,7 @@ export interface QueueNode {
   readonly owner: string | null;
   readonly service: string;
   readonly from: number;
-  /** When the node was deleted, or Infinity if it still existed at the end of the run. */
+  /** The node's deletion time, or Infinity if the node still existed at the end of the run. */
   to: number;
   /** Why the node was deleted: 'delete' or 'closeSession'. */
   end: string | undefined;

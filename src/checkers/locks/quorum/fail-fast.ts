@@ -6,8 +6,8 @@ import { formatList } from '../../core/message-formatting.ts';
 import { operationsNamed, operationsOf } from '../../core/operations.ts';
 
 /**
- * Checks that every acquire of `key` fails within `limit` ms when a majority of the servers is down. The result is
- * inconclusive if there was no acquire, or if any acquire succeeded or was still pending at the end.
+ * Checks that every attempt to acquire `key` fails within `limit` ms when a majority of the servers are down. The
+ * result is inconclusive unless there was at least one attempt and every attempt ended unsuccessfully.
  */
 export function checkFailFast(events: readonly HistoryEvent[], key: string, limit: number): CheckResult {
   const acquires = operationsNamed(operationsOf(events), 'acquire', key);

@@ -1,4 +1,7 @@
-/** Checks that a client leaves no vote (its lock key on one server) behind after a release or a failed acquire. */
+/**
+ * Checks that a client deletes its lock key from every server after releasing the lock or failing to acquire it. Each
+ * server's copy of the key is called a vote.
+ */
 
 import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../protocol/history.ts';
@@ -30,10 +33,10 @@ interface Leftover {
 }
 
 /**
- * Checks that none of `servers` still stores `key` for a client after a release or a failed acquire. Returns undefined
- * if no key was left behind.
- * Skips servers that might not have received the cleanup command. A server is skipped if a fault affected the server or
- * the client's link, or if the client's last command to that server did not succeed.
+ * Checks that a client's `key` is gone from all `servers` after the client releases the lock or fails to acquire it.
+ * Returns undefined if no key was left behind.
+ * A server is skipped if it might not have received the cleanup command. That is possible when a fault affected the
+ * server or the client's connection. It is also possible when the client's last command to that server did not succeed.
  */
 export function checkLeftoverVotes(
   events: readonly HistoryEvent[],
@@ -95,15 +98,18 @@ export function checkLeftoverVotes(
 }
 
 /**
- * Returns whether an operation is an unsuccessful acquire or a completed release. A release qualifies even if the lock
- * had already been lost.
+ * Returns true for an unsuccessful `acquire` call or a completed `release` call. A `release` call is included even if
+ * the lock had already been lost.
  */
 function isGivenUp({ invoke, completion }: Operation): boolean {
   if (invoke.operation === 'release') return completion?.type === 'ok';
   return invoke.operation === 'acquire' && (completion?.type === 'fail' || completion?.type === 'info');
 }
 
-/** Returns the last time in the interval that a server stored the key for the process, or undefined if it did not. */
+/**
+ * Returns the latest time within the interval when the process owned the key on a server. Returns undefined if the
+ * process never owned the key in that interval.
+ */
 function keptUntil(states: IntervalIndex<ServerState>, process: string, { from, to }: Interval): number | undefined {
   let isOwned = states.findLast({ to: from }, ({ time }) => time < from)?.owner === process;
   let until: number | undefined;

@@ -1,4 +1,7 @@
-/** Checks a lock granted by a majority of independent servers against their observed states. */
+/**
+ * Checks a quorum lock against the observed server states. A quorum lock must be granted by a majority of independent
+ * servers.
+ */
 
 import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
@@ -15,8 +18,9 @@ import { checkLeftoverVotes } from './leftover-votes.ts';
 import { asOneServer, quorumOf } from './majority-view.ts';
 
 /**
- * Checks a quorum lock on `servers`. First runs `check` using the leases that a majority granted. Then verifies that
- * every successful acquire had a majority when it returned, and that no client left keys behind.
+ * Checks a quorum lock on `servers`. First runs `check` using the leases granted by a majority of the servers. Then
+ * verifies that a client held a majority whenever its `acquire` call returned successfully. Finally, verifies that no
+ * client left keys behind.
  */
 export function checkQuorum(
   events: readonly HistoryEvent[],
@@ -35,8 +39,8 @@ export function checkQuorum(
 }
 
 /**
- * Checks a quorum lock under arbitrary faults. Two clients must not hold the lock at the same time. An acquire must not
- * report success after its quorum lease has expired, unless the client was paused. Leftover keys are not checked.
+ * Checks a quorum lock under arbitrary faults. Two clients must not hold the lock at the same time. Unless the client
+ * was paused, an `acquire` call must not report success after the lease has expired. This check ignores leftover keys.
  */
 export function checkQuorumUnderFaults(
   events: readonly HistoryEvent[],
@@ -63,8 +67,8 @@ export function checkQuorumUnderFaults(
 const maxReportLag = 200e6;
 
 /**
- * Returns whether a client that was not paused reported success after its quorum lease had expired. A correct client
- * checks the elapsed time, so its success is recorded at most `maxReportLag` after the lease expires.
+ * Returns whether a client reported success after its lease had expired. Clients that were paused are exempt. A correct
+ * client checks the elapsed time before reporting success, but recording the result can take up to `maxReportLag`.
  */
 function isLate(pausesOf: GroupedIndex<string, HistoryEvent>, acquisition: Acquisition): boolean {
   const { grant, invoke, completion } = acquisition;
@@ -78,7 +82,10 @@ function pausedProcess(event: HistoryEvent): string | undefined {
   return event.type === 'life' && (event.phase === 'paused' || event.phase === 'resumed') ? event.of : undefined;
 }
 
-/** Returns whether the client never had a majority, or had already lost it when the acquire returned. */
+/**
+ * Returns whether the client lacked a majority when its `acquire` call returned. The majority may have expired or may
+ * never have existed.
+ */
 function lacksMajority({ grant, completion }: Acquisition): boolean {
   return grant === undefined || grant.leaseEnd <= completion.time;
 }
@@ -119,7 +126,7 @@ function withoutMajority(
   };
 }
 
-/** Returns the servers that stored the key for a process at a given time. Allows for the delay in observing a grant. */
+/** Returns the servers where a process owned the key at the given time. The result takes observer lag into account. */
 function votesAt(
   events: readonly HistoryEvent[],
   key: string,

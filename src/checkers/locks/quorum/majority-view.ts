@@ -36,8 +36,8 @@ export function groupName(servers: readonly string[]): string {
 }
 
 /**
- * Returns the history with the per-server states of `key` replaced by the states of one virtual server. A new state is
- * emitted whenever the majority's owner or lease changes.
+ * Returns a copy of the history in which the servers appear as one virtual server for `key`. The virtual server emits a
+ * state event whenever the quorum lock's owner or lease changes.
  */
 export function asOneServer(
   events: readonly HistoryEvent[],
@@ -109,7 +109,10 @@ function stateOf({ value, owner, leaseEnd }: Vote, time: number): Pick<ServerSta
   return { value, owner, left };
 }
 
-/** Returns the owner that has a majority, if any, and the time at which that majority expires. */
+/**
+ * Returns the client that holds the key on a majority of the servers, if any. The returned lease ends when too few
+ * unexpired keys remain to form a majority.
+ */
 function majorityOf(votes: ReadonlyMap<string, Vote>, servers: readonly string[]): Vote | undefined {
   const quorum = quorumOf(servers.length);
   const byOwner = Map.groupBy(votes.values(), ownerOf);

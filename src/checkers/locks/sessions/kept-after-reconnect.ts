@@ -6,7 +6,7 @@ import { type CheckResult, inconclusive, passed } from '../../core/check-result.
 import { operationsNamed, operationsOf } from '../../core/operations.ts';
 
 /**
- * Checks that `process` kept using its lock on `key` after a disconnection that its session survived. All of its writes
+ * Checks that `process` kept using its lock on `key` after reconnecting to the same session. Every write by the process
  * must succeed. The result is inconclusive if the workload requested no writes.
  */
 export function checkKeptAfterReconnect(events: readonly HistoryEvent[], key: string, process: string): CheckResult {

@@ -13,12 +13,12 @@ import {
 } from '../../core/operations.ts';
 import { type QueueNode, queueNodesByOwner, shortNodeName } from '../model/znode-queue.ts';
 
-/** A client with two nodes in the queue must delete one of them within this many nanoseconds. */
+/** Time allowed for a client to delete a duplicate node from the queue, in ns. */
 const cleanupTimeout = 500e6;
 
 /**
- * Checks that a lost response to `create` does not leave an orphaned node in the queue for `key`. The result is
- * inconclusive if no such response was lost or the affected acquire never completed.
+ * Checks that the queue for `key` contains no orphaned node after the response to a `create` request is lost. The
+ * result is inconclusive if no such response was lost or the affected `acquire` call never completed.
  */
 export function checkOrphanNode(events: readonly HistoryEvent[], key: string): CheckResult {
   const operations = operationsOf(events);

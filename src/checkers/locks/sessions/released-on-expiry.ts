@@ -12,14 +12,17 @@ export interface SessionEndOptions {
   readonly dead: string;
   /** Session timeout in milliseconds. */
   readonly timeout: number;
-  /** Extra time allowed for the server's tick interval and the next waiter's round trip, in milliseconds. */
+  /**
+   * Extra time allowed after the session timeout, in milliseconds. It covers one server tick and one round trip by the
+   * next waiter.
+   */
   readonly slack: number;
 }
 
 /**
- * Checks recovery after the holder of the session-based lock `key` crashes. The next client must acquire the lock
- * within the session timeout plus the slack. The result is inconclusive if the process did not crash while holding the
- * lock, or the run ended too soon.
+ * Checks that the session-based lock `key` becomes available after its holder crashes. The next client must acquire the
+ * lock within `timeout + slack` ms. The result is inconclusive if the process did not crash while holding the lock or
+ * if the run ended too soon.
  */
 export function checkSessionExpiry(
   events: readonly HistoryEvent[],

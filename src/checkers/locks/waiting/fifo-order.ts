@@ -17,15 +17,16 @@ import {
 import { queueNodesByOwner } from '../model/znode-queue.ts';
 
 /**
- * Checks that clients acquired `key` in request order. An acquire counts as earlier only if it received a response, or
- * its node appeared in the queue, before the later acquire began. Concurrent acquires may succeed in either order. The
- * result is inconclusive if no client queued behind another waiter.
+ * Checks that clients acquired `key` in request order. One `acquire` call precedes another only if the first call
+ * reached the server before the second call began. A call is known to have reached the server once it receives a
+ * response or its node appears in the queue. Concurrent calls may succeed in either order. The result is inconclusive
+ * if no client queued behind another waiter.
  */
 export function checkFifoOrder(events: readonly HistoryEvent[], key: string): CheckResult {
   const operations = operationsOf(events);
   const acquires = operationsNamed(operations, 'acquire', key).filter(({ invoke }) => invoke.parent === undefined);
   const nodesOf = queueNodesByOwner(events, key);
-  /** Returns the time by which an acquire had definitely reached the server, in ns. */
+  /** Returns an upper bound on the time when an `acquire` call reached the server, in ns. */
   const arrived = ({ op, process, time }: Invoke): number =>
     childrenOf(operations, op)
       .flatMap(({ invoke, completion }) =>
@@ -34,7 +35,7 @@ export function checkFifoOrder(events: readonly HistoryEvent[], key: string): Ch
       .reduce((a, b) => Math.min(a, b), nodesOf(process).find({ from: time })?.from ?? Number.POSITIVE_INFINITY);
   const successful = successfulAcquires(operations, key).filter(({ invoke }) => invoke.parent === undefined);
   const invoked = new IntervalIndex(successful, ({ invoke }) => invoke.time);
-  // Swap start and end so that a query returns only acquires that lie entirely within the queried range.
+  // Swap the start and end times, so that a query matches only calls that lie entirely within the queried range.
   const contained = new IntervalIndex(
     successful,
     ({ completion }) => completion.time,
@@ -42,7 +43,7 @@ export function checkFifoOrder(events: readonly HistoryEvent[], key: string): Ch
   );
   let waited = false;
   for (const { invoke: waiter, completion } of acquires) {
-    // A waiter that crashed or gave up may be overtaken.
+    // Other clients are allowed to overtake a waiter that crashed or gave up.
     if (completion && completion.type !== 'ok') continue;
     const wait = { from: arrived(waiter), to: completion?.time ?? Number.POSITIVE_INFINITY };
     const late = contained.find(wait, (other) => other.completion.time < wait.to);

@@ -7,10 +7,11 @@ import type { CheckResult } from '../../core/check-result.ts';
 import { operationsOf, statesOf } from '../../core/operations.ts';
 
 /**
- * Finds a running client that is stuck. The check applies only if the run ends with a long period that has no progress
- * and no faults. A client is stuck if its acquire or release is still pending after that period.
- * @param quiet the minimum length of the period, in ms. It must exceed the lease duration plus the waiters' longest
- * retry interval.
+ * Detects a client that is running but stuck. The check applies only if the run ends with a long quiet period, during
+ * which nothing progresses and no faults occur. A client is stuck if its `acquire` or `release` call is still pending
+ * after that period.
+ * @param quiet the minimum length of the quiet period, in ms. This value must exceed the lease duration plus the
+ * longest retry interval.
  */
 export function checkLiveness(events: readonly HistoryEvent[], key: string, quiet: number): CheckResult | undefined {
   const end = events.reduce((latest, { time }) => Math.max(latest, time), 0);

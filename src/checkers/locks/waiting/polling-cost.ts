@@ -11,7 +11,7 @@ import { handoversOf } from '../model/handovers.ts';
 export interface LockCost {
   /** Number of times the lock was acquired. */
   readonly acquisitions: number;
-  /** Average number of commands that acquires and releases sent per acquisition. */
+  /** Average number of commands needed to acquire and release the lock once. */
   readonly commands: number;
   /** Times from a release to the next waiter's acquisition, in ns, in ascending order. */
   readonly handovers: readonly number[];
@@ -20,15 +20,14 @@ export interface LockCost {
    * and 1/n if only one process acquired it.
    */
   readonly fairness: number;
-  /** The acquire that sent the most commands, and its command count. */
+  /** The `acquire` call that sent the most commands, along with the number of commands. */
   readonly dearest: { readonly acquire: Operation; readonly commands: number } | undefined;
 }
 
 /**
- * Measures a lock's cost from the time when a second process first requests the lock. Earlier operations are ignored
- * because they are uncontended.
- * @param contended the number of acquisitions for which all processes compete. Fairness is calculated from these
- * acquisitions only.
+ * Measures a lock's cost under contention. Measurement starts when a second process first requests the lock.
+ * @param contended the number of acquisitions made while all processes are competing. Only these acquisitions are used
+ * to calculate fairness.
  */
 export function lockCost(events: readonly HistoryEvent[], key: string, contended: number): LockCost {
   const operations = operationsOf(events);
@@ -73,7 +72,7 @@ export function quantile(values: readonly number[], share: number): number | und
 export interface CostOptions {
   /** Maximum number of commands per acquisition. A higher average indicates polling. */
   readonly most: number;
-  /** Number of acquisitions for which all processes compete. */
+  /** Number of acquisitions made while all processes are competing for the lock. */
   readonly contended: number;
 }
 

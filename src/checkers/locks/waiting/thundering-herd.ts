@@ -8,7 +8,10 @@ import { handoversOf } from '../model/handovers.ts';
 
 /** Options for checking that releasing a lock does not wake too many waiters (a thundering herd). */
 export interface HerdOptions {
-  /** Maximum number of waiters that one release may wake: the next in line, and at most one other. */
+  /**
+   * Maximum number of waiters that may wake up when the lock is released. The limit should allow for the next waiter in
+   * line and at most one more.
+   */
   readonly mostWoken: number;
 }
 

@@ -1,8 +1,9 @@
 /**
- * Checks whether a client recognizes its own lock after a lost response, or waits for its own lease to expire.
+ * Checks that a client recognizes its own lock after a lost response, instead of waiting for its own lease to expire.
  *
- * The evidence comes from the key's server states. The key is granted during an acquire, by a command that never
- * receives a response. If the client waits, the key then expires and is granted to the same acquire again.
+ * The checker looks for the following sequence in the server states. First, a command sets the key, but the client
+ * never receives the response. Next, the key expires while the client is waiting. Finally, the same `acquire` call
+ * obtains the key again.
  */
 
 import { formatDuration } from '../../../protocol/duration.ts';
@@ -22,8 +23,8 @@ import {
 } from '../../core/operations.ts';
 
 /**
- * An acquire in which the server granted the lock but the response was lost. Times are in ns since the start of the
- * run.
+ * An `acquire` call that obtained the lock on the server but never received the server's response. Times are in ns
+ * since the start of the run.
  */
 export interface UnknownGrant {
   readonly process: string;
@@ -31,11 +32,9 @@ export interface UnknownGrant {
   readonly grantedAt: number;
   /** The command whose response was lost. */
   readonly unanswered: Invoke;
-  /** The acquire's completion, or undefined if it never completed. */
+  /** The completion event, or undefined if the `acquire` call never completed. */
   readonly completion: Completion | undefined;
-  /**
-   * The observed time and cause of losing the lock. Undefined unless the lock was lost before the acquire completed.
-   */
+  /** When and why the lock was lost. Set only if the lock was lost before the `acquire` call completed. */
   readonly lost: Loss | undefined;
 }
 
@@ -47,25 +46,27 @@ interface Loss {
 interface Acquire extends Operation {
   completion: Completion | undefined;
   readonly commands: Map<number, { readonly invoke: Invoke; completion: Completion | undefined }>;
-  /** The first state in which this acquire owns the key. */
+  /** The first server state showing that this call obtained the key. */
   grant: ServerState | undefined;
-  /** The first loss of the key after `grant`. */
+  /** When and why the client first lost the key after obtaining it. */
   gone: Loss | undefined;
-  /** The first state that shows the key being granted to this acquire again after it was lost. */
+  /** The first server state showing that this call regained the key after losing it. */
   again: ServerState | undefined;
-  /** The client's previous acquire. */
+  /** The client's previous `acquire` call. */
   previous: Acquire | undefined;
 }
 
-/** Finds, in one pass, every acquire of `key` that was granted through a command that received no response. */
+/**
+ * Finds every `acquire` call that obtained `key` without receiving the server's response. Scans the history only once.
+ */
 export function findUnknownGrants(events: readonly HistoryEvent[], key: string): UnknownGrant[] {
-  /** The acquires being tracked: pending acquires, each process's latest acquire, and acquires with a lost response. */
+  /** Tracks all pending `acquire` calls, each process's latest call, and any calls with a lost response. */
   const acquires = new Map<number, Acquire>();
   const latest = new Map<string, Acquire>();
   const owners = new Map<string, string | null>();
   /**
-   * The acquires that currently own the key. An ownership change can affect only these acquires, the new owner's
-   * pending acquires and the new owner's latest acquire.
+   * The `acquire` calls that currently own the key. When ownership changes, only these calls and the new owner's
+   * pending or latest calls need to be updated.
    */
   const holding = new Set<Acquire>();
   const waitingOf = memoized((_process: string | null) => new Set<Acquire>());
@@ -122,8 +123,8 @@ export function findUnknownGrants(events: readonly HistoryEvent[], key: string):
 }
 
 /**
- * Records whether an acquire gained or lost the lock in an ownership change. Server states are observed over a separate
- * connection and may lag behind the client's events. A state may even arrive after the acquire has completed.
+ * Updates an `acquire` call's record when the lock changes owner. Server states are observed over a separate connection
+ * and may lag behind the client's events. A state event may even arrive after the call has completed.
  */
 function applyOwnerChange(acquire: Acquire, state: ServerState, isLatest: boolean): void {
   const { grant, invoke, completion } = acquire;
@@ -137,8 +138,8 @@ function applyOwnerChange(acquire: Acquire, state: ServerState, isLatest: boolea
 }
 
 /**
- * Returns whether a polled sample shows a key left over from the previous acquire. A key is left over when the release
- * never reaches the server.
+ * Returns whether polling found a key left over from the previous `acquire` call. A key is left over when the release
+ * command never reaches the server.
  */
 function isLeftover(acquire: Acquire, state: ServerState): boolean {
   const { previous } = acquire;
@@ -146,8 +147,8 @@ function isLeftover(acquire: Acquire, state: ServerState): boolean {
 }
 
 /**
- * Returns whether the stored value came from this acquire. The value must be either the acquire's token or the
- * acquire's node path followed by a ZooKeeper sequence number.
+ * Returns whether this `acquire` call sent the stored value. The value matches if it equals the call's token. In
+ * ZooKeeper, the value matches if it equals the requested path plus a sequence number.
  */
 function hasSent({ commands }: Acquire, { value }: ServerState): boolean {
   const sent = [...commands.values()].flatMap(({ invoke }) =>
@@ -201,8 +202,9 @@ function wasGranted(command: Operation): boolean {
 }
 
 /**
- * Checks that after a lost response, no client waits for or gives up on `key` while already holding it. The result is
- * inconclusive if no response to a granted request was lost or the affected acquire never completed.
+ * Checks how a client behaves when the server grants `key` but the response is lost. The client already holds the lock,
+ * so it must not keep waiting or give up. The result is inconclusive if no such response was lost or the affected
+ * `acquire` call never completed.
  */
 export function checkSelfWait(events: readonly HistoryEvent[], key: string): CheckResult {
   const grants = findUnknownGrants(events, key);
@@ -239,8 +241,8 @@ export function selfWaitViolation(operations: Operations, key: string, wrong: Un
 }
 
 /**
- * Returns whether the client waited during an acquire until its own lock expired. Returns false if the client deleted
- * its own key and retried.
+ * Returns whether an `acquire` call waited for the client's own lock to expire. Returns false if the client deleted its
+ * key and retried.
  */
 function waitedForItself({ lost, completion }: UnknownGrant): boolean {
   return lost !== undefined && lost.cause !== 'del' && completion?.type !== 'info';

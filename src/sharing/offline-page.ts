@@ -23,7 +23,7 @@ export async function offlinePage({ assets, bundle, language, title, fallback, d
     withoutSourceMap(await readFile(join(assets, `${bundle}.${extension}`), 'utf8'));
   const [script, style] = await Promise.all([read('js'), read('css')]);
   const digest = createHash('sha256').update(script).digest('base64');
-  // The toolkit's controls use the nonce for the style sheets that they create.
+  // The UI toolkit creates style sheets at runtime, and needs the nonce to apply them.
   const policy = `default-src 'none'; script-src 'sha256-${digest}'; style-src 'nonce-style'; base-uri 'none'; form-action 'none'`;
   return `<!DOCTYPE html>
 <html lang="${language}">

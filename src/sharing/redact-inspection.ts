@@ -5,7 +5,10 @@ import { redactEvent } from '../redaction/events.ts';
 import { withRealPath } from '../redaction/process-secrets.ts';
 import { mapStrings, type Redactor } from '../redaction/redactor.ts';
 
-/** Fields that contain application data. In other fields, a name or a state could match a password by coincidence. */
+/**
+ * Fields that contain application data and need stricter password masking. Other fields hold names and states, which
+ * could match a password by coincidence.
+ */
 const dataFields = ['token', 'error', 'sql', 'detail'];
 
 /**

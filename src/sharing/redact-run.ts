@@ -1,4 +1,7 @@
-/** Removes passwords and folder names from a run. Its history may come from an earlier version or another machine. */
+/**
+ * Removes passwords and folder names from a run. The run may have been recorded on another machine or by an earlier
+ * version of Distributed Lab.
+ */
 import { win32 } from 'node:path';
 import type { History, HistoryEvent } from '../protocol/history.ts';
 import type { SharedFile, SharedRun } from '../protocol/shared-run.ts';
@@ -18,8 +21,8 @@ export interface WholeRun {
 export type MaskableWords = (words: string[]) => Promise<readonly string[]>;
 
 /**
- * Limits on the work that a malicious history file can cause. Passwords in any further URLs are still masked within
- * those URLs.
+ * These limits prevent a malicious history file from causing excessive work. After the URL limits are reached, newly
+ * found passwords are masked only where they appear inside a URL.
  */
 const limits = { urls: 200, urlBytes: 16_384, paths: 100, pathBytes: 1024 };
 
@@ -40,12 +43,15 @@ async function learnPasswords(parts: readonly unknown[], redactor: Redactor): Pr
 
 function withoutFolders(text: string, field: string): string {
   if (['file', 'client'].includes(field) && win32.isAbsolute(text)) return win32.basename(text);
-  // Remove folders only from message fields. In a key or value, text that looks like a file path may be a ZooKeeper
-  // path that the verdict depends on.
+  // Remove folder paths only from message fields. Keys and values can contain ZooKeeper paths, which look like file
+  // paths. Changing a ZooKeeper path could change the verdict.
   return ['text', 'error', 'en', 'zh-cn'].includes(field) ? text.replace(frameFolder, '').replace(anyHome, '~') : text;
 }
 
-/** Masks passwords that look like ordinary words. The recorder does not mask such passwords in keys and values. */
+/**
+ * Masks passwords that look like ordinary words. When a run is recorded, such passwords are left unmasked in keys and
+ * values.
+ */
 async function withoutWords(
   events: HistoryEvent[],
   redactor: Redactor,
@@ -56,8 +62,8 @@ async function withoutWords(
     for (const word of redactor.wordsIn(text)) found.add(word);
     return text;
   };
-  // Do not search the verdict. A word that appears only there is part of an ordinary sentence. If the word were masked,
-  // readers could guess the password from the rest of the sentence.
+  // Do not search the verdict for passwords. If a password matches only the verdict text, the match is just an ordinary
+  // word in a sentence. Masking that word would let readers guess the password from context.
   await yieldingMap(
     events.filter(({ type }) => type !== 'verdict'),
     (event) => mapData(event, collect),

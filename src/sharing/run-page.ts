@@ -21,7 +21,10 @@ export interface ShareOptions extends SourceLocations {
   readonly assets: string;
   /** Language of the page title. */
   readonly language: Language;
-  /** Selects which passwords to mask when they look like ordinary words. By default, every password is masked. */
+  /**
+   * Given the passwords that look like ordinary words, returns the subset to mask. By default, every password is
+   * masked.
+   */
   readonly maskable?: MaskableWords;
 }
 

@@ -9,7 +9,7 @@ import type { History, SourceLine } from '../protocol/history.ts';
 import type { SharedFile } from '../protocol/shared-run.ts';
 import { text } from '../protocol/text.ts';
 
-/** Where to look for source files. */
+/** The locations to search for source files. */
 export interface SourceLocations {
   /** The folder that contains the built-in labs and patterns. */
   readonly package: string;

@@ -1,4 +1,4 @@
-/** Removes literals and comments from SQL, including statements that were cut off at any point. */
+/** Removes literals and comments from SQL. Truncated statements are also supported. */
 
 export type SqlDialect = 'postgres' | 'mariadb';
 
@@ -11,12 +11,18 @@ const lineComment = { postgres: /--[^\r\n]*/y, mariadb: /(?:#|--(?![!-~\u0080-\u
 const identifierQuote = { postgres: '"', mariadb: '`' } as const;
 
 interface Token {
-  /** Undefined when the token is unterminated, or its end depends on a server setting. */
+  /**
+   * The token's end offset. The offset is undefined if the token is unterminated or cannot be parsed without knowing
+   * the server's settings.
+   */
   readonly end: number | undefined;
   readonly replacement?: string;
 }
 
-/** Replaces each literal with `?`. Where the end of a literal or comment is uncertain, the rest of the statement becomes `…`. */
+/**
+ * Replaces each literal with `?`. If the end of a literal or comment cannot be determined, the rest of the statement is
+ * replaced with `…`.
+ */
 export function withoutLiterals(sql: string, dialect: SqlDialect): string {
   let result = '';
   for (let at = 0; at < sql.length; ) {

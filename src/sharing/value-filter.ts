@@ -25,7 +25,7 @@ export class ValueFilter {
   readonly #unknownCommands = new Set<string>();
   readonly #tokens = new Map<string, string>();
 
-  /** Call with every event before the first call to {@link filter}. */
+  /** Collects the information needed for filtering. Pass every event to this method before calling {@link filter}. */
   learn(event: HistoryEvent): void {
     if ('error' in event && event.error?.includes('unknown command')) this.#unknownCommands.add(event.operation);
     const change = changeOf(event);
@@ -85,7 +85,10 @@ export class ValueFilter {
     };
   }
 
-  /** Replaces tokens with numbers, so that holders known only by their token remain distinguishable. */
+  /**
+   * Replaces a holder's token with a number. Different tokens get different numbers, because a token may be the only
+   * way to tell two holders apart.
+   */
   #holder(holder: Holder): Holder {
     const kept = pick(holder, ...actorFields, 'sinceFirstSeen', 'count', 'shared');
     if (holder.token === undefined) return kept;

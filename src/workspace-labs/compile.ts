@@ -1,4 +1,7 @@
-/** Compiles `lab.json` into a runnable lab. Steps are interpreted, so clients are the only workspace code that runs. */
+/**
+ * Compiles `lab.json` into a runnable lab. Scene steps are interpreted as data. The only workspace files that run as
+ * code are the lab's clients.
+ */
 import { join } from 'node:path';
 import type { Lab, Scene } from '../course/lab.ts';
 import { clients } from '../engine/processes/process-spec.ts';
@@ -8,7 +11,7 @@ import { lockSearch } from '../workloads/locks/lock-search.ts';
 import { checkerOf } from './checkers.ts';
 import type { LabFile, SceneData, Step } from './schema.ts';
 
-/** @param folder absolute path of the lab's folder, against which its file paths are resolved */
+/** @param folder absolute path of the lab's folder. File paths in the lab definition are relative to this folder. */
 export function compileLab(id: string, folder: string, lab: LabFile): Lab {
   return {
     id,
@@ -22,7 +25,10 @@ export function compileLab(id: string, folder: string, lab: LabFile): Lab {
   };
 }
 
-/** Enables the built-in fault search for a lock on a single Redis server, whose invariants are known. */
+/**
+ * Enables the built-in fault search if the lab implements a lock on a single Redis server. The invariants for that kind
+ * of lab are known in advance.
+ */
 function searchOf({ role, services, key }: LabFile): Pick<Lab, 'search'> {
   if (role !== 'lock' || services.join() !== 'redis') return {};
   return { search: lockSearch({ key, services, survivesRestart: true }) };

@@ -1,6 +1,6 @@
 /**
- * Validates the `lab.json` rules that the schema cannot express: names must resolve, and faults must suit their
- * targets.
+ * Checks the `lab.json` rules that the schema cannot express. Every referenced name must be defined, and every fault
+ * must be valid for its target.
  */
 
 import type { JsonPath } from '../history/json-position.ts';

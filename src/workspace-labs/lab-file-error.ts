@@ -5,7 +5,10 @@ import { text } from '../protocol/text.ts';
 /** An error in a workspace lab, with its file, position and cause. */
 export class LabFileError extends HumanError {
   readonly file: string;
-  /** 1-based line number, or undefined for the whole file. {@link column} is also 1-based, in UTF-16 code units. */
+  /**
+   * The 1-based line number, or undefined if the error applies to the whole file. {@link column} is also 1-based and is
+   * measured in UTF-16 code units.
+   */
   readonly line: number | undefined;
   readonly column: number | undefined;
 

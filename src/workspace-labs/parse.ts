@@ -27,7 +27,7 @@ export function parseLab(json: string, file: string): LabFile {
 function flawOf(json: string, issue: v.BaseIssue<unknown>): JsonError {
   const flaw = schemaError(json, issue, text('the file', '文件'));
   if (issue.type !== 'custom') return flaw;
-  // An unrecognized step is the only error for which Valibot does not describe the expected input.
+  // Valibot describes the expected input for every error except an unrecognized step, so build that description here.
   const keywords = stepKeywords.map((word) => `"${word}"`);
   const expected = text(
     `a step must have one of the fields ${keywords.join(', ')}`,

@@ -94,7 +94,10 @@ export const stepKeywords: readonly string[] = Object.keys(stepKinds);
 export const stepOptions: readonly v.GenericSchema[] = Object.values(stepKinds);
 const noStep = v.custom<Step>(() => false);
 
-/** One step in a scene. Its keyword selects the schema, so that validation errors are specific to that kind of step. */
+/**
+ * The schema for one step in a scene. Each kind of step is identified by a keyword and validated against its own
+ * schema, which produces more specific error messages.
+ */
 export const step: v.GenericSchema<unknown, Step> = v.lazy((input): v.GenericSchema<unknown, Step> => {
   const keyword = stepKeywords.find(
     (known) => typeof input === 'object' && input !== null && Object.hasOwn(input, known),

@@ -27,7 +27,8 @@ async function record(args: string[]) {
   // Omit `cause` and `line` from search results. Only some violations have these fields, and the violation that a
   // search finds first can vary.
   const stable = fields.includes('.found: boolean') ? fields.filter((field) => !/^\.(cause|line)/.test(field)) : fields;
-  // A usage error for a valid call means that the release predates that flag.
+  // If a valid call fails with a usage error, the call uses a flag that this release does not support. Do not record
+  // such calls.
   if (code !== 2 || invalidCalls.includes(args)) calls.push({ args, code, fields: stable });
 }
 for (const args of [...validCalls, ...invalidCalls]) await record(args);

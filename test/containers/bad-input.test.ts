@@ -26,7 +26,10 @@ const owner = { window: uniqueId('window') };
 const environment = { ...process.env };
 let engine: FakeEngine | undefined;
 
-/** Returns the promise's error after checking that it has a message and a next step in both languages. */
+/**
+ * Asserts that the promise rejects, and returns the error. The error must include a message and a suggested next step
+ * in both English and Chinese.
+ */
 async function errorOf(promise: Promise<unknown>): Promise<HumanError> {
   const error: unknown = await promise.then(
     () => assert.fail('expected an error'),

@@ -1,4 +1,7 @@
-/** Tests crash points at every command boundary. The process waits at the point until the scene kills or resumes it. */
+/**
+ * Tests crash points at every command boundary. A process pauses at a crash point until the scene kills or resumes the
+ * process.
+ */
 import assert from 'node:assert/strict';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import type { Stage } from '../../src/engine/stage/stage.ts';

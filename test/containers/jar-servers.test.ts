@@ -40,7 +40,8 @@ for (const [kind, put, key, value] of [
       'as a process': processesRuntime,
       'in a container': containersRuntime,
     })) {
-      // Both servers share their startup code, and the RocketMQ lab tests already run RocketMQ as a process.
+      // The default suite tests each server on only one runtime, because Eureka and RocketMQ share their startup code.
+      // The RocketMQ lab tests already run RocketMQ as a process.
       if (!isFullSuite && make !== (kind === 'eureka' ? processesRuntime : containersRuntime)) continue;
       it(`${name} listens only on loopback, and can be observed, reset and restarted`, async () => {
         const testRuntime = await make();

@@ -1,6 +1,6 @@
 /**
- * Runs scenes in containers. Most scenes do not depend on the runtime, and this folder has separate contract tests for
- * each server type.
+ * Runs lab scenes in containers. The default suite runs only a few scenes, because most scenes do not depend on the
+ * runtime. Each server type also has its own contract tests in this folder.
  */
 import { labs } from '../../src/labs/index.ts';
 import { isFullSuite } from '../support/full-suite.ts';

@@ -91,20 +91,21 @@ describe('cleanup after a crash', function () {
     await untilNone('leftover processes', limit, () => stillRunning(tree));
   });
 
-  // Only the full suite runs this test in containers. sweep.test.ts has a faster test that a sweep removes the right
-  // containers.
+  // Only the full suite runs this test in containers. A faster test in sweep.test.ts checks that a sweep removes the
+  // correct containers.
   for (const runtime of isFullSuite ? (['processes', 'containers'] as const) : (['processes'] as const)) {
     it(`stops the clients when the lab process is also killed, and sweeps the servers at the next start (${runtime})`, async () => {
       const dead = await tenClients(runtime);
       const living = await tenClients(runtime);
       try {
         const tree = treeOf(dead.lab);
-        // Kill both at once, so the host has no time to react.
+        // Kill the lab process and the host together, so that the host has no time to clean up.
         process.kill(dead.lab, 'SIGKILL');
         await kill(dead.host);
         await untilNone('leftover clients', limit, () => stillRunning(clientsIn(tree)));
         const foreign = runtime === 'containers' ? await startForeign() : undefined;
-        // Include only the lab process, its clients and its servers, because Postgres has short-lived child processes.
+        // Track only the lab process and its direct children (clients and servers). Postgres spawns short-lived
+        // processes that may exit during the test.
         const alive = treeOf(living.lab).filter(({ parent, pid }) => pid === living.lab || parent === living.lab);
 
         const next = await tenClients(runtime);

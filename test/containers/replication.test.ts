@@ -40,8 +40,8 @@ const follows = ({ replica }: Pair): Promise<void> =>
   until(replica, 'the replica is connected', ({ role, linked }) => role === 'replica' && linked);
 
 /**
- * Writes a value and waits for it to replicate. WAIT covers only writes that were sent on the same connection, so this
- * function writes a marker key on that connection before it sends WAIT.
+ * Writes a value and waits for it to replicate. WAIT applies only to writes from the same connection, but `put` uses a
+ * separate connection. This function therefore writes a marker key afterward and waits for the marker to replicate.
  */
 async function putAndReplicate({ primary }: Pair, value: string): Promise<void> {
   await put(primary.endpoint, value);

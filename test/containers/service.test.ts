@@ -31,7 +31,7 @@ const runtimes: Record<string, (kind: ServerKind) => TestRuntime | Promise<TestR
   external: externalRuntime,
 };
 
-/** Resolves with the reason once the node is reported down; rejects after 5 s. */
+/** Waits until the server is reported as down, and returns the reported reason. The wait times out after 5 seconds. */
 function reportedDown(node: ServerNode): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   const timer = setTimeout(() => reject(new Error(`${node.id} was not reported down`)), 5000);
@@ -74,7 +74,7 @@ for (const kind of [...commonKinds, 'mariadb'] as const) {
     });
     after(() => each(places, ({ place }) => place.close()));
 
-    /** Defines a test that runs on every runtime, or only on those that `on` selects. */
+    /** Defines a test that runs on every runtime. Pass `on` to limit the test to specific runtimes. */
     function itOnRuntimes(what: string, check: (tested: Tested) => Promise<void>, on = (): Tested[] => all): void {
       it(what, () => each(on(), check));
     }

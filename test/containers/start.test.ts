@@ -101,8 +101,8 @@ for (const [name, make] of Object.entries(runtimes)) {
     }
 
     /**
-     * Interrupts startup once the server's process or container exists. If the server becomes ready first, stops it and
-     * retries.
+     * Interrupts a server's startup as soon as its process or container exists. If the server becomes ready before it
+     * can be interrupted, this function stops the server and tries again.
      */
     async function interrupted(
       id: string,

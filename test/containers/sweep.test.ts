@@ -69,7 +69,7 @@ const exists = (id: string): Promise<boolean> =>
 
 describe('leftovers', () => {
   beforeEach(async () => {
-    // Use a separate cache to exclude the records of other tests.
+    // Use a separate cache folder so that the sweep does not find resources recorded by other tests.
     await releaseAll();
     before = process.env.DISTRIBUTED_LAB_CACHE;
     cache = await mkdtemp(join(tmpdir(), 'distributed-lab-sweep-'));
@@ -126,8 +126,8 @@ describe('leftovers', () => {
       assert.equal((await containersOf(dead.having.window)).length, 2);
       assert.equal((await networksOf(dead.having.window)).length, 1);
       await kill(dead.owner);
-      // Do not check how many resources this sweep removes. Any other process that starts containers also runs a sweep,
-      // and may remove the leftovers first.
+      // Do not check how many resources this sweep removes. Every process that starts containers also runs a sweep, so
+      // another process may remove the leftovers first.
       await sweep();
       assert.deepEqual(await containersOf(dead.having.window), []);
       assert.deepEqual(await networksOf(dead.having.window), []);
@@ -138,7 +138,8 @@ describe('leftovers', () => {
     });
 
     it('does not block startup when a resource cannot be removed, such as a network that is still in use', async () => {
-      // Keep the owner alive until a container is attached, so that a concurrent sweep cannot remove the network.
+      // Keep the owner process alive until a container is attached to the network. Otherwise, a concurrent sweep could
+      // remove the network.
       const owner = unrelatedProcess();
       const labels = labelled({ machine, boot, ...identify(owner.pid ?? 0) });
       const network = await docker('network', 'create', ...labels, uniqueId('left'));

@@ -153,7 +153,7 @@ describe('a service’s database', function () {
         return pid;
       }),
     );
-    // The two open sessions do not block a third caller.
+    // A third caller must be able to run a query while both sessions are in use.
     await database.query('SELECT 1');
     gate.resolve();
     const [a, b] = await Promise.all(both);

@@ -1,4 +1,4 @@
-/** Tests that a lab that has claimed an external server deletes only the data that the lab created. */
+/** Tests cleanup on external servers. A lab must delete only the data that it created. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -221,7 +221,7 @@ describe('a claim on an external server', () => {
       const run = duringRun(claim, async (lab) => {
         await serverOperations.postgres.put(lab, 'lab');
         await sql(lab, `BEGIN; PREPARE TRANSACTION 'lab'`);
-        // The lab's table has a column with this name.
+        // Name the user's table `owner`, which also appears in the lab's SQL as a column name.
         await user.query('CREATE TABLE owner ()');
         await user.query(`BEGIN; PREPARE TRANSACTION 'precious'`);
         await sql(lab, 'SELECT gid FROM pg_prepared_xacts');

@@ -172,7 +172,8 @@ describe('a client’s connection to Redis', function () {
     const back = [reconnected(duplicate), reconnected(redis)];
     link.sever();
     await Promise.all(back);
-    // This command is sent after the automatic resubscription, so awaiting it waits for both.
+    // ioredis resubscribes to 'wake' before it sends this command. When this call returns, both subscriptions are
+    // active.
     await duplicate.subscribe('another');
     const received = once(duplicate, 'message');
     await redis.publish('wake', 'yours');

@@ -31,7 +31,7 @@ describe('the Postgres transaction observer', () => {
   });
   after(() => node.stop());
 
-  /** Opens a session on behalf of the process `name`. */
+  /** Opens a session that uses the given process name as its application name. */
   async function session(name: string): Promise<pg.Client> {
     const client = new pg.Client({ ...node.endpoint, application_name: name });
     client.on('error', () => {});

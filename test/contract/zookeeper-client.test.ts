@@ -19,7 +19,10 @@ let library: Library;
 /** A directly connected client that link faults do not affect. */
 let direct: ZooKeeper;
 
-/** Returns a request's error code and whether it was sent, or 'ok' if the request succeeds. */
+/**
+ * Returns 'ok' if the request succeeds, or its error code if it fails. The suffix ', not sent' is added if the request
+ * was never sent.
+ */
 function failure(request: Promise<unknown>): Promise<string> {
   return soon(
     request.then(

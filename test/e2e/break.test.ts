@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { begin } from '../support/editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
 
-/** A lock that deletes the key without checking its owner, even though its lease may have expired. */
+/**
+ * A faulty lock implementation. Its `release` method deletes the key without checking the owner, even though the lease
+ * may have expired.
+ */
 const deletes = `import type { LockFactory } from 'distributed-lab';
 
 const take = "return redis.call('set', KEYS[1], ARGV[1], 'PX', ARGV[2], 'NX') or redis.call('get', KEYS[1]) == ARGV[1]";

@@ -81,7 +81,7 @@ describe('commands, trees and messages', function () {
     // The editor opens the code that the scene runs.
     await window.tab('redis-lock.ts').waitFor();
     await window.screenshot('interview');
-    // Collapse the questions. Otherwise they would push the labs down in later tests.
+    // Collapse the interview questions, so that they do not push the labs out of view in later tests.
     await window.treeRow('Interview questions').click();
     await question.waitFor({ state: 'detached' });
   });

@@ -18,7 +18,8 @@ async function withBreakpoints(code: string, ...snippets: string[]): Promise<[Wi
       await window.type(`:${line}`);
       await window.page.keyboard.press('Enter');
     };
-    // The panel opens beside the file and can steal the focus before either key press.
+    // The panel opens beside the file and can steal focus just before Enter or F9 is pressed, so both steps are
+    // retried.
     const toggle = async (): Promise<void> => {
       await window.insist(goThere, window.status(`Ln ${line}, Col 1`));
       await window.page.keyboard.press('F9');

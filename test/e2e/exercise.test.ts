@@ -60,7 +60,7 @@ describe('the exercise in VS Code', function () {
     await window.line('export default').click();
     assert.equal(await playhead.textContent(), revealed);
 
-    // The verdict links back to the line.
+    // The verdict links to the source line that caused the failure.
     const link = frame.locator('.verdict-links vscode-link', { hasText: /redis-lock\.ts:\d+/ }).first();
     const line = Number(/redis-lock\.ts:(\d+)/.exec((await link.textContent()) ?? '')?.[1]);
     assert.match((await written('redis-lock.ts')).split('\n')[line - 1] ?? '', /redis\.del\(key\)/);
@@ -103,8 +103,8 @@ describe('the exercise in VS Code', function () {
     assert.match(JSON.stringify((await progress()).labs), /marked by hand.*"hints":3,"solutionSeen":true/);
   });
 
-  // In the default suite, `workspace-lab.test.ts` checks that types reach the editor, and
-  // `contract/exercise-types.test.ts` checks that they are correct.
+  // Only the full suite runs this test. In the default suite, `workspace-lab.test.ts` checks that the editor loads the
+  // type declarations, and `contract/exercise-types.test.ts` checks that the declarations are correct.
   itInFullSuite('provides completions and Go to Definition for the lab API', async () => {
     const window = await begin(withTypes);
     await window.openExercise();

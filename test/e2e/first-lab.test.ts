@@ -50,8 +50,8 @@ describe('the first lab in VS Code', function () {
     assert.deepEqual(window.violations, []);
   });
 
-  // In the default suite, `labs/library-build.test.ts` downloads and runs a library, and `panel/controls.test.ts`
-  // checks that the panel can select one.
+  // Only the full suite runs this test. In the default suite, `labs/library-build.test.ts` downloads and runs a
+  // library, and `panel/controls.test.ts` tests library selection in the panel.
   itInFullSuite('runs a third-party lock library and opens its code', async () => {
     const window = await begin();
     const panel = new PanelPage(window);

@@ -32,7 +32,10 @@ await redis.del('lock:x');
 await redis.quit();
 `;
 
-/** The background jobs end with the script, so that none outlives the test. */
+/**
+ * A shell script that starts the clients. Its background jobs exit when the script exits, so no process is left running
+ * after the test.
+ */
 const clients = `
 wait_for() { until [ -e "$1" ]; do kill -0 $$ || exit; sleep 0.2; done; }
 (echo 'SET lock:order private-token NX EX 900'; wait_for release; echo 'DEL lock:order') | redis-cli -u "$REDIS_URL" &
@@ -53,8 +56,8 @@ const launch = {
 };
 
 /**
- * Opens the workspace. Its `clients.sh` starts redis-cli and psql. Creating a file named `order` starts order.mjs, and
- * creating `release` releases the lock.
+ * Opens the test workspace. The workspace's `clients.sh` script starts redis-cli and psql. To make the script start
+ * order.mjs, create a file named `order`. To make it release the lock, create a file named `release`.
  */
 export async function openInspectorWorkspace(name: string, settings: object = {}): Promise<[Window, string]> {
   const server = await theServer();

@@ -176,7 +176,7 @@ describe('the Inspector', function () {
     const first = await editor.note('redis.set', /^holds lock:x, .* left$/);
     await editor.note('redis.set', new RegExp(`^(?!${first})holds lock:x, .* left$`));
     await window.screenshot('inspector-breakpoint');
-    // The URL is the same as before the reload, but the data is gone.
+    // After the window reloads, the sandbox has the same Redis URL but none of the old data.
     assert.equal(await redisCli(redisUrl, 'EXISTS', 'kept'), '0');
   });
 

@@ -8,8 +8,8 @@ import { isFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
 
 /**
- * The labs in the default suite: one on ZooKeeper, and one with services on Postgres. `first-lab.test.ts` covers Redis,
- * and other lab behavior is tested without an editor.
+ * The default suite runs one ZooKeeper lab and one lab with Postgres-backed services. `first-lab.test.ts` covers Redis.
+ * All other lab behavior is tested outside the editor.
  */
 const usual = new Set(['zk-sequential-lock', 'best-effort-notification']);
 

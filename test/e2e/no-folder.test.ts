@@ -3,8 +3,8 @@ import { itInFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import type { Window } from '../support/vscode.ts';
 
-// In the default suite, `chinese.test.ts` covers a window without a folder, and `workspace-trust.test.ts` covers a
-// setting that causes an error.
+// Only the full suite runs these tests. In the default suite, `chinese.test.ts` tests a window with no open folder, and
+// `workspace-trust.test.ts` tests an error caused by a setting.
 describe('a window without a folder', function () {
   this.timeout(300_000);
   let window: Window;

@@ -29,8 +29,8 @@ describe('toolchains in the editor', function () {
 
   itInFullSuite('use the selected Python, a history folder in the workspace, and http.proxy', async () => {
     await using cleanup = new AsyncDisposableStack();
-    // This server acts as both the proxy and the Maven mirror. It listens on 127.0.0.2, because requests to that local
-    // address do not bypass the proxy.
+    // This server acts as both the proxy and the Maven mirror. The server listens on 127.0.0.2 because requests to
+    // 127.0.0.1 would bypass the proxy.
     const proxy = createServer(({ headers }, response) =>
       response.writeHead(headers['proxy-authorization'] ? 502 : 404).end(),
     );

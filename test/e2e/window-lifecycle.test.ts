@@ -20,12 +20,14 @@ async function runEndless(window: Window): Promise<void> {
   await (await panel.button('Stop')).waitFor();
 }
 
-/** Keeps only the lab processes and their clients and servers. */
+/** Filters a process list down to lab processes, clients and servers. */
 function labProcesses(processes: readonly Running[]): Running[] {
   return processes.filter((one) => isClient(one) || /lab-process\.mjs|redis-server/.test(one.command));
 }
 
-/** Waits for three clients to start, then returns the lab's processes under an extension host. */
+/**
+ * Waits for three clients to start, and then returns the lab-related processes that belong to the given extension host.
+ */
 async function untilClientsStart(host: Running): Promise<Running[]> {
   const missing = () => ['A', 'B', 'C'].slice(treeOf(host.pid).filter(isClient).length);
   await untilNone('clients that have not started', 30_000, missing);
@@ -105,8 +107,8 @@ describe('the window lifecycle', function () {
     await panel.verdict('Passed');
   });
 
-  // In the default suite, `containers/nothing-left.test.ts` covers cleanup without an editor, and
-  // `containers/start.test.ts` covers two servers of the same kind.
+  // Only the full suite runs this test. In the default suite, `containers/nothing-left.test.ts` tests cleanup outside
+  // the editor, and `containers/start.test.ts` tests running two servers of the same type.
   itInFullSuite('isolates two windows, and cleans up after one extension host is killed', async () => {
     const server = await theServer();
     const window = await begin();

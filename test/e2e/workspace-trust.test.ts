@@ -99,7 +99,8 @@ describe('an untrusted workspace', function () {
       .getByRole('button', { name: 'Manage Trust' })
       .click();
     const trust = window.page.getByRole('button', { name: 'Trust', exact: true });
-    // The page rerenders while it counts restricted features, and drops any click during that time.
+    // Retry the click. The Workspace Trust page rerenders while it counts the restricted features, and clicks are lost
+    // during that time.
     const trusted = window.page.getByText('You trust this folder').first();
     await window.insist(() => trust.click(), trusted, 3_000);
     // Close the Workspace Trust page, because it hides the rest of the window.

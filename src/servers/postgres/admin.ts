@@ -23,7 +23,8 @@ function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly vers
 }
 
 async function reset(endpoint: Endpoint): Promise<void> {
-  // A new connection fails if a client has changed the password. A pooled connection would not detect the change.
+  // Open a new connection to check that no client has changed the password. Pooled connections are already
+  // authenticated, so they would keep working after a password change.
   await withPostgres(endpoint, async () => {});
   await withPooledPostgres(endpoint, (client) => wipeServer(endpoint, client));
 }
@@ -36,7 +37,7 @@ function fill(endpoint: Endpoint, content: string): Promise<void> {
   });
 }
 
-/** Creates a login role. Roles are server-wide, and a reset drops them only on servers that we started. */
+/** Creates a login role. Roles are server-wide, so a reset drops them only if Distributed Lab started the server. */
 async function createLogin(endpoint: Endpoint, { user, password }: Login): Promise<void> {
   await withPostgres(endpoint, async (client) => {
     await client.query(`CREATE ROLE ${client.escapeIdentifier(user)} LOGIN PASSWORD ${client.escapeLiteral(password)}`);

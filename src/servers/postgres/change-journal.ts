@@ -40,8 +40,8 @@ export class Journal {
   }
 
   /**
-   * Returns the changes committed since the previous read, limited to the caller's transaction snapshot if there is
-   * one.
+   * Returns the changes committed since the previous read. When called inside a transaction, this method returns only
+   * the changes that are visible in that transaction's snapshot.
    */
   async read(): Promise<ObservedState[]> {
     const { rows } = await this.#client.query<Entry>({

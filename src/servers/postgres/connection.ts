@@ -7,7 +7,7 @@ import { claimMark } from '../core/external-claim.ts';
 import { type SecureEndpoint, tlsOptions } from '../core/tls-socket.ts';
 
 const limit = 5000;
-/** Milliseconds that an idle connection stays open for the next run. */
+/** Idle timeout in milliseconds. Idle connections are kept open so that the next run can reuse them. */
 const idleTimeoutMs = 10_000;
 /** Milliseconds to wait when closing or releasing a connection before assuming that the server is frozen. */
 const closeTimeoutMs = 500;
@@ -26,7 +26,8 @@ export async function connectPostgres(endpoint: SecureEndpoint, name = claimMark
   const client = new Client(settingsOf(endpoint, name));
   // A connection error surfaces in the current query or the next one.
   client.on('error', () => {});
-  // The driver leaves the socket open when it has no password to offer.
+  // Destroy the socket on failure. The driver leaves it open if the server requires a password and no password is
+  // configured.
   await closeOnError(client.connect(), () => client.connection.stream.destroy());
   return client;
 }
@@ -38,8 +39,7 @@ export function withPostgres<T>(endpoint: Endpoint, use: (client: Client) => Pro
 
 /**
  * Keeps one connection pool per endpoint, because each new Postgres backend has to load the system catalogs. Without
- * pooling, loading the catalogs accounts for half the cost of resetting and refilling a database, and half the cost of
- * observing a short run.
+ * pooling, it costs twice as much to reset and refill a database or to observe a short run.
  */
 export class ConnectionPools {
   readonly #pools = new WeakMap<Endpoint, Pool>();

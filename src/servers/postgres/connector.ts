@@ -50,14 +50,17 @@ function runStatement<Row>(
     async () => {
       const response: QueryResult | QueryResult[] = await client.query(statement, [...values]);
       const results = [response].flat();
-      // Use the last result that has a row count, which skips a trailing COMMIT.
+      // Use the last result that has a row count, so that the empty result of a trailing COMMIT is ignored.
       const { rows = [], rowCount } = results.findLast((result) => result.rowCount !== null) ?? {};
       return { rows: rows as Row[], rowCount: rowCount ?? 0, command: results.at(-1)?.command ?? '' };
     },
   );
 }
 
-/** Returns whether the statement definitely failed. `pg` sends nothing on a connection that is already broken. */
+/**
+ * Returns whether the statement definitely failed. Failure is certain if the server rejected the statement, or if the
+ * connection broke before `pg` could send it.
+ */
 function refused(error: Error): boolean {
   return isRefusal(error) || error.message.endsWith('is not queryable');
 }

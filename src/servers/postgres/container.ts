@@ -7,7 +7,7 @@ export const postgresContainer: ContainerFactory = (secret, _peers, purpose = 'l
     POSTGRES_USER: 'lab',
     POSTGRES_PASSWORD: secret,
     POSTGRES_DB: 'postgres',
-    // These options affect only initialization, and the data is discarded with the container.
+    // Speed up initdb. Skipping its disk sync is safe because the data is discarded with the container.
     POSTGRES_INITDB_ARGS: '--no-sync --wal-segsize=1',
   },
   command: ['postgres', ...postgresArguments({ ...postgresSettings, ...settingsByPurpose[purpose] })],

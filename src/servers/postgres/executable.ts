@@ -31,7 +31,8 @@ export const postgresSettings: Readonly<Record<string, string>> = {
 export const settingsByPurpose: Readonly<Record<Purpose, Readonly<Record<string, string>>>> = {
   lab: {},
   sandbox: {
-    // This limit allows for several connection pools but stays below a container's default limit of 256 processes.
+    // Allow enough connections for several pools. Each connection uses a process, so stay below the container's default
+    // limit of 256 processes.
     max_connections: '200',
     max_prepared_transactions: '200',
     // Restore the Postgres default. initdb lowers this setting to 64 MB because the template uses 1 MB WAL segments.

@@ -111,8 +111,8 @@ class PostgresObserver implements Observation {
   }
 
   /**
-   * Runs tasks one at a time. Otherwise a poll could run inside the transaction that `look` opens and read its stale
-   * snapshot.
+   * Runs tasks one at a time. `look` opens a transaction on the shared connection, so a concurrent poll would read
+   * stale data from that transaction's snapshot.
    */
   #serially(task: () => Promise<void>): Promise<void> {
     if (this.#closing) return Promise.reject(new Error('The observation is closed.'));
@@ -122,19 +122,22 @@ class PostgresObserver implements Observation {
 
 /**
  * Observes the tables whose names start with one of the prefixes. Postgres does not push row changes, so rows are read
- * at startup and on each call to `look`. `key` is the table and primary key ('accounts/alice'), `value` is the row as
- * JSON or null if it has been deleted since the previous read, and `cause` is 'seen'. At most 1,000 rows are read per
- * table, and tables without a primary key are skipped.
+ * at startup and on each call to `look`. In each report, `key` identifies the table and row ('accounts/alice'), and
+ * `cause` is 'seen'. `value` is the row as JSON, or null if the row has been deleted since the previous read. At most
+ * 1,000 rows are read per table, and tables without a primary key are skipped.
  *
- * A lab that needs every change defines triggers in its setup SQL. The triggers can work in either of two ways:
- * - Notify the `distributed_lab` channel with a JSON payload of `key`, `value` and `cause` ('insert', 'update' or
- *   'delete'). Postgres delivers notifications immediately and in commit order, and `look` reports its rows after all
- *   earlier commits. However, a transaction that sends a notification cannot be prepared.
+ * To observe every change, a lab must define triggers in its setup SQL. The triggers can work in either of two ways:
+ * - Notify the `distributed_lab` channel with a JSON payload that contains `key`, `value` and `cause` ('insert',
+ *   'update' or 'delete'). Postgres delivers notifications immediately and in commit order. Notifications for earlier
+ *   commits are always reported before the rows that `look` reads. However, a transaction that sends a notification
+ *   cannot be prepared.
  * - Insert a row into `distributed_lab.journal`, which is polled every 100 ms. See {@link Journal}.
  *
- * With the prefix 'owner/', `look` also reports table owners, for example 'bank' under 'owner/accounts'.
+ * If the prefixes include 'owner/', `look` also reports table owners. For example, the key 'owner/accounts' might have
+ * the value 'bank'.
  *
- * With the prefix 'prepared/' or 'waiting/', transactions are polled at the same interval. See {@link Transactions}.
+ * If the prefixes include 'prepared/' or 'waiting/', transactions are also polled every 100 ms.
+ * See {@link Transactions}.
  * Source: https://www.postgresql.org/docs/current/sql-notify.html
  */
 export const observePostgres: Observe = reconnecting(async (endpoint, prefixes, saw, onBroken) => {

@@ -45,8 +45,8 @@ export function tablesOf(client: Client, prefixes: readonly string[]): Promise<T
 }
 
 /**
- * Reads the rows in the given tables. Each row has the same key as in the history, such as 'accounts/alice'.
- * @param ownerless If true, no owner is reported for a row, even if the row contains a client's name. Set this flag
+ * Reads the rows in the given tables. Row keys use the history's format, such as 'accounts/alice'.
+ * @param ownerless If true, rows are reported without an owner, even if they contain a client's name. Set this flag
  * when a journal already records which client wrote each row.
  */
 export async function readRows(client: Client, tables: readonly Table[], ownerless: boolean): Promise<ObservedState[]> {

@@ -8,7 +8,10 @@ import { connectPostgres, disconnect } from './connection.ts';
 export const samplerName = `${claimMark} inspector`;
 
 const keepNameMs = 60_000;
-/** A table is missing from the catalog until its creation commits. */
+/**
+ * Cache duration for a failed lookup. The duration is short because a new table appears in the catalog as soon as its
+ * CREATE TABLE statement commits.
+ */
 const keepMissingMs = 2000;
 /**
  * Maximum time to wait for a table name lookup. A slower lookup continues in the background, and the names appear in a
@@ -26,7 +29,7 @@ SELECT c.oid, CASE WHEN c.relkind IN ('r', 'p', 'm', 'f', 'v') AND n.nspname <> 
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = ANY ($1::oid[])`;
 
 export class TableNames {
-  /** Databases whose catalog the account lacks permission to read. */
+  /** Databases where the sampler was denied access to the catalog. */
   readonly denied = new Set<string>();
   readonly #client: Client;
   readonly #endpoint: SecureEndpoint;
@@ -60,8 +63,8 @@ export class TableNames {
   }
 
   /**
-   * Looks up table names. Closes any connection to another database right away, because it would make DROP DATABASE
-   * fail.
+   * Looks up table names. If the lookup needs a connection to another database, that connection is closed immediately
+   * afterward. An open connection would prevent the user from dropping the database.
    */
   async #lookUp(database: string, relations: readonly number[]): Promise<void> {
     const remember = (relation: number, name: string | undefined, ms: number): void => {

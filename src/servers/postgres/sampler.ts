@@ -22,7 +22,10 @@ interface SessionRow extends TableUser {
   readonly statement: string;
   readonly transactionAge: number | null;
   readonly stateAge: number | null;
-  /** True for autovacuum, replication and similar processes, which matter only when they block or are blocked. */
+  /**
+   * True for background processes such as autovacuum and replication. These processes are relevant only when they are
+   * involved in a lock wait.
+   */
   readonly background: boolean;
 }
 
@@ -47,8 +50,8 @@ const asJson = (select: string): string => `(SELECT coalesce(json_agg(r), '[]') 
 const ageOf = (column: string): string => `1e9 * extract(epoch FROM clock_timestamp() - ${column})`;
 
 /**
- * Every transaction holds a lock on its own virtual ID. That lock lets the sampler detect a transaction even without
- * permission to read the session's state.
+ * Every transaction holds a lock on its own virtual ID. The sampler uses this lock to detect open transactions when it
+ * lacks permission to read session states.
  */
 const views = `${lockViews('all')},
 held AS (

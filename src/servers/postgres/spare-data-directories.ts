@@ -1,7 +1,8 @@
 /**
- * Keeps spare copies of the template data directory. A copy has about a thousand small files, which take a second to
- * create and delete on some file systems. When a server stops, its directory is instead restored to match the template,
- * which touches only a few dozen files. The next start then needs only a rename.
+ * Keeps spare copies of the template data directory. Each copy has about a thousand small files, and creating and
+ * deleting those files takes a second on some file systems. To avoid that cost, a stopped server's directory is reset
+ * to match the template and then reused. A reset changes only a few dozen files, and the next server only has to rename
+ * the directory.
  */
 import { randomBytes } from 'node:crypto';
 import type { Dirent } from 'node:fs';
@@ -15,8 +16,8 @@ import type { PreparedData } from './initdb.ts';
 /** This limit is the largest number of Postgres servers in any lab. Each spare directory takes up 28 MB. */
 const maxSpares = 3;
 /**
- * Recycles directories one at a time. Otherwise, parallel runs could all pass the `maxSpares` check at once and exceed
- * the limit.
+ * Recycles directories one at a time. Without this queue, parallel runs could all pass the `maxSpares` check at once
+ * and store too many spare directories.
  */
 const serially = serialQueue();
 
@@ -33,8 +34,8 @@ export async function takeDataDirectory(prepared: PreparedData, to: string, sign
       await rename(join(spares(prepared), name), to);
       return;
     } catch (error) {
-      // ENOENT means that another server took this spare. On other errors, such as a rename across disks, fall back to
-      // copying.
+      // ENOENT means that another server took this directory first, so try the next spare. For any other error, such as
+      // a failed cross-device rename, copy the template instead.
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') break;
     }
   }
@@ -43,9 +44,8 @@ export async function takeDataDirectory(prepared: PreparedData, to: string, sign
 }
 
 /**
- * Resets a server's data directory to match the template, and keeps the directory as a spare. The server must have been
- * healthy when it was killed. If the server had failed or the reset fails, the directory is left for the caller to
- * delete.
+ * Resets a server's data directory to match the template, and keeps the directory as a spare. A directory is reused
+ * only if its server was healthy when it was killed. The caller must delete any directory that cannot be reused.
  */
 export function recycleDataDirectory(prepared: PreparedData, data: string): Promise<void> {
   return serially(() => keep(prepared, data));
@@ -62,12 +62,13 @@ async function keep(prepared: PreparedData, data: string): Promise<void> {
     await restore(prepared.data, data);
     await rename(data, join(folder, randomBytes(6).toString('hex')));
   } catch {
-    // The next start will copy the template instead.
+    // Ignore the error. Without a spare directory, the next server starts from a fresh copy of the template.
   }
 }
 
 /**
- * Makes `to` identical to `from`. Compares files by size and modification time, since every write updates that time.
+ * Makes the directory `to` identical to the directory `from`. Files are compared by size and modification time, which
+ * is sufficient because every write updates the modification time.
  */
 async function restore(from: string, to: string): Promise<void> {
   const [wanted, existing] = await Promise.all([entries(from), entries(to)]);

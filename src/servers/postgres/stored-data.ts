@@ -85,14 +85,14 @@ async function emptyDatabase(client: Client): Promise<void> {
 export interface ListedObject {
   /** The object's ID. An object that is dropped and recreated under the same name gets a new ID. */
   readonly id: string;
-  /** 'table', 'function', 'prepared transaction', and so on. */
+  /** The object type, such as 'table', 'function' or 'prepared transaction'. */
   readonly kind: string;
   readonly name: string;
   /** The quoted, qualified name that DROP accepts. */
   readonly identity: string;
 }
 
-/** Lists the objects that a new database would not have, excluding dependent objects such as a table's indexes. */
+/** Lists all user-created objects in the database, except dependent objects such as a table's indexes. */
 export async function listObjects(client: Client): Promise<ListedObject[]> {
   const { rows } = await client.query<ListedObject>(`
     SELECT d.classid || '/' || d.objid AS id, a.type AS kind, coalesce(CASE WHEN a.type = 'type' THEN o.name END, a.object_names[cardinality(a.object_names)]) AS name,
@@ -135,7 +135,8 @@ interface DatabaseObject {
 }
 
 /**
- * Returns a digest of the database. On a server that we started, the digest also covers all other databases and roles.
+ * Returns a digest of the database. If Distributed Lab started the server, the digest also covers all other databases
+ * and roles.
  */
 export async function fingerprint(endpoint: Endpoint): Promise<string> {
   const hash = createHash('sha256');

@@ -7,8 +7,8 @@ import { ownSchemas } from './stored-data.ts';
 export const ownerPrefix = 'owner/';
 
 /**
- * Returns each table's owner under 'owner/<table>'. If several schemas have a table with that name, lists all the
- * owners.
+ * Returns each table's owner, keyed by 'owner/<table>'. If tables in different schemas share a name, the value lists
+ * all of their owners.
  */
 export async function readOwners(client: Client): Promise<ObservedState[]> {
   const { rows } = await client.query<{ name: string; owner: string }>(

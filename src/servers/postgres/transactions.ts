@@ -173,7 +173,8 @@ function ended(was: ObservedState, statuses: TransactionsRow['ended']): Observed
 
 /** Adds the wraparound epoch to a transaction ID. System views report only the low 32 bits. */
 function fullTransactionId(short: string, next: string): string {
-  // `next` is one past the latest completed transaction, so a prepared transaction may have a higher ID.
+  // The difference can be negative. `next` is the highest completed transaction ID plus one, and a prepared transaction
+  // may have an even higher ID.
   const behind = BigInt.asIntN(32, BigInt(next) - BigInt(short));
   return String(BigInt(next) - behind);
 }

@@ -34,8 +34,8 @@ async function reset(endpoint: Endpoint): Promise<void> {
 }
 
 /**
- * Returns a digest of every key's name, its DUMP output (type and value), and whether it has a TTL. Ignores the time
- * remaining.
+ * Returns a digest of all keys. The digest covers each key's name, type and value. It also reflects whether the key has
+ * a TTL, but not how much time remains.
  */
 async function fingerprint(endpoint: Endpoint): Promise<string> {
   return withRedis(endpoint, async (redis) => {

@@ -56,7 +56,8 @@ class TracedRedis extends Redis {
     };
     const send = (): Promise<unknown> => super.sendCommand(command, stream) as Promise<unknown>;
     if (stream) {
-      // A pipeline awaits the command's own promise, so intercept the response to trace it before that promise settles.
+      // A pipeline awaits `command.promise` directly. Intercept the response so that it is traced before that promise
+      // settles.
       const { resolve, reject } = command;
       const reply = Promise.withResolvers<unknown>();
       Object.assign(command, { resolve: reply.resolve, reject: reply.reject });
@@ -77,7 +78,8 @@ class TracedRedis extends Redis {
         throw error;
       }
     });
-    // ioredis resubscribes automatically after reconnecting, and does not handle rejections.
+    // Prevent an unhandled rejection. ioredis resubscribes automatically after reconnecting, but does not catch errors
+    // from those commands.
     if (/^[ps]?subscribe$/.test(command.name)) response.catch(ignore);
     return response;
   }
@@ -112,7 +114,8 @@ export async function connectRedis(link: ClientLink, tracer: Tracer, service: st
 }
 
 /**
- * Ignores a connection error, which in-flight commands already report. Without a listener, ioredis would also print it.
+ * Ignores a connection error, because in-flight commands already report the failure. ioredis prints any error that has
+ * no listener.
  */
 function ignore(): void {}
 

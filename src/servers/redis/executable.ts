@@ -25,8 +25,9 @@ export function redisConfiguration(settings: Record<string, string>): string {
 }
 
 /**
- * Returns the additional settings for replication. The first member is the primary, and each replica has its own
- * address for reaching it. The initial sync is diskless and starts without waiting for more replicas.
+ * Returns the additional settings for replication. The first server in the group is the primary, and each replica
+ * connects to the primary through a different address. The initial sync is diskless and starts without waiting for more
+ * replicas.
  */
 export function replicationSettings(secret: string, primary: Address | undefined): Record<string, string> {
   const group = {

@@ -20,8 +20,9 @@ const streamPollIntervalMs = 100;
 const removals = new Set(['del', 'expired', 'evicted', 'rename_from', 'move_from']);
 
 /**
- * Enables the required notification classes in addition to the current ones. They are never disabled again, because
- * other clients may have come to rely on them. Returns false if the server rejects CONFIG, as managed services do.
+ * Enables the required keyspace notifications while preserving the existing notification flags. The change is never
+ * reverted, because other clients may start relying on the notifications. Returns false if the server rejects CONFIG,
+ * which is typical of managed services.
  */
 async function turnOnNotifications(redis: Redis): Promise<boolean> {
   try {
@@ -216,16 +217,18 @@ function causeOf(events: readonly string[]): string {
 }
 
 /**
- * Observes Redis keys by prefix. A key that has a TTL and ends with one of the prefixes is also observed, and is
- * reported under that prefix. `cause` is the Redis event name ('set', 'del', 'expired', 'expire', 'hset' and so on), or
- * 'seen' for a call to `look`. If the server rejects CONFIG, the observer polls every 25 ms and `cause` is always
- * 'seen'.
+ * Observes Redis keys by prefix. The observer also matches expiring keys by suffix. For example, with the prefix
+ * 'lock:a', the key 'mutex:lock:a' is reported as 'lock:a'.
  *
- * Strings are reported unchanged and hashes as JSON. A stream is reported as a JSON summary of its length, last ID and
- * consumer groups, and each entry gets its own key, such as 'messages/1690-0'. Redis sends no notifications for
- * deliveries or acknowledgments, so streams are also polled every 100 ms, with the cause 'pending'.
+ * `cause` is normally the Redis event name, such as 'set', 'del', 'expired', 'expire' or 'hset'. Reports from `look`
+ * have the cause 'seen'. If the server rejects CONFIG, the observer polls every 25 ms and `cause` is always 'seen'.
  *
- * A value that is deleted before it can be read is reported as an empty string with no owner. If a key is written
+ * Strings are reported unchanged, and hashes are reported as JSON. A stream is reported as a JSON summary of its
+ * length, last ID and consumer groups. Each stream entry also gets its own key, such as 'messages/1690-0'. Redis sends
+ * no notifications for deliveries or acknowledgments, so streams are also polled every 100 ms. Changes found by those
+ * polls have the cause 'pending'.
+ *
+ * If a value is deleted before it can be read, it is reported as an empty string with no owner. If a key is written
  * several times between reads, only the last value is reported. Removals are always reported.
  */
 export const observeRedis: Observe = reconnecting(async (endpoint, prefixes, saw, onBroken) => {
@@ -253,7 +256,8 @@ export const observeRedis: Observe = reconnecting(async (endpoint, prefixes, saw
     }
     return {
       look: async () => {
-        // The reply follows all earlier notifications and proves that the subscription is alive.
+        // Send a PING to check the subscriber connection. By the time the reply arrives, all earlier notifications have
+        // been received.
         await subscriber?.ping().catch(ignoreRefusal);
         await observer.look();
         await replication?.look();

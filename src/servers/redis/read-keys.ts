@@ -52,8 +52,8 @@ export interface LastRead {
 }
 
 /**
- * Reduces the TTL by the time that has elapsed since the request was sent. The result is a lower bound, because it
- * assumes that the server read the TTL immediately.
+ * Subtracts the time elapsed since the request was sent from the key's TTL. The result is a lower bound, because the
+ * server read the TTL some time after the request was sent.
  */
 export function sinceRead(truth: KeyState, began: number): KeyState {
   if (truth.left === null) return truth;

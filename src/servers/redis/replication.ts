@@ -8,15 +8,17 @@ import { withRedis } from './connection.ts';
 const timeout = 2800;
 /** Redis sends no notification when the replication offset changes, so the offset is polled. */
 const pollIntervalMs = 50;
-/** The prefix that enables replication reports, and the key under which they are reported. */
+/**
+ * The state key for the replication status. Include this key in an observer's prefixes to enable replication reports.
+ */
 export const replicationKey = 'replication';
 
 /** The replication status that a Redis server reports. */
 export interface Replication {
   readonly role: 'primary' | 'replica';
-  /** Bytes of the replication stream that the server has sent or received. */
+  /** The server's position in the replication stream, in bytes. */
   readonly offset: number;
-  /** Number of connected replicas, for a primary. */
+  /** The number of replicas connected to this server. */
   readonly followers: number;
   /** Whether a replica reports that its connection to the primary is up. */
   readonly linked: boolean;
@@ -54,7 +56,10 @@ export function promoteRedis(endpoint: Endpoint): Promise<void> {
   return withRedis(endpoint, async (redis) => void (await redis.replicaof('NO', 'ONE')));
 }
 
-/** Reports the replication status whenever it changes. Stops when the connection closes, after which `look` rejects. */
+/**
+ * Reports the replication status whenever it changes. When the connection closes, reporting stops and further calls to
+ * `look` fail.
+ */
 export function observeReplication(redis: Redis, saw: (seen: ObservedState) => void): Observation {
   let last = '';
   let closed = false;

@@ -32,12 +32,12 @@ export function aclCommand(user = 'default', rules: readonly string[] = samplerA
 
 /** Time to wait before retrying a rejected command. The delay avoids flooding the server's ACL log. */
 const retryRefusedMs = 5000;
-/** Time after which the sampler stops reporting that a command was rejected. */
+/** The sampler keeps reporting a rejected command for this many milliseconds. */
 const forgetRefusedMs = 300_000;
 
 export class ReadCommands {
   readonly #redis: Redis;
-  /** The last time that each ACL rule was found to be missing. */
+  /** Maps each missing ACL rule to the time when it last caused a command to be rejected. */
   readonly #refused = new Map<string, number>();
   #database = 0;
 

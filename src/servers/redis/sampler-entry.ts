@@ -10,22 +10,26 @@ const maxFields = 256;
  */
 const maxLockBytes = 32_768;
 const maxOtherBytes = 2048;
-/** If a string key is not named like a lock, its value is read only if its TTL is within this limit. */
+/**
+ * The longest TTL that is treated as a possible lock lease. The sampler ignores string keys with a longer TTL unless
+ * their names suggest a lock.
+ */
 const maxLeaseMs = 60_000;
 
 type Content = Omit<RedisEntry, 'database' | 'key'>;
 const absent: Content = { type: 'none', ttlMs: null };
 
 /**
- * Returns Redisson's unlock channel for a key. Redisson wraps the name in a cluster hash tag unless it already has one.
+ * Returns Redisson's unlock channel for a key. Redisson wraps the key name in braces unless the name already contains a
+ * cluster hash tag.
  */
 function unlockChannel(key: string): string {
   return `redisson_lock__channel:${key.includes('{') ? key : `{${key}}`}`;
 }
 
 /**
- * Estimates the size of a hash or sorted set in bytes. Returns 0 if it is gone, or undefined if it has too many fields
- * to measure.
+ * Estimates the size of a hash or sorted set in bytes. Returns 0 if the key no longer exists, or undefined if there are
+ * too many fields to measure.
  */
 async function sizeOf(commands: ReadCommands, key: Buffer, type: string): Promise<number | undefined> {
   const length = await commands.attempt<number>(type === 'hash' ? 'hlen' : 'zcard', key);
@@ -49,13 +53,14 @@ async function readFields(commands: ReadCommands, key: Buffer, type: string): Pr
 
 /**
  * Reads a key's type, content and TTL.
- * @param probable Whether the key is tracked or named like a lock. If false, the key is reported as absent unless it is
- * a hash or a string with a short TTL.
+ * @param probable True if the key is already tracked or its name suggests a lock. When this flag is false, only hashes
+ * and short-lived strings are read. All other keys are reported as absent.
  */
 export async function readEntry(commands: ReadCommands, key: Buffer, probable: boolean): Promise<Content> {
   const type = String((await commands.attempt<Buffer>('type', key)) ?? 'none');
   if (!probable && type !== 'hash') {
-    // Unlike reading the value, TYPE and PTTL do not count as an access for the eviction policy.
+    // Check the TTL before reading the value. Reading the value affects the key's eviction priority, but TYPE and PTTL
+    // do not.
     const lease = type === 'string' ? await commands.attempt<number>('pttl', key) : undefined;
     if (lease === undefined || lease < 0 || lease > maxLeaseMs) return absent;
   }

@@ -4,7 +4,10 @@
  */
 import type { ReadCommands } from './sampler-commands.ts';
 
-/** The fraction of a core at which Redis counts as busy. It is low because a container may get less than one core. */
+/**
+ * The CPU usage threshold for a busy server, as a fraction of one core. The threshold is low because a container may be
+ * limited to less than one core.
+ */
 const busyLoad = 0.3;
 
 export class ServerLoad {

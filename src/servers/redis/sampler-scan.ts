@@ -1,4 +1,4 @@
-/** A continuous SCAN of one database that advances by a limited amount in each sample. */
+/** Scans one Redis database continuously. Each sample advances the scan by a limited number of keys. */
 import type { ReadCommands } from './sampler-commands.ts';
 
 /** The scan rate on a busy server. */
@@ -16,8 +16,8 @@ const maxMatches = 200;
  */
 const maxQueuedShare = 0.01;
 /**
- * Number of keys scanned at the start of each pass even if replies are slow. This minimum ensures that every sample
- * covers a small database completely.
+ * The number of keys to scan at the start of each pass before throttling applies. This minimum ensures that a small
+ * database is fully scanned in every sample, even if the server is slow.
  */
 export const unthrottledKeys = 1000;
 /**
@@ -78,7 +78,10 @@ export class KeyScan {
     return matches;
   }
 
-  /** Estimates how long a pass over `size` keys takes at the current rate. Returns 0 if it fits in one sample. */
+  /**
+   * Estimates the time needed to scan `size` keys at the current rate. Returns 0 if the scan finishes within one
+   * sample.
+   */
   passMs(size: number): number {
     if (this.#cursor === '0') return this.#previous && this.#previous.steps > 1 ? this.#previous.ms : 0;
     return this.#elapsedMs() * Math.max(1, size / this.#pass.visited);

@@ -1,7 +1,7 @@
 /**
- * Samples the tracked keys on a Redis server and discovers more with two scans. The first looks for names that suggest
- * a lock. The second looks for hashes, because a Redisson lock can have any name. The scans advance separately, so that
- * a large number of hashes does not slow the name scan.
+ * Samples the tracked keys on a Redis server, and runs two scans to discover new locks. The first scan looks for key
+ * names that suggest a lock. The second scan looks for hashes, because Redisson stores locks as hashes with arbitrary
+ * names. The scans advance independently, so a large number of hashes does not slow down the first scan.
  */
 import { isUtf8 } from 'node:buffer';
 import type { Redis } from 'ioredis';
@@ -17,14 +17,20 @@ import { ServerLoad } from './sampler-load.ts';
 import { KeyScan, unthrottledKeys } from './sampler-scan.ts';
 import { serverVersion } from './version.ts';
 
-/** In attach mode, the scan for hashes also examines strings if the database has at most this many keys. */
+/**
+ * The maximum number of keys in a small database. In attach mode, the sampler searches a small database for strings as
+ * well as hashes.
+ */
 const smallDatabaseKeys = 500;
 /**
- * The sandbox is sampled frequently. To limit the load, scanning pauses for one sample for every batch of this many
- * candidate keys.
+ * Limits the scan load in the sandbox, which is sampled frequently. For example, if a scan finds twice this many
+ * candidate keys, the next two samples skip the scan.
  */
 const sandboxCandidatesPerSample = 50;
-/** The pause between steps of a one-time scan. It is needed even on an idle server, to measure the load. */
+/**
+ * The pause between the steps of a one-time scan. The sampler measures server load during the pause, so it pauses even
+ * when the server is idle.
+ */
 const scanPauseMs = { idle: 50, busy: 170 } as const;
 
 interface Database {

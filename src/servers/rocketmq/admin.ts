@@ -42,7 +42,7 @@ async function reset(broker: Remoting): Promise<void> {
 
 interface Entry extends Pick<ObservedState, 'key' | 'cause'> {
   readonly value: string;
-  /** The reason that the entry was removed, or undefined if it still exists. */
+  /** The reason for the entry's removal, or undefined if the entry still exists. */
   readonly gone: string | undefined;
 }
 

@@ -20,7 +20,7 @@ export const requests = {
 } as const;
 
 export interface Frame {
-  /** The request type, or the status of a response, where 0 means success. */
+  /** In a request, this code is the request type. In a response, it is the status (0 means success). */
   readonly code: number;
   readonly remark?: string;
   readonly extFields?: Readonly<Record<string, string>>;
@@ -37,7 +37,7 @@ const harmless = [0, 19, 20, 22];
 const responseFlag = 1;
 /** The broker's numeric code for client version 5.0.0. */
 const version = 413;
-/** A healthy broker responds within this many milliseconds. */
+/** Request timeout in milliseconds. */
 const limit = 8000;
 
 /** A connection to a broker. It never reconnects. */

@@ -88,17 +88,19 @@ export const server: ServerDefinition = jarServer({
   properties: ({ host, port, folder }) => ({
     ...{ 'user.home': folder, bindAddress: host, brokerIP1: '127.0.0.1', port },
     'rmq.logback.configurationFile': `${folder}/logback.xml`,
-    // The defaults are too slow for a lab. A transaction status check is due after 6 seconds, checks run every 30
-    // seconds, and commits and rollbacks are recorded every 3 seconds.
+    // Shorten the transaction intervals, which are too long for a lab. By default, the broker runs status checks every
+    // 30 seconds and skips transactions that are less than 6 seconds old. It also records commits and rollbacks only
+    // every 3 seconds.
     ...{ transactionTimeOut: 500, transactionCheckInterval: 250, transactionOpBatchInterval: 20 },
-    // Each request passes through two threads instead of five.
+    // These settings reduce the number of threads that handle each request from five to two.
     ...{ serverSelectorThreads: 1, serverNettyWorkerGroupEnable: false },
     // The broker polls each delay level ten times a second, and no lab uses delayed messages.
     messageDelayLevel: '1s',
     // Keep files small, and disable features that no lab uses.
     ...{ mappedFileSizeCommitLog: 2 ** 24, mappedFileSizeConsumeQueue: 600_000 },
     ...{ messageIndexEnable: false, timerWheelEnable: false, enableCompaction: false, 'tls.server.mode': 'disabled' },
-    // Fast failure rejects requests that have been queued for 200 ms, which can happen on a busy machine.
+    // Disable the broker's fast-failure feature, which rejects any request that has been queued for 200 ms. Such delays
+    // are normal on a busy machine.
     brokerFastFailureEnable: false,
     autoCreateTopicEnable: false,
   }),

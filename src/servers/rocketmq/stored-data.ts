@@ -28,8 +28,9 @@ export function reader(): Reader {
   const [copies, givenUp, messages] = [new Topic(topics.half), new Topic(topics.givenUp), new Topic(topics.delivered)];
   let readUpTo: number | undefined;
   return async (broker) => {
-    // Read the offsets before the messages. The broker advances the status check offset past a half message only after
-    // writing any resulting copy or delivered message.
+    // Read the offsets before the messages. When the broker checks a half message, it writes any resulting messages
+    // first and advances the offset afterward. Reading in the opposite order to the broker's writes ensures that no
+    // resulting message is missed.
     const [passed, acknowledged] = await Promise.all([
       offsetOf(broker, groups.checks, topics.half),
       offsetOf(broker, groups.consumers, topics.delivered),
@@ -48,7 +49,7 @@ export function reader(): Reader {
   };
 }
 
-/** The messages read so far from a topic, starting at the last reset. */
+/** Incrementally reads the messages that have been added to a topic since the last reset. */
 class Topic {
   /** Messages from the current producer group. */
   readonly own: StoredMessage[] = [];

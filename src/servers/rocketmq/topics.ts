@@ -13,8 +13,8 @@ export const topics = {
   givenUp: 'TRANS_CHECK_MAX_TIME_TOPIC',
 } as const;
 /**
- * Consumer group names. `reset` stores the offsets at the last reset, `consumers` tracks the lab's consumers, and
- * `checks` tracks the broker's transaction status checks.
+ * Consumer group names. The `reset` group stores each topic's end offset as of the last reset. The `consumers` group is
+ * used by the lab's consumers. The broker uses the `checks` group for transaction status checks.
  */
 export const groups = { reset: 'distributed-lab', consumers: 'consumers', checks: 'CID_RMQ_SYS_TRANS' } as const;
 

@@ -17,7 +17,8 @@ async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonl
   // Polling more often would slow down the server's startup.
   const stat = await retryUntilReady(signal, 30, async () => {
     const response = await fourLetterWord(endpoint, 'srvr');
-    // A server that disallows `srvr` can still serve clients, but a server that has not joined a quorum cannot.
+    // Accept a response that says `srvr` is disabled, because that server can still serve clients. Keep waiting if the
+    // server has not joined a quorum yet.
     if (/^Zookeeper version|not in the whitelist/m.test(response)) return response;
     throw new Error(response);
   });

@@ -1,7 +1,10 @@
 import type { ContainerFactory, ContainerPeers } from '../core/container.ts';
 import { ensembleFlags, javaFlags, zooKeeperConfiguration } from './executable.ts';
 
-/** Settings that have their own environment variable in the image. The rest go in ZOO_CFG_EXTRA. */
+/**
+ * Maps ZooKeeper settings to the container image's environment variables. All other settings are passed in
+ * ZOO_CFG_EXTRA.
+ */
 const variables: Readonly<Record<string, string>> = {
   tickTime: 'ZOO_TICK_TIME',
   maxClientCnxns: 'ZOO_MAX_CLIENT_CNXNS',
@@ -25,8 +28,8 @@ export const zooKeeperContainer: ContainerFactory = (_secret, peers) => {
 };
 
 /**
- * Returns the ensemble settings. Uses IP addresses because a member advertises the address that its hostname resolves
- * to, which could be on another of its networks.
+ * Returns the ensemble settings, which identify members by IP address. A hostname could resolve to an address on the
+ * wrong container network, and the member would then advertise that address to its peers.
  */
 function ensembleOf({ id, addresses }: ContainerPeers): Record<string, string> {
   const servers = [...addresses.values()].map((address, i) => `server.${i + 1}=${address}:2888:3888;2181`);

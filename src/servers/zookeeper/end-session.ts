@@ -1,4 +1,7 @@
-/** Ends a client's session by joining it with its ID and password and then closing it. The client sees an expired session. */
+/**
+ * Forces a client's session to expire. This module connects with the session's ID and password, and then closes the
+ * session.
+ */
 import { createConnection } from 'node:net';
 import { NoResponseError } from '../../platform/timeouts.ts';
 import type { Endpoint } from '../core/admin.ts';
@@ -35,8 +38,8 @@ async function joinAndClose({ host, port }: Endpoint, request: Buffer): Promise<
   const socket = createConnection({ host, port });
   socket.setTimeout(timeoutMs, () => socket.destroy(new NoResponseError()));
   socket.write(request);
-  // The response header contains the length, the protocol version and the negotiated timeout. A timeout of 0 means that
-  // the session has expired.
+  // The response header contains the message length, the protocol version and the negotiated session timeout. A timeout
+  // of 0 means that the session has expired.
   const headerLength = 12;
   let response = Buffer.alloc(0);
   for await (const chunk of socket) {

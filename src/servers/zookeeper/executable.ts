@@ -16,8 +16,9 @@ import type { Peers, ServerExecutable } from '../core/executable.ts';
 import { quickStart } from '../core/jar-server.ts';
 
 /**
- * Sessions expire on tick boundaries, so the tick is half a second. The default of two seconds would slow the labs
- * down. `forceSync` is off, because killing the server process loses no data and no lab powers off the machine.
+ * ZooKeeper settings for the labs. Sessions expire only on tick boundaries, so the default two-second tick would slow
+ * the labs down. `forceSync` is off because it only protects against machine failures, which no lab simulates. Killing
+ * the server process does not lose unsynced data.
  */
 export const zooKeeperConfiguration: Readonly<Record<string, string>> = {
   tickTime: '500',
@@ -33,8 +34,8 @@ export const zooKeeperConfiguration: Readonly<Record<string, string>> = {
 };
 
 /**
- * Handles I/O on one thread instead of passing requests to workers. With few clients, this cuts the cost per request by
- * a sixth.
+ * JVM flags that make ZooKeeper handle I/O on one thread instead of using worker threads. When there are few clients, a
+ * single thread reduces the cost per request by one sixth.
  */
 export const javaFlags: readonly string[] = [
   ...quickStart,
@@ -44,11 +45,11 @@ export const javaFlags: readonly string[] = [
 
 /**
  * Additional JVM flags for an ensemble member.
- * - Followers abandon a partitioned leader after 5 ticks. Members that have lost contact retry at least once a second,
- *   whereas the default backoff grows to a minute.
- * - A member that restarts during a partition has no address to bind to yet, so it must keep retrying. By default, it
- *   would exit after 3 seconds.
- * - While a server has no leader, a request blocks the thread that read it. Worker threads keep that request from
+ * - Followers disconnect from an unreachable leader after 5 ticks. These flags make disconnected members retry at least
+ *   once a second. By default, the retry interval grows to a minute.
+ * - If a member restarts during a partition, it cannot bind to its address yet and must keep retrying. By default, the
+ *   member would exit after 3 seconds.
+ * - While a server has no leader, each incoming request blocks a thread. Worker threads prevent one such request from
  *   blocking all other clients.
  */
 export const ensembleFlags: readonly string[] = [
@@ -98,10 +99,11 @@ async function jars(): Promise<string[]> {
 }
 
 /**
- * Configures the server as an ensemble member. Each member reaches the others through its own links, so every member's
- * configuration is different. ZooKeeper does not compare them while `reconfigEnabled` is off, which is the default.
- * When a member connects to a member with a higher ID, the latter connects back to the caller's real, advertised
- * address. That would bypass the links, so all peer traffic goes through the SOCKS proxy.
+ * Configures the server as an ensemble member. Each member connects to its peers through its own links, so every
+ * member's configuration is different. ZooKeeper allows these differences as long as `reconfigEnabled` is off, which is
+ * the default.
+ * When a member connects to a peer with a higher ID, the peer connects back to the member's advertised address. That
+ * second connection would bypass the links, so all peer traffic is routed through the SOCKS proxy.
  * Source: ZooKeeper 3.8 and 3.9, QuorumCnxManager.handleConnection, QuorumPeer.processReconfig.
  */
 async function joinEnsemble(

@@ -21,7 +21,10 @@ interface Watched extends Znode {
   children: Set<string>;
   readonly onData: RawWatch;
   readonly onChildren: RawWatch;
-  /** True once the node has had an ephemeral descendant. It is then reported as a queue, regardless of its own data. */
+  /**
+   * Whether the node has ever had an ephemeral descendant. Such a node is reported as a queue, and its own data is
+   * ignored.
+   */
   isQueue: boolean;
   /** The node's last reported state. */
   reported: Pick<ObservedState, 'value' | 'session'> | undefined;
@@ -58,7 +61,8 @@ class ZooKeeperObserver implements Observation {
   }
 
   async look(): Promise<void> {
-    // The response arrives after all earlier watch events, so those events are reported first, with their causes.
+    // Make one round trip to receive all pending watch events. Those events are then reported first, with their actual
+    // causes.
     await this.#serially(async () => void (await this.#session.children('/')));
     await this.#serially(async () => {
       for (const [path, node] of this.#watched) {
@@ -126,7 +130,8 @@ class ZooKeeperObserver implements Observation {
       reported: undefined,
       onData: ({ name }) => {
         if (name === 'NODE_DATA_CHANGED') this.#soon(() => this.#dataChanged(path, node));
-        // A node may be deleted and immediately recreated, which its parent's child list would not reveal.
+        // Handle deletions here. If a node is deleted and immediately recreated, its parent's child list looks
+        // unchanged.
         if (name !== 'NODE_DELETED') return;
         this.#deleted.add(node);
         this.#soon(() => this.#gone(path, node).finally(() => this.#deleted.delete(node)));
@@ -152,7 +157,7 @@ class ZooKeeperObserver implements Observation {
     node.made = read.stat.czxid.readBigUInt64BE();
   }
 
-  /** @param gone Paths of children to report as deleted, even if they have since been recreated. */
+  /** @param gone Paths of deleted children. Each deletion is reported even if the child has since been recreated. */
   async #readChildren(path: string, cause: string, node: Watched, gone: readonly string[] = []): Promise<void> {
     if (this.#watched.get(path) !== node) return;
     const names = (await this.#session.children(path || '/', node.onChildren).catch(ignoreNoNode)) ?? [];
@@ -240,16 +245,18 @@ class ZooKeeperObserver implements Observation {
 }
 
 /**
- * Observes znodes by path prefix, using data and child watches. `cause` is 'create', 'setData', 'delete',
- * 'closeSession' for an ephemeral node whose session has ended, or 'seen' for a call to `look`. Watch events do not
- * include data, so if a node changes several times within one round trip, only the last change is reported.
+ * Observes znodes by path prefix, using data and child watches. `cause` is normally 'create', 'setData' or 'delete'.
+ * The cause is 'closeSession' when an ephemeral node is removed because its session ended. Reports from `look` have the
+ * cause 'seen'. Watch events do not include data, so if a node changes several times within one round trip, only the
+ * last change is reported.
  *
- * An ephemeral node is reported with its `session`. A persistent node that has had ephemeral descendants is reported as
- * a queue, with the path and session of the oldest descendant, or with a null value while the queue is empty. Any other
- * persistent node has a null value if it has no data.
+ * An ephemeral node is reported with its `session`. If a persistent node has ever had ephemeral descendants, it is
+ * reported as a queue. A queue's report contains the path and session of its oldest descendant. Empty queues have a
+ * null value, as do ordinary persistent nodes without data.
  *
- * The observer reconnects when the server closes the connection, as ensemble members do at every election. If the
- * prefixes include 'standing', the server's ensemble role is reported too, even while it is not serving clients.
+ * Ensemble members close their client connections at every election, so the observer reconnects automatically. If the
+ * prefixes include 'standing', the observer also reports the server's role, even while the server is not serving
+ * clients.
  */
 export const observeZooKeeper: Observe = withClusterRole(
   reconnecting(observeSession, { removalOf: (last) => ({ ...last, value: null, left: null, cause: 'delete' }) }),

@@ -15,8 +15,8 @@ import { sessionOf } from './session-status.ts';
 const nodesPerSecond = 1000;
 const parentsAtOnce = 16;
 /**
- * The sampler skips child lists and node data that exceed these limits, because ZooKeeper does not support partial
- * reads.
+ * Size limits for child lists and node data. ZooKeeper does not support partial reads, so the sampler skips anything
+ * larger.
  */
 const maxChildren = 5000;
 const maxDataBytes = 1024;
@@ -26,7 +26,7 @@ interface Node {
   readonly stat: RawStat;
 }
 
-/** Maps each reason for skipping a node to the first path skipped for that reason during a pass. */
+/** Examples of paths that a pass skipped. Only the first path is recorded for each reason. */
 interface Skipped {
   denied?: string;
   tooWide?: string;
@@ -38,7 +38,7 @@ class ZooKeeperSampler implements Sampler {
   readonly #session: ZooKeeperSession;
   readonly #chroot: string | undefined;
   readonly #options: SamplerOptions;
-  /** Nodes whose children the current pass has yet to read. */
+  /** Nodes that still need to be traversed in the current pass. */
   readonly #pending: Node[] = [];
   /** Results cached for the current sample, so that nothing is read twice. */
   readonly #nodes = new Map<string, Node>();
@@ -173,7 +173,8 @@ class ZooKeeperSampler implements Sampler {
     const small = stat.dataLength > 0 && stat.dataLength <= maxDataBytes;
     const read = small ? await this.#ifReadable(path, this.#session.data(path)) : undefined;
     const data = read?.stat.czxid.equals(stat.czxid) ? read.data : '';
-    // ZooKeeper does not report its current time, so this age depends on the two clocks agreeing.
+    // ZooKeeper does not report its current time, so the age is accurate only if the local clock matches the server's
+    // clock.
     const age = Math.max(0, Date.now() - Number(stat.ctime.readBigInt64BE())) * 1e6;
     return [{ path, session, czxid: stat.czxid.readBigInt64BE(), age, data }];
   }

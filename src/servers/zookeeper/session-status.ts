@@ -20,11 +20,11 @@ export function sessionOf({ ephemeralOwner }: RawStat): string | undefined {
 export type IsConnected = (session: string) => Promise<boolean>;
 
 /**
- * Returns a function that looks for a session in the server's connection list. Call that function only after receiving
- * a response on your own session. ZooKeeper processes requests in order, so the response guarantees that sessions that
- * ended earlier have been disconnected.
- * The function also returns true if the session's status is unknown. The status is unknown if the server disallows
- * `cons`, or if the session could be connected to another ensemble member.
+ * Returns a function that checks whether a session is in the server's connection list. Before calling that function,
+ * the caller must complete a request in its own session. ZooKeeper processes requests in order, so any session that
+ * ended before that request will already have been disconnected.
+ * The function also returns true if it cannot determine the session's status. The status is unknown if the `cons`
+ * command is disabled, or if the session could be connected to another ensemble member.
  */
 export async function connectionsOf(endpoint: Endpoint): Promise<IsConnected> {
   const send = (word: string): Promise<string> => fourLetterWord(endpoint, word, timeout).catch(() => '');

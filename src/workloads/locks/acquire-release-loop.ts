@@ -1,10 +1,13 @@
-/** One client's acquire, work and release loop in a lock search. */
+/**
+ * The client loop for a lock's fault search. Each client repeatedly acquires the lock, does some work and releases the
+ * lock.
+ */
 import type { ClientHandle, Stage } from '../../engine/stage/stage.ts';
 import type { Completion } from '../../protocol/history.ts';
 
 /**
- * The number of rounds per client. Clients continue until all have finished the minimum, so a slow client still faces
- * contention. No client exceeds the maximum.
+ * The minimum and maximum number of rounds per client. Fast clients run extra rounds until every client has reached the
+ * minimum. The extra rounds ensure that slow clients still face contention.
  */
 export const rounds = { least: 2, most: 6 };
 
@@ -20,7 +23,10 @@ interface LockLoopOptions {
   readonly client: ClientHandle;
   readonly tasks: readonly Task[];
   readonly writes: boolean;
-  /** Returns the minimum work duration in milliseconds. Called after each successful acquire. */
+  /**
+   * Returns the minimum work duration in milliseconds. The loop calls this function each time the client acquires the
+   * lock.
+   */
   atLeast?(process: string): number;
 }
 

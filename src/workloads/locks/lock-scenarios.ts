@@ -14,8 +14,8 @@ import { runUntilStalled, type StallOptions } from './stall-detection.ts';
 /** The number of commands that a client may need to acquire a lock. */
 const acquireCommands = 3;
 /**
- * Retry settings for a resumed client's writes. The client may have to reconnect first, and not every client reports
- * when it has reconnected.
+ * Retry settings for the writes that a client makes after a freeze. Retries are needed because the client may still be
+ * reconnecting, and some clients do not report when they have reconnected.
  */
 const staleWrites = { intervalMs: 300, maxAttempts: 8 };
 
@@ -25,11 +25,11 @@ const slowResponseNs = 100e6;
 /** Extra lease time that lets the holder release the lock after a long task. */
 const releaseMarginMs = 1500;
 
-/** How long a holder works, in ms. */
+/** The range of work durations for a lock holder, in milliseconds. */
 export const workMs = { least: 60, most: 160 };
 
 export interface LockSetup extends StallOptions {
-  /** The lease that clients request, in ms; 0 for a lock that ends with its session. */
+  /** Requested lease duration in milliseconds, or 0 for a session-based lock. */
   readonly lease: number;
   /** Whether each holder writes to a protected store. */
   readonly writes: boolean;
@@ -48,8 +48,9 @@ export function takeTurn(
 }
 
 /**
- * Builds a scenario in which client A freezes at a crash point until client B has acquired and released the lock.
- * Client A also resumes if B remains blocked, for example on a row that A has locked.
+ * Builds a scenario in which client A freezes at a crash point until client B has acquired and released the lock. If
+ * client B gets stuck, client A resumes after a timeout. For example, client B may be waiting for a row that client A
+ * has locked.
  */
 function overtaken(id: string, description: Text, lock: LockSetup, where: CrashPointFilter): Scenario {
   return {
@@ -78,8 +79,8 @@ export function lateWrite(lock: LockSetup, service: string): Scenario {
 }
 
 /**
- * Builds scenarios that freeze client A partway through acquiring the lock. Client C does not acquire the lock, because
- * another acquisition would hide the effect of the freeze.
+ * Builds scenarios that freeze client A while it is acquiring the lock. Client C stays idle in these scenarios, because
+ * a third lock holder would hide the effect of the freeze.
  */
 export function delayedLockCommands(lock: LockSetup): Scenario[] {
   return Array.from({ length: acquireCommands }, (_, i) => {
@@ -144,8 +145,8 @@ export function longWait(lock: LockSetup): Scenario {
 }
 
 /**
- * Returns whether an acquire call failed after a slow response. Load from parallel runs can cause such a failure, which
- * means that the scenario did not test how long the client waits.
+ * Returns whether an `acquire` call failed after a slow response. Such a failure may be caused by load from parallel
+ * runs, so it does not show that the client gives up too early.
  */
 function refusedAfterSlowResponse(events: readonly HistoryEvent[]): boolean {
   const operations = operationsOf(events);
@@ -236,9 +237,9 @@ export function idleLock(lock: LockSetup): Scenario {
 }
 
 /**
- * Builds scenarios in which client A writes, works for longer than its lease and writes again, while client B waits.
- * The first scenario has no faults. In the second, one lease renewal fails. In the third, client A has already lost the
- * lock once.
+ * Builds three scenarios in which client A's work takes longer than its lease. Client A writes before and after the
+ * work, while client B waits for the lock. The first scenario has no faults. In the second scenario, one lease renewal
+ * fails. In the third scenario, client A has already lost the lock once.
  */
 export function slowWork(lock: LockSetup, options: WritesOptions): Scenario[] {
   const { key, service, lease } = lock;
@@ -255,8 +256,8 @@ export function slowWork(lock: LockSetup, options: WritesOptions): Scenario[] {
         await stage.fault('sever', link);
         await stage.heal('hold', link);
       }
-      // A client that cannot renew its lease is allowed to give up the lock, but it must abort its work. Skip the
-      // second write in that case.
+      // If a lease renewal fails, the client may give up the lock as long as it also aborts its work. Skip the second
+      // write if the work was aborted for that reason.
       if ((await working).value !== false || !fails) await a.invoke('write', key, 'A’s 2').done;
       await Promise.all([a.invoke('release', key).done, other]);
     });
@@ -298,8 +299,8 @@ export function slowWork(lock: LockSetup, options: WritesOptions): Scenario[] {
 }
 
 /**
- * Builds scenarios in which the response that grants the lock to client A is delayed by 40% of the lease duration. One
- * scenario then delivers the response, and the other drops the connection.
+ * Builds two scenarios in which the server grants the lock to client A, but the response is delayed. The delay is 40%
+ * of the lease duration. After the delay, one scenario delivers the response and the other drops the connection.
  */
 export function lateGrants(lock: LockSetup): Scenario[] {
   const { key, service, lease } = lock;

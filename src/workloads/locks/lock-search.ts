@@ -45,7 +45,8 @@ export interface LockSearch {
   /** Session timeout in milliseconds, for a lock that is tied to a session instead of a lease. */
   readonly sessionTimeout?: number;
   /**
-   * Whether a release must wake a waiting client. If so, only a fault may leave the lock idle until a lease expires.
+   * Whether releasing the lock must wake a waiting client. If true, clients must not have to wait for a lease to expire
+   * unless a fault has occurred.
    */
   readonly wakes?: boolean;
   /** The store that the lock protects. If set, each holder writes to it after finishing its work. */
@@ -66,8 +67,8 @@ export interface ProtectedStore extends WritesOptions {
 
 const processes = ['A', 'B', 'C'];
 /**
- * Lease duration in milliseconds. It is short enough to try many fault schedules, but much longer than the delays on a
- * busy machine.
+ * Lease duration in milliseconds. A short lease lets the search try more fault schedules, but the lease must still be
+ * much longer than the delays on a busy machine.
  */
 const lease = 600;
 /** An upper bound on a client's retry interval, in milliseconds. */
@@ -76,7 +77,7 @@ const slack = 2500;
 const toFindItself = 450;
 /**
  * The time allowed for a waiting client to acquire the lock after being woken. This timeout is shorter than the lease
- * that clients request when the search explores interleavings.
+ * used in the interleaving search.
  */
 const wakeTimeoutMs = 800;
 
@@ -84,7 +85,7 @@ const wakeTimeoutMs = 800;
 export function lockSearch(search: LockSearch): LabSearch {
   const { key, services, survivesRestart, sessionTimeout, protects, follower, wakes } = search;
   const writes = protects !== undefined;
-  /** How long an unreachable holder keeps the lock. */
+  /** The time until the lock expires when its holder is unreachable. */
   const expiryMs = sessionTimeout ?? lease;
   const requestedLease = sessionTimeout === undefined ? lease : 0;
   const lock = { key, service: services[0] ?? '', quiet: expiryMs + slack, lease: requestedLease, writes };
@@ -98,8 +99,8 @@ export function lockSearch(search: LockSearch): LabSearch {
       ...(follower ? failovers(follower, expiryMs) : []),
     ],
     faultCases: faultCasesOn(services, expiryMs, sessionTimeout !== undefined),
-    // Explore interleavings only with a single server. A quorum lock sends each command to every server, which would
-    // exhaust the command limit before either client wins.
+    // Explore interleavings only for single-server locks. A quorum lock sends each command to every server, so the
+    // search would reach its command limit before either client acquired the lock.
     ...(services.length === 1
       ? { race: raceFor(wakes ? { ...longLease, quiet: wakeTimeoutMs + 100 } : longLease) }
       : {}),
@@ -192,9 +193,10 @@ type Step = (event: Unrecorded) => boolean;
 const isResponse: Step = (event) => event.type === 'ok' && event.service !== undefined;
 
 /**
- * Returns a predicate for events that show that `process` has secured its place in the lock queue. The predicate
- * matches when the process owns a znode, when the process checks another client's znode, or when any client releases
- * the lock.
+ * Returns an event predicate that detects when `process` has joined the lock queue. The predicate matches these events:
+ * - The process becomes the owner of a znode.
+ * - The process checks another client's znode.
+ * - Any client releases the lock.
  */
 function isInLine(process: string | undefined): Step {
   return (event) => {
@@ -242,8 +244,8 @@ function faultsOn(services: readonly string[], survivesRestart: boolean, expiryM
     { kind: 'freeze', targets: clientTargets, from: anywhere, until: outlasted, weight: 4 },
     { kind: 'cut', targets: links, from: anywhere, until: outlasted, weight: 3 },
     { kind: 'hold', targets: links, from: anywhere, until: outlasted, weight: 3 },
-    // Hold the response until the server has processed the request, then drop the connection. A waiting client can also
-    // be granted the lock when another client releases it.
+    // Block the response until the server has granted the lock, and then drop the connection. The fault can also start
+    // when another client releases the lock, because the lock may then pass directly to a waiting client.
     { kind: 'hold', targets: links, from: [acquires, freed], until: severAt(granted, expiryMs), weight: 4 },
     { kind: 'hold', targets: links, from: [releases], until: severAt(lost, 2 * expiryMs), weight: 2 },
     { kind: 'delay', targets: links, from: anywhere, until: outlasted, weight: 1 },
@@ -252,7 +254,7 @@ function faultsOn(services: readonly string[], survivesRestart: boolean, expiryM
   ];
   if (!survivesRestart) return faults;
   faults.push({ kind: 'restart', targets: nodes, from: anywhere, weight: 1 });
-  // With several servers, one can freeze while the rest keep serving requests.
+  // Freeze a server only if other servers can keep serving requests.
   if (services.length > 1) faults.push({ kind: 'freeze', targets: nodes, from: anywhere, until: outlasted, weight: 2 });
   return faults;
 }
@@ -276,8 +278,8 @@ function faultCasesOn(services: readonly string[], expiryMs: number, hasSession:
   const responseLost: FaultCase = { id: 'hold:discard-once', targets: links, until: { replies: 1, most: expiryMs } };
   const singleLeaseCases: FaultCase[] = [
     { ...responseLost, appliesAt: outsideRelease },
-    // Delay the failure of the release call until another client has acquired the lock. A retried release then targets
-    // the new holder's lock.
+    // Make the `release` call fail only after another client has acquired the lock. If the client retries the call, it
+    // risks releasing the new holder's lock.
     { ...responseLost, until: { moment: otherAcquired, most: expiryMs }, appliesAt: duringRelease },
     {
       id: 'hold:discard-repeatedly',
@@ -293,8 +295,8 @@ function faultCasesOn(services: readonly string[], expiryMs: number, hasSession:
     ],
     each: [
       ...(hasSession || services.length > 1 ? [responseLost] : singleLeaseCases),
-      // Dropping a write request can leave state behind, and there is no lease to expire that state. Skip reads,
-      // because dropping a read request has the same effect as dropping its response.
+      // A dropped write request can leave stale state on the server, and a session-based lock has no lease to clean it
+      // up. Skip read requests, because dropping a read request has the same effect as dropping its response.
       ...ifSessionBased({ id: 'cut:discard', targets: links, until: { most: expiryMs / 10 }, appliesAt: changes }),
       { id: 'clock-ahead' },
       { id: 'clock-behind' },
@@ -310,7 +312,10 @@ function faultCasesOn(services: readonly string[], expiryMs: number, hasSession:
   };
 }
 
-/** Returns faults that delay store requests or responses until the lease expires or the next holder has written. */
+/**
+ * Returns faults that delay traffic to or from the protected store. Each fault lasts until the lease expires or the
+ * next lock holder writes to the store.
+ */
 function faultsOnStore(store: string, expiryMs: number): FaultRange[] {
   const links = linkTargets(processes, [store]);
   const from = [holds, writes];
@@ -323,7 +328,9 @@ function faultsOnStore(store: string, expiryMs: number): FaultRange[] {
   ];
 }
 
-/** Returns faults that make the replica fall behind and promote it. */
+/**
+ * Returns two failover faults. One fault makes the replica fall behind, and the other promotes the replica to primary.
+ */
 function failovers(follower: string, expiryMs: number): FaultRange[] {
   const targets = [{ target: follower, processes }];
   return [

@@ -1,4 +1,7 @@
-/** The resource that several lock labs protect: an order in Postgres, with a trigger that reports each change. */
+/**
+ * Defines the resource that the lock protects in several labs. The resource is an order row in Postgres, and a trigger
+ * reports every change to the row.
+ */
 
 import { turnsAtOneServer } from '../../checkers/locks/fencing/lock-turns.ts';
 import type { Store } from '../../checkers/locks/fencing/store-writes.ts';
@@ -41,5 +44,5 @@ export const orderTables = 'orders';
 
 export const orderServer: ServerSpec = { id: 'postgres', kind: 'postgres', content: orderSchema };
 
-/** The order's location, for the write checker and the fault search. */
+/** Describes where the order is stored. The write checker and the fault search both use this description. */
 export const protectedOrder = { service: 'postgres', watch: orderTables, store: orderStore, turnsOf: turnsAtOneServer };

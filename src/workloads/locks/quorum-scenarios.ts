@@ -1,4 +1,4 @@
-/** Scripted scenarios for a lock that a majority of servers must grant. */
+/** Scripted scenarios for quorum locks, which must be acquired on a majority of servers. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Scenario } from '../../engine/search/scenario.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
@@ -24,7 +24,7 @@ export function quorumScenarios(key: string, servers: readonly string[], lease: 
         await taken;
       },
     },
-    // The remaining servers are just enough for a majority, so acquire must not throw.
+    // The remaining servers still form a majority, so the `acquire` call must not throw.
     serversDown('minority-down', servers.slice(minority + 1), async (stage) => {
       for (const client of stage.clients) {
         const acquiring = client.invoke('acquire', key, lease);

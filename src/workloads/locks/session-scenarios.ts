@@ -1,4 +1,4 @@
-/** Scripted scenarios for a lock that ends with its client's session. */
+/** Scripted scenarios for session-based locks, which are released when the holder's session ends. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Scenario } from '../../engine/search/scenario.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
@@ -17,9 +17,9 @@ function queued(stage: Stage, key: string, name: string, ms: number): Promise<un
 }
 
 /**
- * Builds a scenario in which client A considers its session expired while the session is still alive on the server. To
- * create this mismatch, the scenario blocks responses first and requests later. When client A abandons the session, its
- * old znode is first in the queue and client C is next.
+ * Builds a scenario in which client A treats its session as expired while the session is still alive on the server. To
+ * create this mismatch, the scenario starts blocking responses some time before it blocks requests. When client A
+ * abandons the session, its old znode is at the head of the queue, directly ahead of client C.
  */
 export function sessionInDoubt(lock: LockSetup, timeout: number): Scenario {
   const { key, service } = lock;
@@ -74,8 +74,8 @@ export function briefDisconnect(lock: LockSetup, timeout: number): Scenario {
         const releasing = a.invoke('release', key).done;
         await sleep(stage, 0.2 * timeout);
         for (const link of links) {
-          // Drop the connection again before restoring the link. Otherwise, a request made before the client detected
-          // the disconnect would reach the server over the client's next connection.
+          // Drop the connection again before restoring the link. The client may have issued a request before it
+          // detected the first disconnect. That request must not reach the server over the new connection.
           await stage.fault('sever', link);
           await stage.heal('cut', link);
         }

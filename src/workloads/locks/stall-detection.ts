@@ -10,8 +10,10 @@ export interface StallOptions {
 }
 
 /**
- * Runs a workload until it finishes, or until no operation or fault has started or ended for `quiet` milliseconds.
- * @param run The workload. It receives a promise that resolves on a stall, so it can stop starting operations.
+ * Runs a workload until it finishes or stalls. A workload has stalled if `quiet` milliseconds pass without any
+ * operation or fault events.
+ * @param run The workload function. Its argument is a promise that resolves when a stall is detected. The workload can
+ * use this promise to avoid starting further operations.
  */
 export async function runUntilStalled(
   stage: Stage,

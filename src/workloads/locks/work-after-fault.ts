@@ -4,26 +4,26 @@ import type { Stage } from '../../engine/stage/stage.ts';
 /** Minimum work durations in milliseconds. */
 export interface MinimumWork {
   /**
-   * Minimum work duration if the lock was acquired while another client was frozen or waiting for a delayed response.
-   * This duration gives the stalled client time to resume and send its next command.
+   * The minimum work duration when another client is stalled at the time the lock is acquired. A stalled client is
+   * either frozen or waiting for a delayed response. The extra time lets that client resume and send its next command.
    */
   readonly duringStall: number;
   /**
-   * Minimum work duration if the client acquired the lock in a new session. This duration ensures that any state reused
-   * from the old session expires before the work ends.
+   * The minimum work duration after a client acquires the lock in a new session. If the client has reused state from
+   * its old session, that state will expire before the work ends.
    */
   readonly afterNewSession: number;
 }
 
 /**
- * Starts tracking a run. Returns a function that gives the minimum work duration, in milliseconds, for a process that
- * has just acquired the lock.
+ * Tracks a run's faults and sessions. Call the returned function when a process acquires the lock to get its minimum
+ * work duration in milliseconds.
  */
 export function trackMinimumWork(
   stage: Pick<Stage, 'listen'>,
   { duringStall, afterNewSession }: MinimumWork,
 ): (process: string) => number {
-  /** Names of the processes that are frozen and the links on which responses are being held back. */
+  /** Names of frozen processes and of links that are currently blocking responses. */
   const stalled = new Set<string>();
   const sessions = new Map<string, string>();
   const due = new Map<string, number>();

@@ -15,8 +15,8 @@ export interface Order {
   readonly amount: number;
 }
 
-// A trigger deducts the stock, so a message's effect is a single row with its order ID. `order_id` is deliberately not
-// unique, so that duplicate withdrawals are visible to the checker.
+// A consumer handles a message by inserting one row with the order ID, and a trigger then deducts the stock. `order_id`
+// deliberately has no unique constraint, so that the checker can detect duplicate withdrawals.
 export const withdrawalSchema = `
 CREATE TABLE withdrawal (
   id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,

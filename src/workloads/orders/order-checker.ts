@@ -55,7 +55,10 @@ export function orderChecker(databases: readonly string[]): OrderChecker {
   };
 }
 
-/** Extends a result to require that order `id` took effect. Code that rejects every order passes all other checks. */
+/**
+ * Turns a result into a failure if order `id` did not take effect. Without this check, code could pass by rejecting
+ * every order.
+ */
 export function requireCompleted(
   result: CheckResult,
   outcomes: readonly TransactionOutcome[],
@@ -73,6 +76,9 @@ export interface OrderChecker {
   atomic(events: readonly HistoryEvent[]): CheckResult;
   /** Runs the same checks as `atomic`, and also checks that no client is still blocked by a prepared transaction. */
   atomicAndUnblocked(events: readonly HistoryEvent[]): CheckResult;
-  /** Runs `atomic`, and also checks that order `id` committed. Code that commits nothing is trivially atomic. */
+  /**
+   * Runs the `atomic` checks and also requires order `id` to have committed. Without this requirement, code could pass
+   * by never committing anything.
+   */
   completed(events: readonly HistoryEvent[], id: string): CheckResult;
 }

@@ -19,8 +19,8 @@ const boundaries = 36;
 /** Maximum fault duration in milliseconds. */
 const most = 400;
 /**
- * Number of recovery attempts before a prepared transaction counts as abandoned. One attempt is not enough, because a
- * command that was in flight during the fault can arrive late.
+ * The number of recovery attempts before a prepared transaction is considered abandoned. Several attempts are needed
+ * because a delayed command can reach the database after the first attempt.
  */
 const tries = 5;
 /** Upper bound on the number of commands needed to recover one branch. */
@@ -210,8 +210,8 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
       });
       for (const id of ['order-1', 'order-2']) {
         await tracker.allUp();
-        // With 50% probability, start recovery as soon as the coordinator sends a command for this order to a randomly
-        // chosen database.
+        // For about half of the orders, run recovery while the order is in progress. Pick a database at random, and
+        // start recovery as soon as the coordinator sends a command to that database.
         const recoverAt = databases[Math.floor(random() * 2 * databases.length)];
         const ordering = order(stage, id);
         if (recoverAt !== undefined) {
@@ -228,12 +228,15 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
   };
 }
 
-/** Returns a live set of the prepared transactions in all databases, based on states observed after this call. */
+/**
+ * Starts tracking the prepared transactions in all databases. The returned set is initially empty and is updated as
+ * servers report their state.
+ */
 export function trackPrepared(stage: Stage): ReadonlySet<string> {
   return openKeys(stage, ({ key }) => key.startsWith('prepared/'));
 }
 
-/** Injects a fault into a recovery that is paused before a command. */
+/** Injects a fault while the recovery process is paused just before sending a command. */
 type RecoveryFault = (point: CrashPoint, recovery: Operation) => Promise<void>;
 
 /** Controls the standby process, which resolves the transactions that the coordinator leaves behind. */
@@ -255,8 +258,8 @@ class Standby {
   }
 
   /**
-   * Runs recovery repeatedly, with one fault per attempt. Each fault is injected at the first command, then at the
-   * second command, and so on. Stops when no prepared transactions remain.
+   * Runs recovery repeatedly until no prepared transactions remain, injecting one fault into each attempt. Every fault
+   * is tried at the first recovery command, then at the second command, and so on.
    */
   async failAtEachCommand(injectors: readonly RecoveryFault[]): Promise<void> {
     for (let nth = 1; nth <= maxRecoveryCommands; nth++) {
@@ -283,8 +286,8 @@ class Standby {
 }
 
 /**
- * Removes the events for transactions that were prepared after the last recovery attempt started, because that attempt
- * could not have found them. Commit and rollback events are always kept.
+ * Filters out prepare events that occurred after the last recovery attempt started. Recovery had no chance to find
+ * those transactions. Commit and rollback events are always kept.
  */
 function withoutLatePrepares(events: readonly HistoryEvent[]): HistoryEvent[] {
   const last = events.findLast(

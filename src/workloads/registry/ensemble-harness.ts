@@ -121,8 +121,8 @@ export class EnsembleHarness {
   }
 
   /**
-   * Isolates the leader and returns the majority once it has elected a new leader. If faults are disabled, returns the
-   * whole cluster with its original leader.
+   * Isolates the leader, waits for the remaining servers to elect a new leader, and returns those servers. If faults
+   * are disabled, this method returns the whole cluster with its original leader.
    */
   async replaceLeader(): Promise<Majority> {
     const stage = this.#stage;
@@ -146,8 +146,8 @@ export class EnsembleHarness {
   }
 
   /**
-   * Waits until the original leader is reachable and has the leader role. It can keep that role through a short
-   * partition, or be elected again after a long one.
+   * Waits until the original leader is reachable and is leading the cluster. That server may remain the leader during a
+   * short partition, or it may be reelected after a long partition.
    */
   #waitForOriginalLeader(): Promise<void> {
     const { leader } = this;

@@ -1,4 +1,7 @@
-/** Checks that lookups never return a stale address and succeed when a quorum is available, and explains failures. */
+/**
+ * Checks registry lookups and explains any failures. A lookup must never return a stale address, and it must succeed
+ * when a quorum is available.
+ */
 import { blame } from '../../checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
 import { formatList } from '../../checkers/core/message-formatting.ts';
@@ -56,7 +59,8 @@ function staleReadResult(events: readonly HistoryEvent[], operations: Operations
         );
   const cause = outdated === 0 ? undefined : whyOutdated(events, operations, lookup);
   const last = lastCommandOf(operations, op);
-  // A lookup that sent no commands used a cached address, so blame the read that filled the cache.
+  // If the lookup sent no commands, it must have used a cached address. Attribute the failure to the earlier read that
+  // populated the cache.
   const source = last === op ? lastReadBefore(operations, lookup) : last;
   return {
     outcome: 'violated',
@@ -69,7 +73,10 @@ function staleReadResult(events: readonly HistoryEvent[], operations: Operations
   };
 }
 
-/** Returns the command that read a cached address, or the lookup itself if there is no such command. */
+/**
+ * Finds the command that originally fetched a cached address, and returns its operation ID. If no command is found,
+ * returns the lookup's own ID.
+ */
 function lastReadBefore(operations: Operations, { op, client, from, address = '' }: Lookup): number {
   // Match only the host, because Consul returns the port in a separate field.
   const [host = ''] = address.split(':');
@@ -142,8 +149,9 @@ function whyOutdated(
 }
 
 /**
- * Returns whether a lookup should have succeeded: no fault had affected the client, its server or their link, and the
- * server was part of a majority with a leader.
+ * Returns whether a lookup should have succeeded. Success is required when both of these conditions are met:
+ * - No fault had affected the client, its server or the link between them.
+ * - The server belonged to a majority that had a leader.
  */
 function shouldHaveSucceeded(
   cluster: Cluster,
@@ -186,10 +194,7 @@ function refusalResult(
   };
 }
 
-/**
- * Returns whether a lookup failed to produce an address even though its server had recovered and the last fault was
- * long past.
- */
+/** Returns whether a lookup failed long after the last fault, when its server had already recovered. */
 function isPermanentFailure(cluster: Cluster, { address, server, from }: Lookup): boolean {
   if (address !== undefined) return false;
   const since = from - recoveryNs;

@@ -41,17 +41,17 @@ export function lookupsOf(
 }
 
 /**
- * Returns a function that gives the time at which an address was replaced, or 0 if it was never registered. Each
- * server's reports show which addresses are newer. Servers report only committed values, so an address counts as
- * replaced as soon as any server reports a newer one.
+ * Returns a function that looks up when an address was replaced. The function returns 0 for an address that was never
+ * registered. The order of the addresses is inferred from each server's reports. Servers report only committed values,
+ * so an address is considered replaced as soon as any server reports a newer address.
  */
 function replacementTimes(states: readonly ServerState[]): (address: string) => number | undefined {
   const firstReport = new Map<string, number>();
   for (const { value, time } of states) if (value && !firstReport.has(value)) firstReport.set(value, time);
   const reportedAt = (address: string): number => firstReport.get(address) ?? 0;
   const replaced = new Map<string, number>();
-  // For each server, track the addresses that it reported later in the run. Keeping the two oldest addresses is enough,
-  // because at least one of the two differs from the address being examined.
+  // Walk backward through the reports, and track the addresses that each server went on to report. Only the oldest
+  // address that differs from the current address is needed, so keeping the two oldest addresses is enough.
   const successors = new Map<string, readonly string[]>();
   for (const { service, value } of states.toReversed()) {
     if (!value) continue;
@@ -63,7 +63,7 @@ function replacementTimes(states: readonly ServerState[]): (address: string) => 
   return (address) => (firstReport.has(address) ? replaced.get(address) : 0);
 }
 
-/** The servers' roles and the faults over the course of a run. Times are in ns. */
+/** The history of server roles and faults during a run. All times are in nanoseconds. */
 export interface Cluster {
   /** Returns the role that a server had last reported at `time`. */
   roleAt(server: string, time: number): string | undefined;
@@ -87,8 +87,8 @@ export function clusterOf(events: readonly HistoryEvent[]): Cluster {
 }
 
 /**
- * Returns the new leader and the nanoseconds from the old leader's isolation to the election. Returns undefined if no
- * leader was isolated or no new leader was elected.
+ * Returns the new leader and the election duration in nanoseconds. The duration is measured from the moment the old
+ * leader was isolated. Returns undefined if no leader was isolated or no new leader was elected.
  */
 export function electionOf(
   events: readonly HistoryEvent[],

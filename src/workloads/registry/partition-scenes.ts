@@ -72,8 +72,8 @@ export function registryScenes(
 }
 
 /**
- * Registers a new address with the majority and performs lookups on both sides of the partition. Then heals the
- * partition and queries the old leader again.
+ * Registers a new address on the majority side of the partition, and performs lookups on both sides. This function then
+ * heals the partition and queries the old leader again.
  */
 async function queryBothSides(
   stage: Stage,

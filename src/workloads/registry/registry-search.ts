@@ -12,11 +12,11 @@ import { EnsembleHarness } from './ensemble-harness.ts';
 import { newAddress, type RegistryScene } from './partition-scenes.ts';
 import { clientOf, type Registry } from './registry.ts';
 
-/** Number of command boundaries at which a fault can start. Eight boundaries cover a few lookups. */
+/** A fault can start at any of the first eight command boundaries, which span a few lookups. */
 const boundaries = 8;
 /**
- * Ends a partition once the isolated server's client has completed the lookup that follows the address change. The
- * partition never lasts longer than `most` milliseconds.
+ * The condition for ending a partition. After the address changes, the partition continues until the isolated server's
+ * client completes one more lookup. The partition never lasts longer than `most` milliseconds.
  */
 const partitionEnd = { moment: { when: 'succeeds', operation: 'lookup', nth: 2 }, most: 12_000 } as const;
 
@@ -27,8 +27,8 @@ const partitionEnd = { moment: { when: 'succeeds', operation: 'lookup', nth: 2 }
 const coalesceWaitMs = 100;
 
 /**
- * The passing verdict for a run in which a fault justifies an 'unknown' result. The checker reports an 'unknown' result
- * only after it has ruled out stale reads.
+ * The passing verdict to use when a client returned 'unknown' because of a fault. This verdict is safe because the
+ * checker looks for stale reads before it reports an 'unknown' response.
  */
 const excused: CheckResult = {
   outcome: 'holds',
@@ -40,7 +40,10 @@ const excused: CheckResult = {
   operations: [],
 };
 
-/** The maximum wait for commands that outlive a lookup. A blocking query that watches for changes may never finish. */
+/**
+ * The maximum time to wait for commands that are still running after a lookup returns. The limit is needed because a
+ * blocking query may wait for changes indefinitely.
+ */
 const idleWaitMs = 1000;
 
 /** Isolates a follower while its client is idle. An in-flight write would block later reads and hide stale results. */

@@ -5,7 +5,9 @@ export interface Registry {
   readonly servers: readonly string[];
   /** The state key that holds the address of `payments`. */
   readonly registered: string;
-  /** Whether clients have sessions, in which case a server disconnects them when it loses its leader. */
+  /**
+   * Whether clients use sessions. A session-based server disconnects its clients when it loses contact with the leader.
+   */
   readonly hasSessions: boolean;
 }
 

@@ -1,4 +1,7 @@
-/** The base class of lab harnesses: runs long-lived services and tracks the latest state that the servers reported. */
+/**
+ * The base class for lab harnesses. A harness runs long-lived services and tracks the latest state reported by each
+ * server.
+ */
 
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
 import type { ServerState } from '../../protocol/history.ts';
@@ -6,7 +9,7 @@ import { rowOf } from './table-rows.ts';
 
 export class ServiceHarness {
   protected readonly stage: Stage;
-  /** The latest state, by server and key: 'orders orders/order-1'. */
+  /** The latest reported states. Each map key combines a server ID and a state key, as in 'orders orders/order-1'. */
   protected readonly latestStates = new Map<string, ServerState>();
   /** Running services, by process name. */
   readonly #running = new Map<string, Operation>();

@@ -9,8 +9,8 @@ import { succeeds } from './service-search.ts';
 /** Number of commands in each request that run in lockstep. */
 const steps = 6;
 /**
- * Milliseconds without a command after which a request is assumed to be blocked by the other request. No event reports
- * this kind of blocking.
+ * If a request sends no command for this many milliseconds, it is assumed to be blocked by the concurrent request. A
+ * timeout is needed because this kind of blocking produces no event.
  */
 const timeout = 200;
 
@@ -21,8 +21,9 @@ export function concurrentRequests(process: string, during: string, run: Scenari
 }
 
 /**
- * Runs the commands of two requests in lockstep, so that both requests read before either writes.
- * @param run starts the operation `during` twice concurrently
+ * Runs two requests in lockstep, one command at a time. Both requests therefore read the data before either request
+ * modifies it.
+ * @param run starts two concurrent calls to the operation named by `during`
  */
 export function inLockstep(process: string, during: string, run: Scenario['run']): Scenario['run'] {
   return async (stage) => {
@@ -100,7 +101,7 @@ export function noFaultScenario(run: Scenario['run'], check: NonNullable<Scenari
 /** Duration of a long delay in milliseconds, chosen to outlast a timeout of a few seconds. */
 export const longDelayMs = 6000;
 
-/** Waits long enough for records that are kept for only a few seconds to be cleaned up. */
+/** Waits long enough for short-lived records to expire. The delay exceeds a retention period of a few seconds. */
 export function longDelay({ signal }: Stage): Promise<void> {
   return delay(longDelayMs, undefined, { signal });
 }

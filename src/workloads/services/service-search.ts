@@ -15,19 +15,25 @@ import { text } from '../../protocol/text.ts';
 /** Duration of a crash or freeze in milliseconds. */
 const down = 400;
 
-/** Duration of a long fault in milliseconds. It exceeds the expected response timeouts and claim leases. */
+/**
+ * Duration of a long fault in milliseconds. A long fault outlasts the response timeouts and leases that clients are
+ * expected to use.
+ */
 const long = 2500;
 
-/** An outage that outlasts any plausible fixed retry limit. */
+/** An outage that is long enough to exhaust any reasonable retry limit. */
 export const outage = { tries: 20, most: long } as const;
 
-/** Maximum attempts at a workload operation. It exceeds the number of faults in a schedule. */
+/**
+ * The maximum number of attempts per workload operation. This limit is higher than the number of faults in any
+ * schedule.
+ */
 export const maxAttempts = 6;
 
 interface Exposure {
   /** Number of command boundaries that the process passes in a run without faults. */
   readonly boundaries: number;
-  /** Destinations of the process's links that may fail. */
+  /** The servers and services that the process may be disconnected from. */
   readonly links: readonly string[];
 }
 
@@ -55,13 +61,13 @@ export function linkFaults(process: string, { boundaries, links, most }: Exposur
 interface FaultCaseOptions {
   /** Additional cases, tested before the default ones. */
   readonly first?: readonly FaultCase[];
-  /** Processes that run the learner's code. Faults are injected at each of their injection points. */
+  /** Processes that run the learner's code. The search injects faults at every injection point in these processes. */
   readonly processes: readonly string[];
   /** Processes that call the learner's code. Faults are injected into the calls, but not into the calling processes. */
   readonly callers?: readonly string[];
   /** Links that may lose a response. If a link leads to a database, that database may also become unavailable. */
   readonly answers: readonly string[];
-  /** Links that may lose several consecutive responses, and the number of responses to drop. */
+  /** Settings for repeated response loss. Each of the `links` may drop `replies` consecutive responses. */
   readonly again?: { readonly links: readonly string[]; readonly replies: number };
   /**
    * Links that may stop delivering traffic for `most` milliseconds. `most` should be longer than the caller's timeout.
@@ -83,8 +89,8 @@ export function faultCasesFor({
   most = 0,
   still = long,
 }: FaultCaseOptions): FaultCasePlan {
-  // A failure at any statement rolls back the whole transaction, so one fault per transaction is enough. Inject the
-  // fault at the commit, when the code has done the most work.
+  // A failed statement rolls back the whole transaction, so one fault per transaction is enough. Inject that fault at
+  // COMMIT, after the transaction has done all of its work.
   const takesEffect = ({ process, operation, uncommitted }: InjectionPoint): boolean =>
     processes.includes(process) && isStatement(operation) && !uncommitted;
   // A search may end before it has tested every fault case, so the cases that find the most bugs come first.
@@ -118,7 +124,10 @@ export function succeeds(operation: Operation): Promise<boolean> {
   );
 }
 
-/** Returns a live set of the keys whose latest state satisfies `isOpen`, based on states observed after this call. */
+/**
+ * Starts tracking the keys whose latest state satisfies `isOpen`. The returned set is initially empty and is updated as
+ * servers report their state.
+ */
 export function openKeys(stage: Stage, isOpen: (state: ServerState) => boolean): ReadonlySet<string> {
   const keys = new Set<string>();
   stage.listen((event) => {
@@ -130,7 +139,10 @@ export function openKeys(stage: Stage, isOpen: (state: ServerState) => boolean):
   return keys;
 }
 
-/** Returns an inconclusive result for an unfinished order, which may just have needed more time on a busy machine. */
+/**
+ * Returns an inconclusive result for an unfinished order. The result is not a failure, because the order may simply
+ * have needed more time on a busy machine.
+ */
 export function stillInProgress(id: string): CheckResult {
   return {
     outcome: 'unknown',
@@ -145,7 +157,10 @@ export function stillInProgress(id: string): CheckResult {
 
 /** Maximum number of times to start a service that keeps failing. */
 const maxStarts = 10;
-/** Milliseconds added to the delay before each successive restart, to give a dropped connection time to recover. */
+/**
+ * The restart delay increases by this many milliseconds after each attempt. The delay gives the service time to
+ * reconnect.
+ */
 const backOff = 40;
 
 /** Tracks a run's processes, so that a workload can wait for restarts and for operations in progress. */

@@ -89,7 +89,7 @@ describe('attaching to Redis', () => {
       [...commands].sort().join(),
       'auth,getrange,hgetall,hlen,info,memory usage,ping,pttl,pubsub numsub,scan,type,zcard,zrange',
     );
-    // MONITOR omits administrative commands, but the statistics count them.
+    // MONITOR does not show administrative commands, so look for those commands in INFO commandstats.
     assert.doesNotMatch(await admin.info('commandstats'), /cmdstat_(config\|[gs]et|acl|client|debug)/);
     assert.ok(Number(/total_net_output_bytes:(\d+)/.exec(await admin.info('stats'))?.[1]) < large.length);
   });
@@ -151,7 +151,8 @@ describe('attaching to Redis', () => {
     await load.endPause(commands);
     assert.ok(load.idleness > 0);
     await load.beginPause(commands);
-    // The pause ends before the reply, so the result does not depend on how fast the machine is.
+    // Call `endPause` without waiting for DEBUG POPULATE to return, so that the measured load does not depend on the
+    // machine's speed.
     await Promise.all([admin.call('DEBUG', 'POPULATE', 300_000), load.endPause(commands)]);
     assert.equal(load.idleness, 0);
   });

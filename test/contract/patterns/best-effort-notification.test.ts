@@ -30,7 +30,7 @@ let orders: TestDatabase;
 let opened: TestDatabase[] = [];
 let server: Server;
 let url: string;
-/** The notification from each request that the receiver got. */
+/** The notifications that have reached the receiver, with one entry per HTTP request. */
 let requests: Notice[] = [];
 
 interface Case {
@@ -312,7 +312,7 @@ const cases: readonly Case[] = [
     name: 'does not let a late notification overwrite a newer state',
     bug: [[onlyNewer, ' WHERE received.version <> EXCLUDED.version']],
     async run(pattern) {
-      // The first notification is rejected once, so the second overtakes it.
+      // The receiver rejects the first notification once, so the second notification is processed first.
       await listen(status(503), processAndAcknowledge(pattern));
       await pattern.notify(payments, paid);
       await pattern.sendDue(payments, { send: pattern.postTo(url), ...quick });

@@ -38,7 +38,10 @@ export class Table {
     return row;
   }
 
-  /** Lists the untested patterns and pattern-client combinations that have no explanation in `reasons`. */
+  /**
+   * Lists the patterns and pattern-client combinations that have not been tested. Gaps that are explained in `reasons`
+   * are excluded.
+   */
   get gaps(): string[] {
     const files = globSync('*.ts', { cwd: join(import.meta.dirname, '../../../src/patterns') });
     return files

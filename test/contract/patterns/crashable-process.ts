@@ -30,7 +30,7 @@ export interface Fate {
 }
 
 export class Mortal {
-  /** The number of boundaries reached so far. */
+  /** The number of command boundaries that this process has reached. */
   boundaries = 0;
   readonly database: Database;
   readonly redis: Redis;

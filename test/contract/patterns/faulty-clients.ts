@@ -71,7 +71,8 @@ export class Way {
     const { port } = await this.#link(endpoint);
     const client = await openZooKeeper(`127.0.0.1:${port}`, 10_000, library);
     for (const name of ['create', 'delete', 'exists', 'get', 'children', 'sync'] as const) this.#count(client, name);
-    // The native client blocks until the server responds to its close request, so close it only after the link is gone.
+    // Close the client only after the link has been closed. Otherwise, the native client would block while waiting for
+    // a response to its close request.
     this.#ends.push(() => client.close());
     return client;
   }

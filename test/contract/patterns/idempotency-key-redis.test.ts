@@ -173,7 +173,7 @@ const cases: readonly Case[] = [
       let frozen = false;
       const slow = await start({
         at(at) {
-          // A frozen process sends no renewals either.
+          // Once the process is frozen, block all of its commands, including lease renewals.
           frozen ||= at.startsWith('after INSERT INTO charge');
           if (!frozen) return undefined;
           there.resolve();
@@ -252,7 +252,8 @@ describe('idempotency keys in Redis', function () {
     }
   }
 
-  // Confirms the pattern's documented limits, which are the reason to store keys in Postgres instead.
+  // This test confirms the pattern's documented limitations. Storing idempotency keys in Postgres avoids these
+  // limitations.
   it('repeats the effect when an instance crashes after applying it, or when Redis loses the key', async () => {
     const pattern = await import('../../../src/patterns/idempotency-key-redis.ts');
     const lease = 200;

@@ -97,13 +97,16 @@ async function endLeases(): Promise<void> {
   await own.database.query("UPDATE queue_partition SET until = '-infinity'");
 }
 
-/** Starts a process that freezes when it first reaches the given boundary, until `letGo` is called. */
+/**
+ * Starts a process that freezes the first time it reaches the given command boundary. Call `letGo` to resume the
+ * process.
+ */
 async function pausedAt(place: string): Promise<{ mortal: Mortal; stands: Promise<void>; letGo: () => void }> {
   const [stands, go] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   let frozen = false;
   const mortal = await start({
     at: (at) => {
-      // A frozen process does not renew its leases either.
+      // Once the process is frozen, block all of its commands, including lease renewals.
       frozen ||= at.startsWith(place);
       if (!frozen) return undefined;
       stands.resolve();
@@ -232,9 +235,9 @@ const cases: readonly Case[] = [
         const stopped = new AbortController();
         const living = worker(pattern, first).then((one) => turns(one, expected.length, stopped.signal));
         const survived = await Promise.race([first.died.then(() => false), living.then(() => true)]);
-        // The simulated crash closes the worker's connections, but not its timers.
+        // Stop the worker explicitly. A simulated crash closes the worker's connections but leaves its timers running.
         stopped.abort();
-        // The new worker has the same name, as a restarted process would.
+        // The new worker reuses the crashed worker's name to simulate a restart.
         if (!survived) await turns(await worker(pattern, await start()), expected.length);
         assert.deepEqual(await effects(), expected, `crashed at boundary ${diesAt}`);
         if (!survived) continue;

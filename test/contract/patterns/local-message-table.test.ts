@@ -104,7 +104,7 @@ const cases: readonly Case[] = [
         const second = await start();
         await pattern.publishUnsent({ query: second.database.query }, second.redis, { stream });
         assert.equal(new Set(await published()).size, messages, `crashed at boundary ${diesAt}`);
-        // Two statements and one script have six boundaries in total.
+        // The relay runs two SQL statements and one Redis script, so there are six command boundaries.
         if (survived) return assert.equal(diesAt, 7);
       }
     },
@@ -403,7 +403,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-/** Freezes a relay just before it publishes, lets a second relay take over, and then resumes the first. */
+/** Freezes a relay just before it publishes a message. A second relay takes over, and then the frozen relay resumes. */
 async function frozenRelay(pattern: Pattern): Promise<void> {
   const frozen = Promise.withResolvers<void>();
   const thaw = Promise.withResolvers<void>();

@@ -69,7 +69,7 @@ export async function lockOf(
     case 'redis-queue-lock': {
       const subscriber = connect();
       const locks = new pattern.QueueLocks(redis, subscriber);
-      // Responses arrive in order, so this also waits for the constructor's SUBSCRIBE.
+      // Redis responds in order, so when this call returns, the subscription made by the constructor is also active.
       await subscriber.subscribe('ready');
       return async (key, options) => {
         const lock = await locks.acquire(key, { ttl, ...options });

@@ -48,7 +48,7 @@ async function effect(session: Session, { key, number }: { key: string; number: 
   await session.query('INSERT INTO effect (message) VALUES ($1)', [`${key}/${number}`]);
 }
 
-/** Returns a handler that calls `effect`, and then throws if the message is one of the named messages. */
+/** Returns a handler that calls `effect` and then throws if the message is listed in `bad`. */
 const failing =
   (...bad: string[]) =>
   async (session: Session, message: { key: string; number: number }): Promise<void> => {
@@ -106,7 +106,7 @@ async function turn({ turn }: { turn: (wait: number) => Promise<number> }, messa
 
 interface Case {
   readonly name: string;
-  /** The pattern to mutate, followed by the mutant's bugs. */
+  /** The name of the pattern to mutate, followed by the bugs to introduce. */
   readonly bug: readonly ['message-inbox' | 'stream-consumer', ...Bug[]];
   run(pattern: Pattern): Promise<void>;
 }
@@ -338,7 +338,7 @@ const cases: readonly Case[] = [
     async run(pattern) {
       await publish('a/1');
       await turns(await consumer(pattern, await start(), { handle: failing('a/1') }), 1);
-      // Redeliver the message, as if its acknowledgment had been lost. It has no attempts left.
+      // Redeliver the message to simulate a lost acknowledgment. The message has already reached its retry limit.
       await publish('a/1');
       await turns(await consumer(pattern, await start()), 1);
       assert.deepEqual(await effects(), []);
@@ -445,8 +445,8 @@ const cases: readonly Case[] = [
       const pool = new pg.Pool({ ...servers.postgres.endpoint, max: 1, connectionTimeoutMillis: 1000 });
       const only = await pool.connect();
       try {
-        // Only the `transaction` method uses the exhausted pool. Plain queries still work, so a faulty inbox could
-        // record a failed attempt.
+        // Only the `transaction` method uses the exhausted pool. Plain queries still work, so the test can detect an
+        // inbox that wrongly records a failed attempt.
         const { transaction } = databaseOfPool(pool);
         const { take } = new pattern.Inbox({ ...own.database, transaction }, effect, { tries: 1 });
         const delivery = { message: { key: 'a', number: 1, payload: '' }, tried: 'here' } as const;

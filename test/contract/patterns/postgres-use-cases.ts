@@ -43,7 +43,7 @@ export const tables = [
   'CREATE TABLE effect (id bigint GENERATED ALWAYS AS IDENTITY, what text NOT NULL)',
 ].join(';\n');
 
-/** Returns the caller's database, whose waits are interrupted when the signal aborts. */
+/** Returns a database handle for the caller. Aborting the signal interrupts any pending calls on the handle. */
 export type Opened = (signal: AbortSignal) => Database;
 
 /** The order's ID, which is also its lock key. */
@@ -260,7 +260,8 @@ export function onPostgres(beside: Beside<Redis>): readonly Use<Opened>[] {
                 throw error;
               }
             };
-            // Allow many checks, because a disconnected session's transaction may keep running for a moment.
+            // Allow many transaction status checks, because a transaction may keep running briefly after its client
+            // disconnects.
             const options = { name: 'A', first: 0, interval: 0, checks: 1000, look: 1 };
             return broker.run(ask, { ...options, signal: until });
           },

@@ -37,12 +37,10 @@ const faults: Readonly<Record<Fault, string>> = {
   silent: 'recovers after the server stops responding',
 };
 
-/** The number of commands per use case at which a fault is injected. The full test suite covers every command. */
+/** The maximum number of commands to inject faults into for each use case. The full test suite covers every command. */
 const maxCommands = isFullSuite ? Number.POSITIVE_INFINITY : 1;
 
-/**
- * Timeout in milliseconds. A caller exceeds this timeout if it is blocked by state that an earlier caller left behind.
- */
+/** Timeout in milliseconds. The timeout detects when leftover state from one caller blocks the next caller. */
 const timeoutMs = 10_000;
 
 /** Fails the test if `work` does not finish in time. */

@@ -36,7 +36,10 @@ describe('patterns on Redis Cluster', function () {
   });
   afterEach(() => cluster.clear());
 
-  /** Has three clients acquire the lock five times each. Each client subscribes on a different node. */
+  /**
+   * Runs three clients that each acquire the lock five times. Each client's subscriber connects to a different cluster
+   * node.
+   */
   async function takeTurns(pattern: QueueLock): Promise<void> {
     let holders = 0;
     const fences: number[] = [];

@@ -18,7 +18,7 @@ type Pattern = typeof import('../../../src/patterns/redis-lock.ts');
 const file = join(import.meta.dirname, '../../../src/patterns/redis-lock.ts');
 const place = processesRuntime();
 const key = 'lock:a';
-/** Lease duration in milliseconds. It is longer than any test waits. */
+/** Lease duration in milliseconds. No test waits long enough for this lease to expire. */
 const ttl = 20_000;
 
 let node: ServerNode;

@@ -22,10 +22,13 @@ const place = processesRuntime();
 const key = 'lock:a';
 const queue = '{lock:a}:queue';
 const ttl = 600;
-/** Time allowed for a handover, in milliseconds. It covers a few round trips, but not a wait for a lease to expire. */
+/**
+ * The time limit for passing the lock to the next client, in milliseconds. The limit allows for a few round trips but
+ * is shorter than a lease.
+ */
 const soon = ttl / 2;
 
-/** A client with a command connection and a subscriber connection, each through its own link. */
+/** A client with a command connection and a subscriber connection. Each connection goes through a separate link. */
 class Client {
   readonly locks: QueueLocks;
   readonly redis: Redis;
@@ -61,7 +64,7 @@ class Client {
     const length = await control.llen(queue);
     const lock = this.acquire(options);
     await until(async () => (await control.llen(queue)) > length, 'the client did not join the queue');
-    // Responses arrive in order, so this waits for the response to the acquire request.
+    // Redis responds in order, so when PING returns, the client has also received the response to its lock request.
     await this.redis.ping();
     return { lock };
   }
@@ -131,7 +134,7 @@ const cases: readonly Case[] = [
       await pause(ttl / 2);
       await a.locks.release(first);
       const won = await within(second.lock, soon);
-      // Wait past the original deadline of the first lease, which was active when client `c` joined the queue.
+      // Client `c` joined the queue while client `a` held the lock. Wait until client `a`'s lease would have expired.
       await pause((ttl * 3) / 4);
       const requests = [b.requests, c.requests];
       await b.locks.release(won);

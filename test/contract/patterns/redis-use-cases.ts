@@ -19,10 +19,10 @@ import { type AnyRedis, type Beside, effect, vouchesFor } from './control-connec
 import { type Use, unlessAborted, workUntil } from './use-cases.ts';
 
 const key = 'lock:a';
-/** Lease duration in milliseconds. A caller that waits for it to expire fails the test. */
+/** Lease duration in milliseconds. The test times out if a caller has to wait for this lease to expire. */
 const ttl = 60_000;
 
-/** @param beside the test's own connections to the Redis deployment that the caller uses */
+/** @param beside separate connections to the same Redis deployment, used for test setup and assertions */
 export function onRedis(beside: Beside): readonly Use<AnyRedis>[] {
   const clear = (): Promise<void> => beside.clear(key);
   const vouched = async (validUntil: number): Promise<void> => vouchesFor(await beside.redis, key, validUntil);
@@ -105,8 +105,8 @@ export function onRedis(beside: Beside): readonly Use<AnyRedis>[] {
         };
         const keys = new RedisIdempotencyKeys<string>(redis, charge);
         let answer = await keys.answer('k', 'a charge', { signal });
-        // An earlier caller may still have a claim on the key. Retry until that caller's pending commands reach Redis
-        // and either release the claim or store a response.
+        // The key may still be claimed by an earlier caller whose commands are in flight. Retry until that caller
+        // releases the claim or stores a response.
         while (answer.status === 409) answer = await keys.answer('k', 'a charge', { signal });
         assert.deepEqual(answer, { status: 201, body: 'charged' });
       },

@@ -74,7 +74,7 @@ interface Case {
   run(pattern: Pattern): Promise<void>;
 }
 
-/** Pauses a process at the boundaries that `wanted` selects, until `letGo` is called. */
+/** Pauses a process at any command boundary that matches the `wanted` predicate. Call `letGo` to resume the process. */
 function stopAt(wanted: (place: string) => boolean): { fate: Fate; reached: Promise<void>; letGo: () => void } {
   const reached = Promise.withResolvers<void>();
   const resume = Promise.withResolvers<void>();
@@ -97,15 +97,17 @@ async function everyBoundary(pattern: Pattern): Promise<void> {
     const producer = await start({ diesAt });
     const sent = send(pattern, producer, `order-${diesAt}`);
     const survived = await Promise.race([producer.died.then(() => false), sent.then(() => true)]);
-    // Postgres may not have ended the crashed producer's transaction yet, so repeat the check until it has.
+    // The crashed producer's transaction may still be open in Postgres. Repeat the status check until the transaction
+    // ends.
     const until = performance.now() + 3000;
     do {
       await check(pattern, { checks: 1_000_000 });
       if (performance.now() > until) assert.fail(`a half message remains after a crash at boundary ${diesAt}`);
     } while ((await halves()).kept > 0);
     await assertConsistent(`crashed at boundary ${diesAt}`);
-    // Six commands have two boundaries each: the half message, BEGIN, the transaction's status row, the change, COMMIT
-    // and the commit request to the broker.
+    // The producer sends six commands, so there are 12 command boundaries. It first sends the half message. It then
+    // runs BEGIN, writes the status row, makes the change and runs COMMIT. Finally, it commits the message on the
+    // broker.
     if (survived) return assert.equal(diesAt, 13);
   }
 }
@@ -282,7 +284,7 @@ const cases: readonly Case[] = [
       assert.equal(asked, 15);
       assert.deepEqual(await halves(), { kept: 1, checked: 0 });
       assert.deepEqual(await delivered(), []);
-      // The producer resumes, and its decision still applies.
+      // When the producer resumes, it can still commit the parked message.
       stopped.letGo();
       await sending;
       assert.deepEqual(await broker.parked(), {});
@@ -349,7 +351,7 @@ const cases: readonly Case[] = [
       const broker = new pattern.TransactionBroker(own.redis, topic);
       await broker.open();
       await Promise.all(['a', 'b', 'c', 'd'].map((id) => broker.prepare(id, 'order')));
-      // The broker reads the half messages, but none is due yet.
+      // The broker reads the half messages, but it is too early to check their status.
       await broker.check(async () => 'unknown', { name: 'one', first: 60_000, interval: 60_000 });
       let asked = 0;
       const ask = async () => {
@@ -360,7 +362,7 @@ const cases: readonly Case[] = [
       const idle = async () =>
         ((await own.redis.xpending(`{${topic}}:half`, 'checks', 'IDLE', 40, '-', '+', 9)) as []).length;
       while ((await idle()) < 4) if (performance.now() > until) assert.fail('the half messages never became due');
-      // Both brokers find all four messages due before either broker claims any.
+      // Pause both brokers before XCLAIM, so that they compete for the same four messages.
       const stops = [1, 2].map(() => stopAt((place) => place === 'before xclaim'));
       const checks = stops.map(async ({ fate }, i) => {
         const { redis } = await start(fate);

@@ -67,7 +67,10 @@ export class World {
     return { orders: open('orders'), inventory: open('inventory'), accounts: open('accounts') };
   }
 
-  /** Closes all connections, including those of crashed processes, and reopens the test's own. */
+  /**
+   * Closes all connections, including connections left open by crashed processes. New connections are then opened for
+   * the test itself.
+   */
   async reopen(): Promise<void> {
     await this.close();
     this.databases = this.open();
@@ -102,7 +105,7 @@ export class World {
   }
 }
 
-/** Creates the services on one process's database connections. */
+/** Creates the saga's services, using the given process's database connections. */
 export function servicesOf({ step }: Modules, { orders, inventory, accounts }: Databases) {
   const { runStep, compensateStep, StepRefused } = step;
   const become =

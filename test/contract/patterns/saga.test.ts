@@ -205,7 +205,7 @@ const cases: readonly Case[] = [
       await world.databases.accounts.query('UPDATE account SET balance = 100');
       assert.deepEqual(await chargeInOneStatement(modules, 'order-1'), refusal);
       assert.equal(await world.found(), untouched);
-      // A completed step stays done, even if the balance would be too low to repeat it.
+      // Retrying a completed step must return 'done', even if the balance is too low for another charge.
       await chargeInOneStatement(modules, 'order-2');
       await world.databases.accounts.query('UPDATE account SET balance = 10');
       assert.deepEqual(await chargeInOneStatement(modules, 'order-2'), { state: 'done' });
@@ -527,7 +527,8 @@ const cases: readonly Case[] = [
       let resumed: string[] | undefined;
       const failing = changed(services, 'inventory', 'reserve', async (id) => {
         tries += 1;
-        // Expire the lease during the second attempt. Without a renewal, the saga could be taken over during the third.
+        // Expire the lease during the second attempt. Unless the orchestrator renews the lease, another worker can take
+        // over the saga during the third attempt.
         if (tries === 2) await world.databases.orders.query('UPDATE saga SET claimed_until = now()');
         if (tries < 3) throw new Error('inventory is down');
         resumed = await modules.saga.resumeSagas({ ...by, call: callOf(services) });
@@ -619,7 +620,10 @@ async function raceWithCompensation(modules: Modules, charge: (id: StepId) => Pr
   assert.deepEqual(rows, [{ state: 'compensated' }]);
 }
 
-/** Kills a service at each command boundary in an operation, and then retries the operation on another instance. */
+/**
+ * Runs an operation repeatedly, killing the service at a different command boundary each time. After each crash, the
+ * operation is retried on another instance.
+ */
 async function serviceAtEveryBoundary(modules: Modules, operation: 'charge' | 'refund', money: number): Promise<void> {
   const step = { saga: 'order-1', step: 2 };
   for (let boundary = 1; ; boundary += 1) {

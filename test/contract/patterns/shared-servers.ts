@@ -38,7 +38,7 @@ export function sharedPostgres(): SharedServer<pg.Pool, Endpoint> {
   );
 }
 
-/** `nodes` opens a plain connection to each node. */
+/** Provides a shared Redis Cluster. The returned `nodes` function opens a direct connection to each cluster node. */
 export function sharedCluster(): { connect(options?: { keyPrefix: string }): Cluster; nodes(): Redis[] } {
   const cluster = new RedisCluster();
   const clients: (Cluster | Redis)[] = [];

@@ -84,7 +84,7 @@ async function recoverAll(tcc: TccCoordinator, when = ''): Promise<void> {
   }
 }
 
-/** Returns a `Call` for which one operation of one service is unreachable. */
+/** Returns a `Call` that fails with 'service unreachable' for the given service and operation. */
 function silent(service: string, operation: string): Call {
   return (asked, wanted, request) =>
     asked === service && wanted === operation
@@ -210,7 +210,7 @@ const cases: readonly Case[] = [
       const { tcc } = coordinator(pattern, {
         call: async (service, operation, request) => {
           if (operation !== 'try') return services(service, operation, request);
-          // The Try for accounts is delayed, and the response from inventory is lost.
+          // Delay the Try request to the accounts service, and drop the inventory service's response.
           if (service === 'accounts') late = way.promise.then(() => services(service, operation, request));
           else await services(service, operation, request);
           throw new Error('no response');
@@ -227,7 +227,7 @@ const cases: readonly Case[] = [
     bugs: [
       // Recovery does not log its decision to cancel.
       [[presumes, presumesSilently]],
-      // A later decision overwrites an earlier one.
+      // The log allows an existing decision to be overwritten.
       [['SET outcome = made.outcome', 'SET outcome = EXCLUDED.outcome']],
       // The coordinator uses its proposed outcome instead of the logged outcome.
       [
@@ -448,7 +448,8 @@ const cases: readonly Case[] = [
     async run(pattern) {
       const { tcc } = coordinator(pattern);
       let bought = 0;
-      // The Confirm sometimes reaches the disk before the crash, so repeat until one is lost.
+      // The Confirm transaction is sometimes flushed to disk before the crash. Repeat until a crash loses the
+      // transaction.
       while ((await world.open()) === 0) {
         assert.ok(bought < 20, 'none of the crashes lost a Confirm');
         assert.deepEqual((await tcc.run(purchase)).untold, []);

@@ -17,7 +17,7 @@ export type Participants = typeof import('../../../src/patterns/tcc-participant.
 type Name = 'orders' | 'inventory' | 'accounts';
 
 const names: readonly Name[] = ['orders', 'inventory', 'accounts'];
-/** The initial number of items in stock. The account has exactly enough money to buy them all. */
+/** The initial number of items in stock. The account starts with exactly enough money to buy the entire stock. */
 const many = 1000;
 export const price = 30;
 
@@ -61,7 +61,7 @@ export class World {
     await Promise.all(names.map((name) => adminOf('postgres').reset(this.#node(name).endpoint)));
   }
 
-  /** Kills and restarts a service's Postgres server, which loses anything that it has not written to disk. */
+  /** Kills and restarts a service's Postgres server. Any data that has not been written to disk is lost. */
   async crash(name: Name): Promise<void> {
     await this.#node(name).kill();
     await this.#node(name).restart();

@@ -170,7 +170,8 @@ const cases: readonly Case[] = [
     ],
     async run(pattern) {
       const service = accounts(pattern);
-      // Make other reservations too, which a duplicate Confirm would wrongly consume.
+      // Reserve money for two other branches as well. If Confirm were applied twice, it would consume their
+      // reservations.
       for (const branch of ['a', 'b', 'c']) await service.try({ branch, request });
       const replies = await Promise.all([1, 2].map(() => state(service.confirm({ branch: 'a' }))));
       replies.push(await state(service.confirm({ branch: 'a' })));
@@ -306,7 +307,7 @@ const cases: readonly Case[] = [
     async run(pattern) {
       let confirmed = 0;
       for (const last of ['confirm', 'cancel'] as const) {
-        // Move the crash to each later boundary until the process completes both operations.
+        // Crash one command boundary later in each iteration, until the process completes both operations.
         for (let boundary = 1, alive = false; !alive; boundary += 1) {
           const when = `${last}, crashed at boundary ${boundary}`;
           const branch = `${last}-${boundary}`;
@@ -417,8 +418,8 @@ const cases: readonly Case[] = [
     async run(pattern) {
       const [one, other] = [accounts(pattern, withJitter(4)), accounts(pattern, withJitter(5))];
       const next = random(6);
-      // Reserve money for an unrelated branch. If Confirm and Cancel both took effect, the later operation would
-      // wrongly draw on this reservation.
+      // Reserve money for an unrelated branch. If Confirm and Cancel both took effect on the same branch, the second
+      // operation would take money from this reservation.
       await one.try({ branch: 'else', request: { amount: 5000 } });
       let confirmed = 0;
       for (let i = 0; i < 200; i += 1) {

@@ -20,7 +20,7 @@ const file = join(import.meta.dirname, '../../../src/patterns/two-phase-commit.t
 const place = processesRuntime();
 const names: readonly Name[] = ['orders', 'inventory', 'accounts'];
 const price = 30;
-/** The initial number of items in stock. The account has exactly enough money to buy them all. */
+/** The initial number of items in stock. The account starts with exactly enough money to buy the entire stock. */
 const many = 1000;
 
 const content: Readonly<Record<Name, string>> = {
@@ -79,7 +79,10 @@ function coordinator(
   return { application, commit: new TwoPhaseCommit(name, databases, log), commands, databases, sever };
 }
 
-/** Returns an interceptor, and a promise that resolves when a failed command is retried. */
+/**
+ * Returns a command interceptor that detects retries. The `retried` promise resolves when a failed command is sent
+ * again.
+ */
 function refusals(): { readonly between: Between; readonly retried: Promise<void> } {
   const refused = new Set<string>();
   const { promise: retried, resolve } = Promise.withResolvers<void>();
@@ -233,7 +236,7 @@ const cases: readonly Case[] = [
       ],
     ],
     async run(pattern) {
-      // The log responds slowly, and then its server crashes.
+      // Delay the write to the decision log, and then crash the server that stores the log.
       const way = Promise.withResolvers<void>();
       const asked = Promise.withResolvers<void>();
       const { commit, commands, sever } = coordinator(pattern, {
@@ -512,8 +515,9 @@ const cases: readonly Case[] = [
       [[':`, olderThan],\n    );\n    // Several participants', '`, olderThan],\n    );\n    // Several participants']],
     ],
     async run(pattern) {
-      // Recovery must ignore all of these prepared transactions. Two belong to other coordinators whose names start
-      // with 'shop'. The last one belongs to 'shop', but to a different database on this server.
+      // Recovery must ignore all of these prepared transactions. The 'shop-2' and 'shop2' transactions belong to other
+      // coordinators with similar names. The last transaction belongs to this coordinator, but is for a different
+      // database on the same server.
       const others = ['by hand', 'other:1:accounts', 'shop-2:1:accounts', 'shop2:1:accounts', 'shop:1:savings'];
       for (const gid of others) await prepareAs(gid);
       const { commit } = coordinator(pattern);
@@ -673,8 +677,8 @@ async function waitingForReplica(): Promise<number> {
 }
 
 /**
- * Waits until no server has a session with the given application name, so that none of its statements can still
- * execute.
+ * Waits until the application's sessions have ended on every server. After that, none of the application's statements
+ * can execute.
  */
 async function gone(application: string, sever: () => void): Promise<void> {
   for (const name of names) {

@@ -4,7 +4,7 @@ export interface Use<Client> {
   readonly patterns: readonly string[];
   /** Runs the use case. It must be safe to call again after an error. */
   use(client: Client, signal: AbortSignal): Promise<unknown>;
-  /** Checks the invariants. The check must pass no matter how many times `use` was called. */
+  /** Checks the use case's invariants, which must hold no matter how many times `use` has been called. */
   check(): Promise<void>;
   /** Resets the use case to its initial state. */
   clear(): Promise<void>;

@@ -65,7 +65,7 @@ const cases: readonly Case[] = [
       ],
     ],
     async run(pattern) {
-      // The first delete arrives before the key exists, and must still leave a tombstone.
+      // The first delete request arrives before the key exists. The request must still create a tombstone.
       assert.deepEqual(await write(pattern, [2, null], [1, 'late'], [4, 'again'], [5, null], [4, 'again']), [
         true,
         false,
@@ -153,8 +153,8 @@ const cases: readonly Case[] = [
         if (waiting) await act(waiting);
       };
       await inFlight(delivered, act);
-      // A write can be added to `early` just after the preceding write has checked that map. Retry the writes that were
-      // missed in this way.
+      // Each write checks the `early` map for its successor, but the successor may be added just after that check.
+      // Retry any writes that are still in the map.
       for (let before = early.size + 1; early.size > 0 && early.size < before; ) {
         before = early.size;
         await inFlight([...early.values()], act);
@@ -199,7 +199,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-/** Computes an order-dependent change, whose result includes the previous value. */
+/** Computes a new value that includes the previous value, so the result depends on the order of the writes. */
 function follow(before: unknown, value: unknown): unknown {
   return value === null ? null : { value, after: (before as { value: unknown } | null)?.value ?? null };
 }

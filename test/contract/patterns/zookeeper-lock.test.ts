@@ -1,6 +1,6 @@
 /**
- * Tests the ZooKeeper lock with both client libraries. Each test case must pass against the real implementation and
- * fail against a mutant (a copy with a deliberate bug).
+ * Tests the ZooKeeper lock with the native and JavaScript client libraries. Each test case must pass against the real
+ * implementation and fail against a mutant (a copy with a deliberate bug).
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -327,8 +327,8 @@ const cases: readonly Case[] = [
       await control.create('/locks', '', 'persistent');
       await control.create(path, '', 'persistent');
       let lags = false;
-      // Simulate reconnecting to a lagging server after the lost response. Its first listing does not include the new
-      // node.
+      // After the response is lost, simulate reconnecting to a lagging server. The first `children` call on that server
+      // does not return the new node.
       const lagging = intercept(client, ['children'], async (ask) => {
         const names = await ask();
         if (!lags) return names;

@@ -34,7 +34,10 @@ interface Tested {
   journal?: Journal;
 }
 
-/** Runtimes to test. The lab scenes already inject faults into ensembles that run as processes. */
+/**
+ * The runtimes to test. The default suite tests only containers, because the lab scenes already cover faults in
+ * process-based ensembles.
+ */
 const tested = isFullSuite ? (['processes', 'containers'] as const) : (['containers'] as const);
 
 /**
@@ -54,7 +57,8 @@ export function ensembleContract(kind: EnsembleKind): void {
     it('routes all peer traffic through links and listens only on loopback', async () => {
       const nodes = await Promise.all(startAll(place, kind));
       const [first = assert.fail()] = nodes;
-      // The server with the lowest ID contacts its peers, which connect back to the address that it advertises.
+      // Restart the server with the lowest ID. When this server contacts its peers, the peers connect back to its
+      // advertised address.
       await first.kill();
       await first.restart();
       await whole(nodes);

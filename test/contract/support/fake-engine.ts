@@ -19,7 +19,10 @@ async function socketPath(): Promise<{ folder: string; path: string }> {
   return { folder, path: join(folder, 'engine.sock') };
 }
 
-/** Starts an engine that has no images. `pull` handles image pulls, and `routes` maps paths to JSON responses. */
+/**
+ * Starts a fake container engine with no images. The `pull` callback handles image pulls, and `routes` maps URL paths
+ * to JSON responses.
+ */
 export async function fakeEngine(
   pull: Pull,
   routes: Readonly<Record<string, readonly [status: number, body: object]>> = {},

@@ -1,4 +1,7 @@
-/** Runs the same check on several subjects in parallel, such as one server per runtime. These checks mostly wait. */
+/**
+ * Runs the same check against several targets, such as one server per runtime. The checks run in parallel because they
+ * spend most of their time waiting.
+ */
 
 /**
  * Runs `check` on every subject and waits for all of them to finish.

@@ -6,7 +6,10 @@ import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
 import { Observations } from './observations.ts';
 
-/** Checks that an observer reports an outage, reconnects by itself, and finds the value that `write` stored meanwhile. */
+/**
+ * Checks that an observer reports an outage and reconnects automatically. The observer must then report the value that
+ * `write` stored during the outage.
+ */
 export async function assertObserverReconnects(
   { kind, endpoint }: ServerNode,
   prefix: string,

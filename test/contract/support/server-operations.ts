@@ -11,7 +11,7 @@ import { rowsOf, withMariaDb } from '../../../src/servers/mariadb/connection.ts'
 import { ZooKeeperSession } from '../../../src/servers/zookeeper/connection.ts';
 
 export interface ServerOperations {
-  /** Key prefix that an observer needs in order to report the writes of `put`. */
+  /** The key prefix to observe in order to see the values that `put` writes. */
   readonly prefix: string;
   put(endpoint: Endpoint, value: string): Promise<void>;
   /** Returns the stored value, or null if there is none. */

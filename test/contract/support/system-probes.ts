@@ -66,8 +66,8 @@ function socketsOf(pid: number): Set<string> {
       return otherwise;
     }
   };
-  // A descriptor may close before it is read. For the current process, that includes the one used to list the
-  // directory.
+  // A file descriptor may be closed after it is listed. For example, when this process lists its own descriptors, the
+  // list includes the temporary descriptor that `readdirSync` opened.
   const files = tried(() => readdirSync(`/proc/${pid}/fd`), []);
   const links = files.map((fd) => tried(() => readlinkSync(`/proc/${pid}/fd/${fd}`), ''));
   return new Set(links.flatMap((link) => /^socket:\[(\d+)\]$/.exec(link)?.[1] ?? []));

@@ -14,7 +14,10 @@ import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open-ses
 import { fourLetterWord } from '../../../src/servers/zookeeper/four-letter-word.ts';
 import { processesRuntime, startOptions, uniqueId } from './runtimes.ts';
 
-/** Both client libraries. The test runner builds the native one, and its tests fail if it is missing. */
+/**
+ * The JavaScript and native ZooKeeper client libraries. The test runner builds the native library. Tests that use the
+ * native library fail if it has not been built.
+ */
 export const libraries: Readonly<Record<string, () => Promise<Library>>> = {
   'node-zookeeper-client': javascriptLibrary,
   zookeeper: async () =>
@@ -73,7 +76,7 @@ export class Ensemble {
     return Number(/^Zxid: (\S+)/m.exec(await fourLetterWord(this.node.endpoint, 'srvr', 5000))?.[1]);
   }
 
-  /** Returns the number of watch events that the server has sent since it started. */
+  /** Returns the total number of watch events that the server has sent since startup. */
   async watchEvents(): Promise<number> {
     let sum = 0;
     for (const change of ['created', 'deleted', 'changed', 'children']) {

@@ -19,8 +19,8 @@ const startupCodes = { cancel: 80877102, ssl: 80877103, gss: 80877104 } as const
 const statuses: Readonly<Record<string, DecodedReply['transaction']>> = { I: 'idle', T: 'open', E: 'failed' };
 const skipped: ServerError = { code: 'skipped', message: 'An earlier statement in the pipeline failed.' };
 /**
- * The decoder evicts its oldest statements and portals when it exceeds these limits. Eviction is needed because the
- * server can free both without a Close message, on DEALLOCATE or at the end of a transaction.
+ * Maximum numbers of statements and portals to track. The oldest entries are evicted first. The decoder cannot rely on
+ * Close messages alone, because the server also frees statements on DEALLOCATE and portals at the end of a transaction.
  */
 const [maxStatements, maxPortals] = [5000, 100];
 
@@ -212,8 +212,8 @@ export class PostgresDecoder implements Decoder {
   }
 
   /**
-   * Reports a result. If the next message is a Sync, the report is deferred until the Sync completes. Outside an
-   * explicit transaction, the Sync triggers the commit, which can still fail.
+   * Reports a result. If the next message is a Sync, the report is deferred until the Sync completes. The delay is
+   * needed because Sync commits an implicit transaction, and that commit can fail.
    */
   #finish(result: Result | undefined): void {
     if (this.#current?.type === 'sync') this.#current.result = result;
@@ -238,8 +238,8 @@ export class PostgresDecoder implements Decoder {
   }
 
   /**
-   * Assigns the error to the first pending Execute message. Marks the remaining Execute messages before the next Sync
-   * as skipped.
+   * Assigns the error to the first pending Execute message. All subsequent Execute messages are marked as skipped, up
+   * to the next Sync.
    */
   #failPipeline(failed: Step, error: ServerError): void {
     let last: Result | undefined;

@@ -1,4 +1,4 @@
-/** The statements, portals and results of a Postgres connection. */
+/** Classes that represent the statements, portals and results on a Postgres connection. */
 import { maxRecordedRows, recordedRows } from '../../../instrumentation/sql-database.ts';
 import { type DecodedReply, type OnReply, redacted } from '../../../instrumentation/wire/decoder.ts';
 import type { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
@@ -12,7 +12,10 @@ export class Statement {
   /** True for a single SELECT without a locking clause or advisory lock call. */
   readonly isPlainRead: boolean;
   parameterTypes: readonly number[];
-  /** The server describes a prepared statement once, and the client remembers the description. */
+  /**
+   * The statement's result columns. The columns are cached because clients request a prepared statement's description
+   * only once.
+   */
   columns: readonly { readonly name: string; readonly type: number }[] = [];
 
   constructor(sql: string, parameterTypes: readonly number[] = []) {

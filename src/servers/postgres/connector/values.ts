@@ -6,8 +6,8 @@ const int = (bytes: Buffer): number => bytes.readIntBE(0, bytes.length);
 const specialNumerics: Readonly<Record<number, string>> = { 49152: 'NaN', 53248: 'Infinity', 61440: '-Infinity' };
 
 /**
- * Decodes a numeric value. A digit count, the first digit's exponent, a sign and a decimal scale precede the base-10000
- * digits. Source: numeric.c
+ * Decodes a numeric value. The header contains the digit count, the first digit's exponent, the sign and the decimal
+ * scale. The digits follow in base 10000. Source: numeric.c
  */
 function numeric(bytes: Buffer): string {
   const [count, weight, sign, scale] = [
@@ -60,8 +60,8 @@ const binary: Readonly<Record<number, (bytes: Buffer) => unknown>> = {
 
 /**
  * Decodes a statement's parameters or a row's columns. Binary values of unsupported types are shown in hexadecimal.
- * @param formats Format codes, where 1 means binary. There is one code per value, one for all values, or none for all
- * text.
+ * @param formats The format code for each value, where 1 means binary. If the list has a single code, that code applies
+ * to all values. An empty list means that all values are text.
  */
 export function valuesOf(fields: FieldReader, types: readonly number[], formats: readonly number[]): unknown[] {
   return fields.list(2, (i) => {

@@ -15,8 +15,8 @@ import { digestRows, type ListedObject, ledgerSchema, listObjects, scratchPrefix
 import { RunTraffic } from './run-traffic.ts';
 
 /**
- * Prefix of the comment on the scratch database or ledger schema. The rest of the comment lists the lab's objects as
- * `id` or `id=digest`, so that the ownership record survives a crash.
+ * Prefix of the SQL comment that records which objects the lab owns. Each object is listed as `id` or `id=digest`. The
+ * comment is stored on the scratch database or ledger schema, so the list is not lost if Distributed Lab crashes.
  */
 const signature = 'Created by Distributed Lab. Objects:';
 
@@ -39,7 +39,10 @@ function parseEntries(entries: readonly string[]): Owned {
   return new Map(entries.map((entry) => entry.split('=') as [string, string | undefined]));
 }
 
-/** Returns an object's ledger entry. Omits a table's digest if a prepared transaction has locked the table. */
+/**
+ * Returns an object's ledger entry. A table's entry includes a digest of its rows, unless a prepared transaction has
+ * locked the table.
+ */
 async function entryWithDigest(client: Client, { id, kind, identity }: ListedObject): Promise<string> {
   try {
     return kind === 'table' ? `${id}=${await digestRows(client, identity)}` : id;
@@ -140,8 +143,8 @@ export class LabDatabase {
   }
 
   /**
-   * Updates the ledger. Row digests are recorded only after a run. A digest taken before the run would be stale after a
-   * crash, and the lab's writes would be mistaken for another client's.
+   * Updates the ledger. Row digests are recorded only after a run. If they were recorded before the run, a crash would
+   * leave outdated digests in the ledger. The lab's own writes would then look like changes made by another client.
    */
   #record(traffic: RunTraffic, detail: 'objects' | 'rows'): Promise<void> {
     return withPostgres(this.endpoint, async (client) => {
@@ -171,7 +174,7 @@ export class LabDatabase {
   }
 
   /**
-   * Removes the lab's data. Keeps a scratch database if it contains foreign objects or another client is connected to
+   * Removes the lab's data. The scratch database is kept if another client is connected to it or has created objects in
    * it.
    */
   async drop(): Promise<void> {

@@ -14,7 +14,10 @@ const twoPhaseCommand = /(prepare\s+transaction|(?:commit|rollback)\s+prepared)\
 export class RunTraffic {
   /** Process IDs of the run's backends that may still be running. */
   readonly backends = new Set<number>();
-  /** Other clients' prepared transactions that the lab's recovery code was prevented from resolving. */
+  /**
+   * IDs of prepared transactions that belong to other clients. The lab's recovery code tried to resolve these
+   * transactions and was blocked.
+   */
   readonly protectedGids = new Set<string>();
   readonly #names = new Set<string>();
   readonly #gids = new Set<string>();

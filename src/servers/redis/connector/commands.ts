@@ -1,7 +1,7 @@
 /** Classifies Redis commands for the decoder. */
 
 export interface CommandTraits {
-  /** Sent by client libraries to set up or check a connection. */
+  /** Whether client libraries use the command for connection setup or health checks. */
   readonly isHousekeeping: boolean;
   /** Whether the command changes how later commands or replies must be decoded. */
   readonly changesState: boolean;

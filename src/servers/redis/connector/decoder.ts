@@ -14,14 +14,14 @@ import { Refusal } from './resp.ts';
 
 interface Transaction {
   /**
-   * EXEC results are matched to commands by position. Once the decoder skips a command, it cannot report the rest of
-   * the transaction.
+   * Whether the transaction's commands are still being reported. Reporting stops after the first skipped command,
+   * because EXEC results are matched to commands by position.
    */
   isReported: boolean;
   length: number;
   /** Indexes of the queued commands that contain credentials. */
   readonly secrets: number[];
-  /** The argument of a queued SELECT. */
+  /** The database to switch to, if the transaction contains a SELECT command. */
   database?: string | undefined;
 }
 
@@ -38,7 +38,7 @@ export class RedisDecoder implements Decoder {
   /** For each key, the number of in-flight commands that may create a lock on that key. */
   readonly #pendingLockKeys = new Map<string, number>();
   #transaction: Transaction | undefined;
-  /** Set by CLIENT REPLY. */
+  /** The reply mode that the client selected with CLIENT REPLY. */
   #replyMode: 'on' | 'off' | 'skip' = 'on';
   /**
    * The selected database is tracked separately for requests and replies. The two values differ while a SELECT is in

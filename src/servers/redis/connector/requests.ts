@@ -25,7 +25,7 @@ function inlineWords(line: string): string[] {
 
 /** The accessors describe the current request and are valid only during `onRequest`. */
 export class RequestReader {
-  /** The number of words, including the command name. */
+  /** The number of arguments in the request, including the command name. */
   length = 0;
   /** The stream position of the request's last byte. */
   offset = -1;
@@ -33,9 +33,11 @@ export class RequestReader {
   readonly #parser = new RespParser();
   readonly #onRequest: () => void;
   #chunk: Buffer = Buffer.alloc(0);
-  /** The start and end of each word in the chunk. */
+  /** The start and end offsets of each argument within the chunk. */
   readonly #offsets = new Int32Array(2 * maxOffsetWords);
-  /** The decoded words. This field replaces `#offsets` for a request that cannot be parsed on the fast path. */
+  /**
+   * The decoded arguments. This field is used instead of `#offsets` when a request cannot be parsed on the fast path.
+   */
   #words: string[] | undefined;
   #inline = '';
 

@@ -10,14 +10,17 @@ export class Refusal extends Error {
 
 /** Strings are truncated to this many bytes. */
 export const maxString = 64 * 1024;
-/** The approximate memory limit for one message, in bytes. Later elements are omitted. */
+/**
+ * The approximate memory limit for one message, in bytes. Once a message reaches this limit, its remaining elements are
+ * omitted.
+ */
 const maxMessage = 1024 * 1024;
 const elementCost = 32;
 const maxDepth = 1000;
 
 const [CR, LF, MINUS, ZERO] = [13, 10, 45, 48];
 const [INVALID, LINE, BULK, LIST, MAP, ATTRIBUTE] = [0, 1, 2, 3, 4, 5];
-/** The layout of an element, by its first byte. */
+/** Maps a RESP element's type byte to its layout. */
 const layouts = new Uint8Array(256);
 for (const [types, layout] of Object.entries({ '+-:,#_(': LINE, '$=!': BULK, '*~>': LIST, '%': MAP, '|': ATTRIBUTE })) {
   for (const type of types) layouts[type.charCodeAt(0)] = layout;
@@ -86,9 +89,9 @@ class ValueBuilder {
   }
 }
 
-/** Reads one message at a time. It allocates nothing unless it is asked to build the value. */
+/** Parses one RESP message at a time. The parser allocates memory only if the caller needs the message's value. */
 export class RespParser {
-  /** The type byte of the current message, after any attribute. */
+  /** The type byte of the current message, ignoring any RESP3 attribute that precedes the message. */
   type = 0;
   /** The number of bulk strings read so far. */
   strings = 0;
@@ -99,7 +102,7 @@ export class RespParser {
   #element = 0;
   #length = 0;
   #isNull = false;
-  /** The unread bytes of the current bulk string, including its CRLF. */
+  /** The number of bytes left to read in the current bulk string, including the trailing CRLF. */
   #missingBytes = 0;
 
   get isInMessage(): boolean {
@@ -204,8 +207,8 @@ export class RespParser {
 }
 
 /**
- * Skips the reply at `from`, as a fast path when its value is not needed. Returns the offset after the reply, or -1
- * unless it is a scalar that ends in this chunk.
+ * Skips the reply at `from` without decoding it, and returns the offset after the reply. This fast path handles only
+ * scalar replies that end in the current chunk. It returns -1 for any other reply.
  */
 export function skipScalar(bytes: Buffer, from: number): number {
   const size = bytes.length;

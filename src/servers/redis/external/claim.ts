@@ -1,6 +1,6 @@
 /**
- * Claims an external Redis server. The lab owns a key if only the lab's clients wrote it during a run and it has not
- * changed since.
+ * Claims an external Redis server. The lab owns the keys that were written exclusively by its clients during a run. If
+ * a key is modified after the run, the lab no longer owns it.
  */
 import type { Redis } from 'ioredis';
 import { closeOnError } from '../../../platform/close-resource.ts';
@@ -10,7 +10,7 @@ import { openRelay } from '../../core/ownership-relay.ts';
 import { connectRedis } from '../connection.ts';
 import { WriteLog } from './write-log.ts';
 
-/** The key that identifies the window using the server. It expires if that window crashes. */
+/** The Redis key that records which editor window is using the server. The key expires if that window crashes. */
 export const claimKey = `${claimMark}:claim`;
 export const claimLeaseMs = 15_000;
 /**
@@ -30,8 +30,8 @@ if redis.call('HGET', KEYS[1], KEYS[2]) == digest(KEYS[2]) then redis.call('DEL'
 redis.call('HDEL', KEYS[1], KEYS[2])`;
 
 /**
- * Checks for the marker key in which earlier versions of Distributed Lab stored 'window@machine'. The marker does not
- * prove that a lab wrote the other keys on the server.
+ * Returns whether the server has a legacy marker key. Earlier versions of Distributed Lab set this key to
+ * 'window@machine'. The marker does not prove that the server's other keys belong to a lab.
  */
 async function hasLegacyMark(redis: Redis): Promise<boolean> {
   return (await redis.type(claimMark)) === 'string' && /^\S+@\S+$/.test((await redis.get(claimMark)) ?? '');

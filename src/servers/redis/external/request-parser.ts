@@ -6,7 +6,7 @@ export function readRequests(onCommand: (args: string[]) => void): (bytes: Buffe
   return (bytes) => {
     buffered += bytes.toString('latin1');
     for (;;) {
-      // Any other line is an inline command, which is skipped.
+      // Match an array header or a bulk string header. Any other line is an inline command and is skipped.
       const [header, type, size] = /^(?:([*$])(\d+)\r|[^\n]*)\n/.exec(buffered) ?? [];
       if (!header) return;
       const end = header.length + (type === '$' ? Number(size) + 2 : 0);

@@ -20,7 +20,9 @@ interface MonitorLine {
   readonly database: number;
   /** The client's address as the server sees it, or 'lua'. */
   readonly source: string;
-  /** One character per byte (latin1), because keys are binary. */
+  /**
+   * The command's arguments. They are decoded as latin1 (one character per byte) because keys can contain binary data.
+   */
   readonly args: readonly string[];
 }
 
@@ -44,8 +46,8 @@ export class WriteLog {
   readonly #writeCommands: ReadonlySet<string>;
   readonly #socket: Socket;
   /**
-   * The lab's connections identify themselves by sending this token with ECHO. NAT and tunnels make their addresses
-   * unreliable.
+   * The lab's connections identify themselves by sending this token with ECHO. Client addresses cannot be used for
+   * identification, because NAT and tunnels can change them.
    */
   readonly #token = randomUUID();
   readonly #labSources = new Set<string>();
@@ -85,7 +87,7 @@ export class WriteLog {
     }
   }
 
-  /** Registers a connection as the lab's. The client still has to supply the password itself. */
+  /** Marks a connection as belonging to the lab. The client must still authenticate with the server's password. */
   tap(): Tap {
     if (!this.#monitoring) return { request: readRequests((command) => this.#noteRequest(command)) };
     let requiredPassword: string | undefined;

@@ -116,8 +116,8 @@ export class ZooKeeperClient implements ZooKeeper {
     const driver: Driver = this.#library.open(this.#address, this.#timeout, {
       connected: () => {
         if (driver !== this.#driver) return;
-        // A connection is usable only after its first response, so send a ping even if one is pending on the previous
-        // connection.
+        // The new connection is not considered usable until it receives a response. Send a new ping, even if a ping is
+        // still pending on the previous connection.
         this.#pinging = false;
         void this.#ping();
       },
@@ -187,8 +187,8 @@ export class ZooKeeperClient implements ZooKeeper {
   }
 
   /**
-   * Defers a watch event until after the response to the request that set the watch, which is the order ZooKeeper
-   * guarantees.
+   * Wraps a watch to defer its events. ZooKeeper guarantees that the request that sets a watch completes before the
+   * watch fires, and the delay preserves that order.
    */
   #watch(driver: Driver, watch: Watch | undefined): Watch | undefined {
     return (
@@ -218,8 +218,8 @@ export class ZooKeeperClient implements ZooKeeper {
   }
 
   /**
-   * Schedules the next state update. Each response postpones the next state change, but the timer is not reset. A timer
-   * that fires too early only causes one extra update.
+   * Schedules the next state update. The timer is not reset when a response extends the session's deadlines. The timer
+   * may therefore fire early, but an extra update is harmless.
    */
   #scheduleUpdate(change: number, now: number): void {
     if (this.#updateAt <= change) return;

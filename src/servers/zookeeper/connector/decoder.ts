@@ -9,7 +9,7 @@ import { notifyWatch } from './protocol.ts';
 /** Reserved request IDs. */
 export const xids = { event: -1, ping: -2 } as const;
 const opcodes = { error: -1, multi: 14, closeSession: -11 } as const;
-/** Four times the server's default limit, in bytes. */
+/** Maximum message length in bytes. This value is four times the server's default limit. */
 const maxLength = 4 * 2 ** 20;
 
 export const framing: Framing = {
@@ -35,7 +35,7 @@ function operationOf(opcode: number): Operation {
   return operation;
 }
 
-/** Yields the opcode of each part of a multi. The caller reads the part's body. */
+/** Yields the opcode of each operation in a `multi` request or response. The caller must read each operation's body. */
 function* partsOf(fields: FieldReader): Generator<number> {
   while (fields.remaining > 0) {
     const [opcode, isDone] = [fields.int(), fields.int(1), fields.int()];

@@ -12,8 +12,8 @@ export interface DriverEvents {
 }
 
 /**
- * A session whose requests reject with ZooKeeperError. A request may never settle, and the library's session state is
- * not reliable.
+ * A low-level ZooKeeper session. Failed requests reject with ZooKeeperError, but a request may also stay pending
+ * forever. Callers must not rely on the session state that the library reports.
  */
 export interface Driver extends Pick<ZooKeeper, 'session' | 'create' | 'exists' | 'get' | 'children' | 'sync'> {
   /** Negotiated session timeout in milliseconds. */

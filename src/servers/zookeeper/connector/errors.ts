@@ -33,7 +33,7 @@ export class ZooKeeperError extends Error implements ZooKeeperFailure {
     this.sent = sent;
   }
 
-  /** Whether the error is a server's response that rejects the request. */
+  /** Whether the server received the request and responded with this error. */
   get answered(): boolean {
     return this.code !== 'ConnectionLoss' && this.code !== 'SessionExpired';
   }

@@ -8,19 +8,19 @@ export interface RawStat {
   readonly version: number;
   /** Creation time in milliseconds since the epoch. */
   readonly ctime: Buffer;
-  /** The session that owns an ephemeral node; zeros for a persistent node. */
+  /** The ID of the session that owns the node. For a persistent node, all bytes are zero. */
   readonly ephemeralOwner: Buffer;
   readonly dataLength: number;
   readonly numChildren: number;
 }
-/** Fires once. */
+/** A watch callback, which is called at most once. */
 export type RawWatch = (event: { readonly type: number; readonly name: string; readonly path: string }) => void;
 export interface RawError {
   readonly code: number;
 }
 export type Done<T extends unknown[]> = (error: RawError | null, ...results: T) => void;
 
-/** The library assigns the xid and encodes the request when it sends it. */
+/** A queued request. The library assigns the xid and encodes the request just before sending it. */
 export interface RawRequest {
   readonly header: { readonly type: number; xid: number };
   toBuffer(): Buffer;

@@ -1,4 +1,4 @@
-/** The bodies of ZooKeeper requests and responses. Source: zookeeper.jute, ZooDefs and CreateMode of ZooKeeper 3.9. */
+/** Decodes ZooKeeper request and response bodies. Source: zookeeper.jute, ZooDefs and CreateMode in ZooKeeper 3.9. */
 import type { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
 import { modeFlags } from './protocol.ts';
 
@@ -29,7 +29,7 @@ function stat(fields: FieldReader): unknown {
   return { czxid, version: dataVersion, ephemeralOwner };
 }
 
-/** Reads a value and discards the field after it. */
+/** Returns a reader that decodes one value and then skips the next field. */
 function followedBy<T>(
   read: (fields: FieldReader) => T,
   discard: (fields: FieldReader) => unknown,
@@ -52,7 +52,7 @@ export interface Operation {
 const createWithStat: Operation = { name: 'create', args: dataAndMode, result: followedBy(text, stat) };
 const children: Operation = { name: 'children', args: watch, result: (fields) => fields.list(4, () => text(fields)) };
 
-/** The operations on a single path, by opcode. */
+/** Decoders for single-path operations, keyed by opcode. */
 export const operations: Readonly<Record<number, Operation>> = {
   1: { name: 'create', args: dataAndMode, result: text },
   2: { name: 'delete', args: version, result: nothing },

@@ -4,9 +4,10 @@
 import type { SessionState } from '../../../learner-api/api.ts';
 
 /**
- * The clock for one session. The server measures the session timeout from the last request it received. This clock
- * measures from when the last acknowledged request was sent, which is earlier, so the client never considers a session
- * valid for longer than the server does. All times are `performance.now()` values in milliseconds.
+ * The clock for one session. The server restarts the session timeout whenever it receives a request. This clock starts
+ * the timeout earlier, at the moment when the client sent the last acknowledged request. As a result, the session never
+ * expires on the server while the client still considers it valid. All times are `performance.now()` values in
+ * milliseconds.
  */
 export class SessionClock {
   #timeout: number;
@@ -34,8 +35,8 @@ export class SessionClock {
   }
 
   /**
-   * The time at which the server is presumed unreachable. As in the official client, this is two-thirds of the way to
-   * the timeout.
+   * The time when the client starts treating the server as unreachable. Like the official client, this client waits for
+   * two-thirds of the session timeout.
    */
   get suspectAt(): number {
     return this.#sent + (this.#timeout * 2) / 3;

@@ -18,8 +18,8 @@ export const frameRequest: WireProtocol['frameRequest'] = (bytes) => {
 export const frameReply: WireProtocol['frameReply'] = frameRequest;
 
 /**
- * Omits session close requests and the operations inside a multi request, because neither should trigger a crash point.
- * Crash points are matched against the recorded command's arguments.
+ * Selects the command data to record. Crash points are matched against recorded commands and their arguments. Session
+ * close requests and the operations inside a `multi` request must not trigger a crash point, so they are omitted.
  */
 export const recorded: WireProtocol['recorded'] = (command) => {
   if (command.operation === 'zookeeper.close') return undefined;

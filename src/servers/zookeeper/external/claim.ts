@@ -13,8 +13,8 @@ import { writeTap } from './write-tap.ts';
 
 const claimPath = `${markPath}/claim`;
 /**
- * The marker node stores a list of zxids, so that the ownership record survives a crash. Earlier releases left it
- * empty.
+ * The marker node lists the zxids of the lab's writes, so that the lab's znodes can still be identified after a crash.
+ * In earlier releases, the marker node was empty.
  */
 const ledgerFormat = /^[0-9a-f ]*$/;
 /** This limit keeps the zxid list below ZooKeeper's maximum of 1 MB per znode. */

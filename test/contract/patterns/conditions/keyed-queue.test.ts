@@ -225,8 +225,8 @@ describe('keyed queue under production conditions', () => {
       entered.resolve();
       return release.promise.then(() => Promise.reject('out of stock'));
     };
-    // Run the handler without a real transaction. The worker then has no ROLLBACK to wait for, so it always reports the
-    // error within the shutdown grace period.
+    // Run the handler without a real transaction, so that the worker does not have to wait for a ROLLBACK. The error is
+    // then always reported within the shutdown grace period.
     const database: Database = { ...fixture.database, transaction: (work) => work(fixture.database) };
     const stop = start(handle, { failed: (error) => errors.push(error) }, database);
     await entered.promise;

@@ -171,7 +171,8 @@ describe('the Postgres adapters', () => {
 
   it('rolls back when one query both begins a transaction and fails', async () => {
     const client = await sql.client();
-    // The error and the new transaction status are separate messages. Deliver them as if they came in separate packets.
+    // Postgres sends the error and the new transaction status as two messages. Delay the status message to simulate its
+    // arrival in a later packet.
     const emit = client.connection.emit.bind(client.connection);
     client.connection.emit = (event: string, ...args: unknown[]) =>
       event === 'readyForQuery' ? Boolean(setImmediate(() => emit(event, ...args))) : emit(event, ...args);

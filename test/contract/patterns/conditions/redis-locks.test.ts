@@ -1,4 +1,7 @@
-/** Tests the Redis locks with aborts, expired leases, other client libraries, lost commits and PgBouncer. */
+/**
+ * Tests how the Redis locks handle aborted calls, expired leases and lost COMMIT responses. These tests also cover
+ * PgBouncer and alternative client libraries.
+ */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type pg from 'pg';

@@ -1,4 +1,4 @@
-/** Tests the patterns that write to a single Postgres database under each failure condition. */
+/** Tests how the single-database Postgres patterns handle each failure condition. */
 import assert from 'node:assert/strict';
 import { writeFenced } from '../../../../src/patterns/fenced-write.ts';
 import { IdempotencyKeys } from '../../../../src/patterns/idempotency-key.ts';

@@ -1,4 +1,4 @@
-/** Adapters that compiled against earlier releases. `adapter-types.test.ts` fails if one of them no longer does. */
+/** Adapters written for earlier releases. `adapter-types.test.ts` checks that these adapters still compile. */
 import type { Redis } from 'ioredis';
 import type { RedisCommands as LockCommands } from '../../../../src/patterns/redis-lock.ts';
 import type { RedisCommands as FenceCommands } from '../../../../src/patterns/store-issued-fence.ts';

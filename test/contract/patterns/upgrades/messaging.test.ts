@@ -38,7 +38,7 @@ describe('upgrades of the messaging patterns', () => {
     await cluster.close();
   });
 
-  /** Creates a release's tables, after checking that they need no migration. */
+  /** Asserts that an earlier release's schema matches the current schema, and then creates the tables. */
   async function createTables(released: string, current: string): Promise<void> {
     const statements = (sql: string): string => sql.replace(/--.*/g, '').replace(/\s+/g, ' ');
     assert.equal(statements(current), statements(released));
@@ -210,7 +210,7 @@ describe('upgrades of the messaging patterns', () => {
   it('does not confuse a new half message with a legacy one from the same millisecond', async () => {
     const { redis } = fixture;
     const old = await releasedPattern<typeof reliable>('70e1d91', 'reliable-message');
-    // Once a stream has an ID in the future, Redis assigns new IDs within that same millisecond.
+    // Give both streams an entry ID with a future timestamp. Redis then reuses that timestamp for all new IDs.
     for (const key of ['{{shop}:orders}:half', '{shop}:orders:half'])
       await redis.xadd(key, 'MAXLEN', 0, '9999999999999-0', 'key', '');
     const broker = new reliable.TransactionBroker(redis, '{shop}:orders');

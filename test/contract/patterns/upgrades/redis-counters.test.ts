@@ -104,7 +104,7 @@ describe('upgrading fencing counters on standalone Redis', () => {
   it('acquires the queue lock after a 70e1d91 holder, which does not see the current queue', async () => {
     const redis = connect();
     const held = await (await lockOf('70e1d91', 'redis-queue-lock', connect))(tagged);
-    // If the lock has no expiration, the waiter retries after its own TTL.
+    // When the lock has no TTL, a waiting client uses its own requested TTL as the retry interval.
     await redis.persist(tagged);
     const waiting = (await lockOf('current', 'redis-queue-lock', connect))(tagged, { ttl: 500 });
     await until('the waiter is queued', () => redis.llen('{order}:42:queue'));
@@ -131,8 +131,8 @@ describe('upgrading fencing counters on Redis Cluster', () => {
     for (const [keyPrefix, key, writers] of [
       ['', 'order:42', releases],
       ['{app}:', tagged, releases],
-      // Skip release 70e1d91 for these keys. Its scripts failed because they accessed two hash slots, so it never
-      // stored any data.
+      // Skip release 70e1d91, which could never store data for these keys. That release's scripts accessed two hash
+      // slots, so Redis Cluster rejected them.
       ['', tagged, ['a46d6ca0']],
       ['app:', tagged, ['a46d6ca0']],
     ] as const) {

@@ -12,7 +12,9 @@ import type { PgClient, PgPool } from '../../../../../src/patterns/postgres.ts';
 
 const maxPoints = 600;
 
-/** Counts the abort points that one run reaches, and aborts `signal` at the selected point. */
+/**
+ * Counts abort points as an operation runs, and aborts `signal` when the operation reaches the selected abort point.
+ */
 export class AbortPoint {
   readonly reason: Error = new Error('The caller aborted.');
   /** Commands that were started after the abort. */
@@ -31,9 +33,8 @@ export class AbortPoint {
   }
 
   /**
-   * Wraps a command with two abort points. The first point is reached while the command is in flight. The second point
-   * is reached between the response and the next command. Call this function directly to wrap handlers and service
-   * calls.
+   * Adds two abort points to a command: one while the command is in flight, and one just after its response arrives.
+   * Tests can also call this function directly to wrap handlers and service calls.
    */
   readonly around = <T>(command: string, send: () => Promise<T>): Promise<T> => {
     if (this.signal.aborted) this.sentAfterAbort.push(command);

@@ -22,7 +22,7 @@ export interface Coordinator {
    * @returns whether the coordinator reported a commit, or undefined if another worker is still running the transaction
    */
   run(database: Database, beforeB?: () => Promise<unknown>): Promise<boolean | undefined>;
-  /** Runs a second worker, which takes over without waiting for the first. */
+  /** Runs a second worker, which takes over the transaction without waiting for the original worker. */
   recover(database: Database): Promise<unknown>;
 }
 
@@ -35,7 +35,10 @@ export const sagaSteps: readonly SagaStep[] = services.map((service) => ({
   compensation: 'undo',
 }));
 
-/** Creates services whose step inserts the service's name into `effect`, and whose compensation deletes it. */
+/**
+ * Creates the saga's services. Each service's step inserts a row with the service name into the `effect` table. The
+ * compensation deletes that row.
+ */
 export function sagaServices(database: Database): Call {
   return (service, operation, request) => {
     const id = request as unknown as StepId;

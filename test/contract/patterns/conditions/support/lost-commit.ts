@@ -26,7 +26,9 @@ export type CommitOutcome = (typeof commitOutcomes)[number];
 const gate = '20486, 1';
 
 export class LostCommit {
-  /** Connect the client under test here. New connections are accepted after {@link sever}. */
+  /**
+   * The endpoint for the client under test. The client can reconnect to this endpoint after {@link sever} is called.
+   */
   readonly endpoint: Endpoint;
   readonly #control: pg.Client;
   readonly #link: Link;
@@ -75,7 +77,7 @@ export class LostCommit {
     this.#link.sever();
   }
 
-  /** Waits until a session is blocked by the paused commit, or until `retry` settles without having been blocked. */
+  /** Waits until the paused commit blocks another session or the `retry` promise settles, whichever happens first. */
   async untilBlockedOr(retry: Promise<unknown>): Promise<void> {
     let settled = false;
     void Promise.allSettled([retry]).then(() => {
@@ -87,7 +89,7 @@ export class LostCommit {
     );
   }
 
-  /** Ends the paused commit with `outcome`, and waits until its server process has exited. */
+  /** Commits or aborts the paused transaction, depending on `outcome`, and waits for its Postgres backend to exit. */
   async finish(outcome: CommitOutcome = 'commit'): Promise<void> {
     await this.#control.query(
       outcome === 'commit' ? `SELECT pg_advisory_unlock(${gate})` : `SELECT pg_terminate_backend(${this.#pid})`,

@@ -42,7 +42,10 @@ export class MessagingFixture {
   #redis!: Endpoint;
   readonly #cleanups: (() => unknown)[] = [];
 
-  /** Registers Mocha hooks, so call it inside `describe`. Each test starts with empty tables created by `schema`. */
+  /**
+   * This constructor registers Mocha hooks, so it must be called inside a `describe` block. The tables in `schema` are
+   * recreated before each test.
+   */
   constructor(schema: string) {
     const place = processesRuntime();
     let pool: pg.Pool | undefined;
@@ -103,14 +106,17 @@ export class MessagingFixture {
     return client;
   }
 
-  /** Returns a database behind PgBouncer with `poolSize` server connections. */
+  /** Returns a database handle that connects through PgBouncer. `poolSize` sets the number of server connections. */
   async behindPgBouncer(poolSize: number): Promise<Database> {
     const bouncer = await startPgBouncer(this.#postgres, poolSize);
     this.#cleanups.push(() => bouncer.close());
     return databaseOfPool(this.openPool(bouncer.endpoint));
   }
 
-  /** Returns a database that pauses the `nth` commit that changes `table`. */
+  /**
+   * Returns a database handle for simulating a lost COMMIT response. The `nth` transaction to modify `table` is paused
+   * while it commits.
+   */
   async losingCommit(table: string, nth = 1): Promise<{ lost: LostCommit; database: Database }> {
     const lost = await LostCommit.arm(this.#postgres, table, nth);
     this.#cleanups.push(() => lost.close());

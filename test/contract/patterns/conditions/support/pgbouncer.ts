@@ -20,8 +20,8 @@ export function findPgBouncer(): Promise<string | undefined> {
 }
 
 /**
- * @param poolSize The number of server connections. With 1, every client sees the session state that another client leaves
- * behind. With more, consecutive transactions rotate over the open server connections.
+ * @param poolSize The number of server connections. With a single connection, all clients share the same session state.
+ * With several connections, transactions are assigned to the open connections in round-robin order.
  */
 export async function startPgBouncer(postgres: Endpoint, poolSize = 4): Promise<PgBouncer> {
   const executable = await findPgBouncer();

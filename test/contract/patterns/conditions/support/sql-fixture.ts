@@ -24,7 +24,9 @@ const schemas = {
   effect: 'CREATE TABLE effect (what text NOT NULL)',
 };
 
-/** The constructor registers Mocha hooks, so create this fixture inside a `describe` block. */
+/**
+ * A Postgres test fixture. Create the fixture inside a `describe` block, because its constructor registers Mocha hooks.
+ */
 export class SqlFixture {
   endpoint!: Endpoint;
   /** Direct connections without faults. */

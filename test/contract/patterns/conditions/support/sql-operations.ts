@@ -1,4 +1,7 @@
-/** The Postgres patterns' write operations, in a common form that can be run under every failure condition. */
+/**
+ * Wraps the Postgres patterns' write operations in a common interface, so that the same failure tests can run against
+ * every operation.
+ */
 import assert from 'node:assert/strict';
 import { writeFenced } from '../../../../../src/patterns/fenced-write.ts';
 import { answerByRow, type Effect, IdempotencyKeys } from '../../../../../src/patterns/idempotency-key.ts';
@@ -22,7 +25,7 @@ export interface Operation {
   readonly applied?: string;
   prepare?(database: Database): Promise<unknown>;
   run(database: Database, handler: Handler): Promise<unknown>;
-  /** The result of the call that takes effect. */
+  /** The expected result of the first successful call. */
   readonly result: unknown;
   /** The result of later calls, if it differs from `result`. */
   readonly duplicate?: unknown;

@@ -39,7 +39,9 @@ const values: Readonly<Record<string, unknown>> = {
   'a lone surrogate in the message': new Error('before\ud800after'),
 };
 
-/** Contains two entries for each value. One entry rejects with the value, and the other throws it synchronously. */
+/**
+ * Two failing handlers for each test value. One handler returns a rejected promise, and the other throws synchronously.
+ */
 export const thrownValues: readonly Thrown[] = Object.entries(values).flatMap(([name, value]) => [
   { name, value, fail: () => Promise.reject(value) },
   {

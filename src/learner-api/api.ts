@@ -7,7 +7,7 @@ import type { Redis } from 'ioredis';
 /** The ioredis client type. */
 export type { Redis };
 
-/** The tools that every client receives. */
+/** The basic tools that a lab passes to every client. */
 export interface Tools {
   /** This client's name, such as 'A' or 'B'. */
   readonly name: string;
@@ -16,27 +16,27 @@ export interface Tools {
 }
 
 /**
- * The tools for a client that uses a single Redis server. A {@link Part} that connects to the server named `redis` also
- * receives them.
+ * Tools passed to a client that uses a single Redis server. A {@link Part} also receives these tools if it connects to
+ * the server named `redis`.
  */
 export interface RedisTools extends Tools {
   /** A connection to the lab's Redis server. It reconnects automatically but never resends a command. */
   readonly redis: Redis;
 }
 
-/** The tools for a client that uses several independent Redis masters, as in Redlock. */
+/** Tools passed to a client that uses several independent Redis masters, as in Redlock. */
 export interface RedisMastersTools extends Tools {
   /** One connection per Redis master, in the order that the lab lists them. The masters share no data. */
   readonly masters: readonly Redis[];
   /**
    * Creates the error to throw when `acquire` gives up. For example: `throw refusal('2 of 5 masters granted the
-   * lock')`. A refusal declares that this client does not hold the lock and has left no keys behind. After any other
-   * error, the outcome is unknown.
+   * lock')`. Throw this error only if the client does not hold the lock and has left no keys behind. If `acquire`
+   * throws any other error, the lab treats the outcome as unknown.
    */
   refusal(why: string): Error;
 }
 
-/** The tools for a client that writes to Postgres while holding a lock. */
+/** Tools passed to a client that writes to Postgres while holding a lock. */
 export interface PostgresTools extends Tools {
   /** A connection to the lab's Postgres database, which is the store that the lock protects. */
   readonly postgres: Postgres;
@@ -84,27 +84,27 @@ export interface Database extends Session {
   transaction<T>(work: (session: Session) => Promise<T>): Promise<T>;
 }
 
-/** The tools that every {@link Part} receives in a lab with several services. */
+/** Tools passed to every {@link Part} in a lab that has several services. */
 export interface PartTools extends Tools {
   /** Calls an operation in another process. */
   readonly call: Call;
 }
 
-/** The tools for a service that owns a database. */
+/** Tools passed to a service that owns a database. */
 export interface ServiceTools extends PartTools {
   readonly database: Database;
 }
 
-/** The tools for a process that connects to several databases. */
+/** Tools passed to a process that connects to several databases. */
 export interface DatabasesTools<Id extends string = string> extends PartTools {
   /** The databases by ID, such as 'orders' or 'accounts'. */
   readonly databases: Readonly<Record<Id, Database>>;
 }
 
-/** The tools for a process that connects to one ZooKeeper server, either standalone or in an ensemble. */
+/** Tools passed to a process that connects to one ZooKeeper server, either standalone or in an ensemble. */
 export type ZooKeeperPartTools = PartTools & ZooKeeperTools;
 
-/** The tools for a process that connects to several servers in a ZooKeeper ensemble. */
+/** Tools passed to a process that connects to several servers in a ZooKeeper ensemble. */
 export interface ZooKeepersTools<Id extends string = string> extends PartTools {
   /**
    * Opens a session on the given server, such as 'zookeeper-1'. The session stays open until you close it.
@@ -113,18 +113,18 @@ export interface ZooKeepersTools<Id extends string = string> extends PartTools {
   session(server: Id): Promise<ZooKeeper>;
 }
 
-/** The tools for a process that connects to one Consul server. */
+/** Tools passed to a process that connects to one Consul server. */
 export interface ConsulPartTools extends PartTools {
   readonly consul: Consul;
 }
 
-/** The tools for a process that connects to several Consul servers. */
+/** Tools passed to a process that connects to several Consul servers. */
 export interface ConsulsTools<Id extends string = string> extends PartTools {
   /** The Consul clients by server ID, such as 'consul-1'. */
   readonly consuls: Readonly<Record<Id, Consul>>;
 }
 
-/** The tools for a process that uses Redis Streams as its message broker. */
+/** Tools passed to a process that uses Redis Streams as its message broker. */
 export interface BrokerTools extends PartTools {
   /** A connection to the broker's Redis server. It reconnects automatically but never resends a command. */
   readonly broker: Redis;
@@ -140,20 +140,21 @@ export type Call = <Reply = unknown>(process: string, operation: string, request
 /** The error thrown when a call to another process fails. */
 export interface CallFailure extends Error {
   /**
-   * Whether the other process responded. If true, the operation threw an error, which `message` describes. If false, no
-   * response arrived in time and the outcome is unknown: the operation may have run, may still run, or may never run.
+   * Whether the other process responded. If true, the operation threw an error, and `message` describes that error. If
+   * false, no response arrived in time and the outcome is unknown. The operation may have run already, may run later,
+   * or may never run.
    */
   readonly answered: boolean;
 }
 
 /**
- * A factory for the operations of one kind of process, such as a coordinator or a service. Export it under the name
- * that the lab specifies. Each operation takes a request and resolves with a response, both JSON-serializable. If an
- * operation throws, its caller receives a {@link CallFailure}.
+ * A function that creates the operations for a process, such as a coordinator or a service. Export the function under
+ * the name that the lab specifies. Each operation takes a request and resolves with a response. Requests and responses
+ * must be JSON-serializable. If an operation throws, its caller receives a {@link CallFailure}.
  */
 export type Part<Handed extends PartTools, Operations> = (tools: Handed) => Operations;
 
-/** The tools for a client that uses ZooKeeper. */
+/** Tools passed to a client that uses ZooKeeper. */
 export interface ZooKeeperTools extends Tools {
   /** A client for the lab's ZooKeeper server. It reconnects automatically but never resends a request. */
   readonly zookeeper: ZooKeeper;
@@ -223,11 +224,11 @@ export interface ZooKeeperFailure extends Error {
 /**
  * A ZooKeeper client that tracks the state of its session.
  *
- * Requests never hang. Whenever the state is not `connected`, no requests are sent and those in flight are rejected. A
- * rejected request is never resent.
+ * Requests never hang. Whenever the state is not `connected`, the client stops sending requests and rejects any that
+ * are in flight. A rejected request is never resent.
  *
  * After a session is lost, the client opens a new one as soon as a server is reachable. The new session has a different
- * ID and none of the previous session's ephemeral nodes or watches.
+ * ID. It does not inherit the previous session's ephemeral nodes or watches.
  * @throws ZooKeeperFailure from any request that fails.
  */
 export interface ZooKeeper {
@@ -281,8 +282,8 @@ export interface ZooKeeper {
   children(path: string, watch?: Watch): Promise<string[]>;
   /**
    * Waits for the connected server to catch up with its leader. The server then has every change that was committed
-   * before this request reached the leader. The leader does not confirm with a quorum that it is still the leader, so
-   * its own state may be stale.
+   * before this request reached the leader. However, the leader does not verify its leadership with a quorum, so a
+   * leader that has been replaced can still supply stale data.
    */
   sync(path: string): Promise<void>;
   /** Closes the session, which deletes its ephemeral nodes. The client does not open another session. */
@@ -321,7 +322,7 @@ export interface ConsulFailure extends Error {
   readonly status: number | undefined;
 }
 
-/** The tools for a service that owns a database and connects to RocketMQ. */
+/** Tools passed to a service that owns a database and connects to RocketMQ. */
 export interface RocketMqTools extends ServiceTools {
   readonly rocketmq: RocketMq;
 }
@@ -360,7 +361,7 @@ export interface RocketMqMessage {
   readonly checks: number;
 }
 
-/** The tools for a process that connects to both Eureka servers. */
+/** Tools passed to a process that connects to both Eureka servers. */
 export interface EurekasTools extends PartTools {
   readonly eurekas: Readonly<Record<'eureka-1' | 'eureka-2', Eureka>>;
 }
@@ -398,9 +399,9 @@ export interface LockLease {
 /** The distributed lock interface that a lock client implements. */
 export interface Lock {
   /**
-   * Waits until this client holds the lock `key`. If the lab's tools include `refusal`, this method may give up by
-   * throwing the error that `refusal` creates.
-   * @param ttl the lease duration in milliseconds, after which the lock expires if it has not been released.
+   * Waits until this client holds the lock `key`. In labs that provide the `refusal` tool, this method can give up with
+   * `throw refusal('reason')`.
+   * @param ttl the lease duration in milliseconds. The lock expires unless it is released within this time.
    */
   acquire(key: string, ttl: number): Promise<LockLease | undefined>;
   /**
@@ -413,14 +414,15 @@ export interface Lock {
 /** A lock that can also write to the store it protects. */
 export interface WritingLock extends Lock {
   /**
-   * Writes `value` to the resource that `key` protects, under this client's most recently acquired lock.
-   * @returns false if nothing was written, because the client detected that the lock was lost or the store rejected the
-   * write.
+   * Writes `value` to the resource that `key` protects. The write uses the lock that this client acquired most
+   * recently.
+   * @returns false if nothing was written. Either the client detected that it had lost the lock, or the store rejected
+   * the write.
    */
   write(key: string, value: string): Promise<boolean>;
 }
 
-/** A function that creates a {@link Lock}. A lock client's file has one as its default export. */
+/** A function that creates a {@link Lock}. This function must be the default export of a lock client's file. */
 export type LockFactory<Handed extends Tools = RedisTools> = (tools: Handed) => Lock;
 
 /** A function that creates a {@link WritingLock}. It is the client's default export in labs that have a store. */

@@ -38,8 +38,8 @@ const causes: readonly (readonly [RegExp, Text])[] = [
 export function buildError(name: string, program: string, output: readonly string[], exit: string): HumanError {
   const failed = (reason: string, next: Text): HumanError =>
     new HumanError('not-built', text(`Cannot build ${name}: ${reason}`, `无法构建 ${name}：${reason}`), next);
-  // A learner's file is compiled as lock.go or lock.java. Go reports a failed download at the line of the import
-  // statement, so exclude download errors.
+  // Look for a compile error in the learner's file, which is compiled as lock.go or lock.java. Skip download errors.
+  // They look like compile errors because Go reports them with the line number of the import statement.
   const location = output
     .map((line) => /^(?:\.[/\\])?lock\.(?:go|java)(:\d+:(?! warning).*)/.exec(line)?.[1])
     .find((found) => found !== undefined && !/@v\d|dial tcp|reading http/.test(found));

@@ -22,7 +22,7 @@ export interface BuildContext {
   readonly folder: string;
   /** The folder's final location after the build. */
   readonly home: string;
-  /** The Python or Java that builds the program and later runs it. */
+  /** The Python or Java executable used to build and run the program. */
   readonly tool: string;
   readonly run: Run;
   readonly signal: AbortSignal;
@@ -35,7 +35,8 @@ const isWindows = process.platform === 'win32';
 
 export const builders: Readonly<Record<Manifest, Build>> = {
   'requirements.txt': async ({ folder, home, run, tool: python }) => {
-    // Install next to the program, where Python looks first. PEP 668 does not restrict --target.
+    // Install the packages in the program's folder, which Python searches first. The --target option works even in an
+    // externally managed environment (PEP 668).
     await run(python, '-m', 'pip', 'install', '--target', '.', '--requirement', 'requirements.txt');
     return writeCommand(folder, [python, join(home, 'lock.py')]);
   },

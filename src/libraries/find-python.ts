@@ -123,8 +123,12 @@ async function interpreters(
 }
 
 /**
- * Returns the first interpreter found in the setting, the editor's selection, the active virtual environment, the
- * nearest `.venv` or `venv`, or the PATH.
+ * Finds a Python interpreter by checking these sources in order:
+ * 1. The `distributedLab.pythonPath` setting.
+ * 2. The interpreter selected in the editor.
+ * 3. The active virtual environment.
+ * 4. The nearest `.venv` or `venv` folder.
+ * 5. The PATH.
  * @throws HumanError 'bad-setting', 'bad-path' or 'no-builder'
  */
 export async function findPython(choice: PythonChoice, file: string): Promise<string> {

@@ -73,7 +73,7 @@ async function prepare(
   const compiled = extension === '.go' && buildGo(name, source, report, signal);
   if (compiled) return compiled;
 
-  // Any other file is run in place without being converted, so its interpreter must support the file's encoding.
+  // All other files are run without being converted to UTF-8, so reject encodings that the interpreter cannot read.
   if (encodingOf(bytes) !== 'utf-8') throw notUtf8(name);
   if (extension === '.go' && extname(file) !== extension) {
     throw new HumanError(

@@ -140,9 +140,7 @@ export class Link {
     this.#connections.clear();
   }
 
-  /**
-   * Connects a client socket to the link's target. The socket may come from the link's listener or from another one.
-   */
+  /** Connects a client socket to the link's target. The socket does not have to come from this link's listener. */
   accept(client: Socket): void {
     const { host, port } = this.#target();
     this.carry(client, connect({ host, port, noDelay: true, allowHalfOpen: true }));

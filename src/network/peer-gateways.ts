@@ -1,6 +1,7 @@
 /**
  * TCP and UDP gateways for servers that advertise their addresses to each other. Each server listens on its own
- * loopback address but advertises the address of its gateway, which forwards traffic to the same port on the server.
+ * loopback address but advertises its gateway's address instead. The gateway forwards traffic to the same port on the
+ * server.
  */
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';

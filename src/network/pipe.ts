@@ -8,7 +8,7 @@ export interface Flow {
   held: boolean;
   /** Delay in milliseconds. */
   delay: number;
-  /** Called when data arrives while the flow is held. */
+  /** Called when data arrives while forwarding is suspended. */
   onHeld?: (() => void) | undefined;
 }
 
@@ -80,7 +80,7 @@ export class Pipe {
     return this.#waiting;
   }
 
-  /** The `performance.now()` timestamp of the most recent arrival. */
+  /** The time when data last arrived, in milliseconds on the `performance.now()` clock. */
   get lastAt(): number {
     return this.#lastAt;
   }
@@ -89,7 +89,8 @@ export class Pipe {
   push(): void {
     if (this.#sinkGone) {
       if (this.#options.lingers) this.#source.resume();
-      // Keep the source open during a partition, so that it cannot detect that its peer has closed the connection.
+      // Keep the source socket open during a partition. A partitioned process must not be able to detect that its peer
+      // has disconnected.
       else if (!this.#flow.held) this.#source.destroy();
       return;
     }

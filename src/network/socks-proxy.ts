@@ -1,6 +1,7 @@
 /**
- * A SOCKS proxy for a server's outbound connections. It is needed when a server connects to addresses that it discovers
- * from its peers as well as to configured ones. Implements the CONNECT command of RFC 1928, without authentication.
+ * A SOCKS proxy for a server's outbound connections. Some servers discover addresses from their peers, so redirecting
+ * only the configured addresses would miss connections. The proxy implements the CONNECT command of RFC 1928, without
+ * authentication.
  */
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';

@@ -8,8 +8,8 @@
  * Guarantees: a lookup finishes within the time limit, even if a service does not respond. When a request fails, only
  * that request's data is missing. The result distinguishes a record that does not exist from a failed request.
  *
- * Requirements: each service accepts many IDs in one request, and the responses fit in memory. IDs are matched as text,
- * because drivers often return a bigint as a string.
+ * Requirements: each service must accept many IDs in one request, and the responses must fit in memory. IDs are matched
+ * as text, because drivers often return a bigint as a string.
  *
  * Limits: a request that times out is not canceled. The responses reflect different points in time. For a consistent
  * snapshot, keep the data in one service, or query a copy that is updated by messages (CQRS).
@@ -36,7 +36,7 @@ export interface Answers<Answer> {
   /**
    * Passes the record for `id` to a mapping function and returns the result.
    * @param told the mapping function. It receives undefined if the service has no such record.
-   * @returns null, without calling the function, if the request for this ID failed.
+   * @returns null if the request for this ID failed. The mapping function is not called in that case.
    */
   tell<T>(id: Id, told: (answer: Answer | undefined) => T): T | null;
   /** One error per failed request. Empty if all requests succeeded. */

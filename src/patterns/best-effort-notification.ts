@@ -12,9 +12,9 @@
  * Guarantees: a notification is retried on schedule until it is acknowledged or reaches the retry limit, even if the
  * sender crashes.
  *
- * Requirements: a notification carries a version and the full new state, not a delta, so that lost, late and duplicate
- * notifications are harmless. The receiver acknowledges only after it commits. PgBouncer's transaction mode is
- * supported.
+ * Requirements: a notification must carry a version and the full new state, not a delta, so that lost, late and
+ * duplicate notifications are harmless. The receiver must commit before it acknowledges a notification. PgBouncer's
+ * transaction mode is supported.
  *
  * Limits: delivery is not guaranteed, so receivers must catch up with `reconcile`. An attempt is counted before it is
  * made, so a crash or a lost database connection can use up an attempt without sending anything.
@@ -62,8 +62,8 @@ export interface Delivery {
   /** Timeout for each attempt in milliseconds (default: 5000). */
   readonly limit?: number;
   /**
-   * Delays between attempts in milliseconds (default: {@link weChatPayIntervals}). A list of n delays allows n + 1
-   * attempts. Each delay starts when the previous attempt's timeout period ends. Delays have ±10% jitter so that a
+   * Delays between attempts in milliseconds (default: {@link weChatPayIntervals}). There is one retry for each delay in
+   * the list. Each delay starts when the previous attempt's timeout period ends. Delays have ±10% jitter so that a
    * recovering receiver does not get all retries at once.
    */
   readonly intervals?: readonly number[];
@@ -97,8 +97,8 @@ export async function notify(session: Session, { key, version, body }: Notice): 
 }
 
 /**
- * Sends up to 100 due notifications in parallel. Each attempt is recorded and its retry is scheduled in advance, so
- * another sender can take over if this sender crashes. Any number of senders can run concurrently.
+ * Sends up to 100 due notifications in parallel. The sender records each attempt and schedules a retry before sending,
+ * so a crash does not stop the retries. Any number of senders can run concurrently.
  * @returns the milliseconds until the next notification is due, or undefined if none is pending.
  * @throws the database's error if a query fails.
  */
@@ -126,8 +126,8 @@ export async function sendDue(database: Database, delivery: Delivery): Promise<n
 }
 
 /**
- * Sends notifications as they become due, until the signal aborts. After the abort, it waits at most `delivery.limit`
- * milliseconds for work in progress, even if the database is unresponsive.
+ * Sends notifications as they become due, until the signal aborts. After the abort, the function waits at most
+ * `delivery.limit` milliseconds for work in progress, even if the database is unresponsive.
  * @param look the polling interval for new notifications in milliseconds (default: 1000).
  * @param failed receives database errors. Sending continues after an error.
  */
@@ -258,7 +258,7 @@ export function receive(
  * Catches up on missed notifications by querying the sender and applying the latest state of each key.
  * @param keys the keys whose notifications are overdue.
  * @param ask fetches the sender's latest notification for a key.
- * @returns the updated keys in `healed`, and the keys that failed in `unknown`. Retry the failed keys on the next run.
+ * @returns the updated keys (`healed`) and the failed keys (`unknown`). Retry the failed keys on the next run.
  */
 export async function reconcile(
   database: Database,
@@ -279,7 +279,7 @@ export async function reconcile(
 }
 
 /**
- * Waits for `work`. Once the signal aborts, the wait is limited to `ms` milliseconds in case a server never responds.
+ * Waits for `work`. If the signal aborts, `work` has `ms` milliseconds to finish. This guards against hung servers.
  * @throws the signal's reason if `work` does not finish within that grace period.
  */
 function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promise<T>): Promise<T> {

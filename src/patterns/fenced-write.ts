@@ -6,10 +6,10 @@
  * https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
  *
  * Guarantees: once a holder has written, the store rejects writes from all earlier holders, even after a long pause or
- * delay. The comparison and the write are one statement. Works behind PgBouncer in transaction mode.
+ * delay. The comparison and the write are one statement. PgBouncer's transaction mode is supported.
  *
- * Requirements: every writer passes a token, and tokens increase from holder to holder, as in `redis-fenced-lock.ts`,
- * `store-issued-fence.ts` and `zookeeper-lock.ts`.
+ * Requirements: every writer must pass a fencing token. Tokens must increase with each acquisition, as in
+ * `redis-fenced-lock.ts`, `store-issued-fence.ts` and `zookeeper-lock.ts`.
  *
  * Limits: until the new holder has written, the store still accepts an earlier holder's writes. A holder that reads
  * before it writes must also record its token when it reads. Writes with the same token are not ordered.

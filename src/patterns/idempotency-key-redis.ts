@@ -1,7 +1,7 @@
 /**
  * Idempotency keys stored in Redis. A request claims its key with `SET key NX PX`, runs its effect (the business
- * operation), and then replaces the claim with the response. This is fast and keeps duplicate requests away from the
- * database, but some failures can still cause a duplicate effect.
+ * operation), and then replaces the claim with the response. This approach is fast and keeps duplicate requests away
+ * from the database, but some failures can still cause a duplicate effect.
  *
  * Sources: `SET` with NX, https://redis.io/docs/latest/commands/set/. The status codes follow "The Idempotency-Key HTTP
  * Header Field", https://datatracker.ietf.org/doc/draft-ietf-httpapi-idempotency-key-header/
@@ -10,9 +10,9 @@
  * effect that throws may still have been applied, for example if the response to COMMIT was lost. Retries are then
  * rejected until `resolve` is called.
  *
- * Requirements: Redis keeps the key, no instance crashes, and no instance stays frozen or disconnected from Redis long
- * enough for its lease to expire. A slow effect is safe, because its claim is renewed while it runs. Retries arrive
- * within `keep` milliseconds.
+ * Requirements: Redis must not lose the key, and instances must not crash. An instance must not stay frozen or
+ * disconnected from Redis until its lease expires. A slow effect is safe, because its claim is renewed while it runs.
+ * Retries must arrive within `keep` milliseconds.
  *
  * Limits: the key and the effect are in different systems. If an instance crashes after the effect, a retry that
  * arrives after the lease expires runs the effect again. The same happens if Redis loses the key in a restart, eviction
@@ -55,12 +55,12 @@ export interface RedisIdempotencyKeyOptions {
    * - 'read' (default) uses legacy entries but never changes them.
    * - 'write' also stores new entries under the raw key if that key is unused. This mode lets clients choose Redis key
    *   names, so use it only while the early version is still serving requests.
-   * - 'ignore' saves one command. Use it in a new service, or `keep` ms after the last old instance has stopped.
+   * - 'ignore' skips the legacy lookup. Use it in a new service, or `keep` ms after the last old instance stops.
    */
   readonly legacyKeys?: 'read' | 'write' | 'ignore';
   /**
-   * Returns true if an error from the effect proves that nothing changed, which frees the key for a retry. A timeout or a lost
-   * connection does not prove that. By default, every error leaves the outcome unknown.
+   * Returns true if an error proves that the effect changed nothing. The key is then released for a retry. Return false
+   * for timeouts and lost connections. By default, the outcome is treated as unknown after any error.
    */
   readonly hadNoEffect?: (error: unknown) => boolean | Promise<boolean>;
 }
@@ -68,8 +68,8 @@ export interface RedisIdempotencyKeyOptions {
 /** Per-request options for {@link RedisIdempotencyKeys}. */
 export interface AnswerOptions {
   /**
-   * The caller's account, which scopes the key so that two accounts can use the same key. Take it from authentication,
-   * not from a value that the request supplies.
+   * The caller's account. Keys are scoped by account, so two accounts can use the same key. Always pass the
+   * authenticated account, never an unverified value from the request.
    */
   readonly account?: string;
   /** A signal that stops the wait. An effect that has already started keeps running, and its response is stored. */
@@ -90,7 +90,7 @@ const defaultPrefix = 'idempotency:';
 
 const unknownCode = 'outcome-unknown';
 
-/** An idempotent script that renews a claim or stores the response, unless another request owns the key. */
+/** Renews a claim or stores the response. The script is idempotent, and never overwrites another request's entry. */
 const replaceClaim = `
 local value = redis.call('get', KEYS[1])
 if not value or value == ARGV[1] or value == ARGV[2] then
@@ -99,8 +99,8 @@ end
 return false`;
 
 /**
- * A script that returns a raw key's value if the key has a TTL and the value looks like an idempotency entry. If
- * arguments are passed, the script first tries to claim the key.
+ * Reads a legacy entry from an unprefixed key. The script ignores keys that have no TTL or contain unrelated data. If a
+ * claim is passed in ARGV, the script first tries to claim the key.
  */
 const legacyLookup = `
 if ARGV[1] then redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) end
@@ -118,15 +118,15 @@ end
 return 0`;
 
 /**
- * A handler that processes a request and returns its response. If the handler throws, retries are rejected unless
- * `hadNoEffect` returns true for the error.
+ * A handler that processes a request and returns its response. If the handler throws, retries are rejected by default.
+ * Use the `hadNoEffect` option to allow retries after specific errors.
  */
 export type Effect<Request> = (request: Request) => Promise<Answer>;
 
 /** The error thrown when an effect finishes after another request has taken over its expired claim. */
 export class ClaimLost extends Error {
   override readonly name = 'ClaimLost';
-  /** The response that the effect produced for this request. Retries get the other request's response instead. */
+  /** This request's response. Retries receive the response from the request that took over the key. */
   readonly answer: Answer;
 
   constructor(answer: Answer) {
@@ -253,7 +253,7 @@ export class RedisIdempotencyKeys<Request> {
       }
       signal?.throwIfAborted();
     } catch (error) {
-      // The effect has not started, so release the claim. The release is queued behind any claim still in flight.
+      // The effect has not started, so release the claim. Redis runs the release after any pending claim command.
       void release();
       throw error;
     }
@@ -298,7 +298,7 @@ export class RedisIdempotencyKeys<Request> {
     return stop;
   }
 
-  /** Replaces the claim with `value` in each of the given keys. Returns false if another request owns any of them. */
+  /** Replaces the claim with `value` in each key. Returns false if any key belongs to another request. */
   async #replace(names: readonly string[], claim: string, value: string, ttl: number): Promise<boolean> {
     const replies = names.map((name) => this.#redis.eval(replaceClaim, 1, name, claim, value, String(ttl)));
     return (await Promise.all(replies)).every(Boolean);
@@ -309,12 +309,12 @@ export class RedisIdempotencyKeys<Request> {
     if (raw === undefined) return undefined;
     const args = claim ? [claim, String(this.#lease)] : [];
     const value = await this.#redis.eval(legacyLookup, 1, raw, ...args).catch((error) => {
-      // If this Redis user cannot access the key, the early version cannot have written an entry there.
+      // Ignore permission errors. Without access to the key, the early version could not have stored an entry either.
       if (!(error instanceof Error && /^NOPERM.*key/.test(error.message))) throw error;
     });
     const entry = parseLegacy(value);
     if (!entry || !looksScoped(raw)) return entry;
-    // The entry may belong to an account that uses another prefix. Hide the response, but still block a duplicate.
+    // The entry may belong to another account. Use it to reject duplicates, but do not reveal its response.
     return entry.fingerprint === fingerprint ? { fingerprint } : undefined;
   }
 
@@ -360,8 +360,8 @@ function parseLegacy(value: unknown): Entry | undefined {
 }
 
 /**
- * Builds the response for an unknown outcome, in the normal response format so that earlier versions can replay it. The
- * `attempt` ID prevents a delayed `resolve` call from overwriting the record of a later failure.
+ * Builds the response for an unknown outcome. The response has the usual format so that earlier versions can replay it.
+ * The `attempt` ID prevents a delayed `resolve` call from overwriting the record of a later failure.
  */
 function unknownOutcome(attempt: string): Answer {
   const error =

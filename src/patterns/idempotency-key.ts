@@ -12,12 +12,12 @@
  *
  * Guarantees: a request takes effect once per key, no matter how often the request arrives or which instances receive
  * it. An instance that crashes before COMMIT has changed nothing. If an instance sends no statement for `lease`
- * milliseconds, Postgres terminates its session. The request then fails, and a retry can proceed. Works behind
- * PgBouncer in transaction mode.
+ * milliseconds, Postgres terminates its session. The request then fails, and a retry can proceed. PgBouncer's
+ * transaction mode is supported.
  *
- * Requirements: retries arrive before `forget` deletes the key. Keys are scoped by `account` or are unguessable,
+ * Requirements: retries must arrive before `forget` deletes the key. Keys must be unguessable or scoped by `account`,
  * because anyone who sends the same key and request gets the stored response. Calls that share a table must all pass
- * `account` or all omit it. The account is part of the stored key, so adding it makes a retry look new.
+ * `account` or all omit it. A retry that adds `account` is treated as a new request.
  *
  * Limits: only changes in this database are covered. An email or a card payment needs an outbox
  * (`local-message-table.ts`), or an idempotency key in the other system.
@@ -68,8 +68,8 @@ export interface IdempotencyKeyOptions {
 /** Per-request options for {@link IdempotencyKeys.answer} and {@link answerByRow}. */
 export interface AnswerOptions {
   /**
-   * The caller's account, which scopes the key so that two accounts can use the same key. Take it from authentication,
-   * not from a value that the request supplies.
+   * The caller's account. Keys are scoped by account, so two accounts can use the same key. Always pass the
+   * authenticated account, never an unverified value from the request.
    */
   readonly account?: string;
 }
@@ -175,8 +175,8 @@ export interface Answered {
  */
 export interface KeyedTable<Request> {
   /**
-   * Processes a request like an {@link Effect}, and inserts a row that contains `key` and `fingerprint`. To reject the
-   * request, change nothing and return a status of 400 or higher.
+   * Processes a request in the same way as an {@link Effect}. This method must also insert a row that contains `key`
+   * and `fingerprint`. To reject the request, change nothing and return a status of 400 or higher.
    */
   write(session: Session, request: Request, key: string, fingerprint: string): Promise<Answer>;
   /** Rebuilds the response from the row with this key. Returns undefined if there is no such row. */
@@ -184,11 +184,11 @@ export interface KeyedTable<Request> {
 }
 
 /**
- * Deduplicates a request by storing its key in a unique column of the business row that it inserts. A duplicate
- * violates the unique constraint and is rolled back. A successful request needs no extra statements.
+ * Deduplicates a request by storing its key in a unique column of the business row that the request creates. A
+ * duplicate violates the unique constraint and is rolled back. A successful request needs no extra statements.
  *
  * This approach has three drawbacks compared with {@link IdempotencyKeys}:
- * - A duplicate does its work before it is rolled back.
+ * - A duplicate request is detected only at the INSERT, so any earlier work is wasted.
  * - A rejected request leaves no row, so the same request may succeed later.
  * - Lock waits have no timeout. Set `lock_timeout` and `idle_in_transaction_session_timeout` on the service's role.
  * @throws the same errors as {@link IdempotencyKeys.answer}.
@@ -206,7 +206,7 @@ export async function answerByRow<Request>(
   return database
     .transaction((session) => table.write(session, request, name, fingerprint))
     .then(
-      // Prefer the original response. A duplicate can be rejected just because the original spent the balance.
+      // Prefer the stored response to a rejection. The original request may have spent the funds that a retry needs.
       async (answer) => (answer.status < 400 ? answer : ((await before()) ?? answer)),
       // The key may already exist, or the response to COMMIT may have been lost. Either way, look for the row.
       async (error) => (await before().catch(() => undefined)) ?? Promise.reject(error),

@@ -13,13 +13,13 @@
  * connection loss during COMMIT. A transaction commits only if the partition's epoch and the key's sequence number are
  * unchanged, so a paused worker cannot write after a takeover. A handler may run longer than the lease.
  *
- * Requirements: Redis keeps every entry after the partition's saved `position`. Earlier entries may be trimmed. Each
- * queue has its own tables. Drain the queue before you change the number of partitions. On Redis Cluster, give the
+ * Requirements: Redis must keep every entry after the partition's saved `position`. Earlier entries may be trimmed.
+ * Each queue needs its own tables. Drain the queue before changing the partition count. On Redis Cluster, give the
  * stream a hash tag ('{queue}'), because one command reads all partitions. PgBouncer's transaction mode is supported.
  *
  * Limits: messages with different keys are not ordered. A message that always fails, or was never sent, blocks its key.
  * Other keys are still processed, but `position` stops advancing, so the next owner rereads all later entries. If a
- * handler blocks the event loop for two lease periods, Postgres terminates its transaction as idle.
+ * handler blocks the event loop for two lease periods, Postgres terminates the idle transaction.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { inspect } from 'node:util';
@@ -180,9 +180,9 @@ interface Entry {
 const most = 100;
 /** Maximum number of transactions per worker that can be running or waiting for a connection. */
 const maxRunning = 100;
-/** Interval between checks on running transactions and locked partitions, in milliseconds. */
+/** Polling interval in milliseconds while waiting for a running transaction or a locked partition. */
 const pollInterval = 50;
-/** Time that running transactions get to finish after an abort, in milliseconds. */
+/** Grace period for running transactions after the signal aborts, in milliseconds. */
 const gracePeriod = 1000;
 
 /** One key's unapplied messages, sorted by sequence number. */
@@ -197,11 +197,11 @@ interface Lane {
    */
   due: number;
   running: boolean;
-  /** Messages per transaction. A failure resets the size to 1 to isolate the bad message. Each commit doubles it. */
+  /** Maximum messages per transaction. It doubles on commit, and resets to 1 on failure to isolate the bad message. */
   batchSize: number;
   /** The number of transactions that have timed out since the last commit. */
   timeouts: number;
-  /** The sequence number range of the entries that did not fit in memory, and the stream ID to reread them from. */
+  /** The range of sequence numbers that did not fit in the buffer. Rereading starts at the stream ID in `after`. */
   missed?: { readonly after: string; readonly lowest: number; readonly highest: number } | undefined;
 }
 
@@ -228,14 +228,14 @@ export class KeyedQueueWorker {
   /** Running transactions, each with the controller that cancels it. */
   readonly #running = new Map<Promise<void>, AbortController>();
   /**
-   * Whether each transaction locks its partition as soon as it begins. The worker sets this flag after losing a
-   * partition in mid-transaction, which can happen if a handler is using the connection needed to renew the lease.
+   * Whether each transaction locks its partition as soon as it begins. The worker sets this flag if it loses a
+   * partition during a transaction, for example because a handler is using the connection needed to renew the lease.
    * Without the lock, two workers could keep taking the partition from each other forever.
    */
   #pinsPartitions = false;
   #completed = 0;
   #claimDue = 0;
-  /** The earliest time to claim partitions that are not in `home`. The delay gives other workers time to start. */
+  /** The time when this worker may start claiming partitions outside `home`. The delay lets other workers start up. */
   #standIn = Number.POSITIVE_INFINITY;
 
   constructor(streams: Streams, database: Database, handle: Handle, options: WorkerOptions) {
@@ -248,8 +248,8 @@ export class KeyedQueueWorker {
   }
 
   /**
-   * Processes messages until the signal aborts, and reports errors to `failed`. After the abort no handler starts, and running
-   * transactions get one second to finish before they are rolled back.
+   * Processes messages until the signal aborts. Errors are passed to the `failed` callback. After an abort, no new
+   * handlers are started, and any transaction that is still running one second later is rolled back.
    */
   async run(signal: AbortSignal): Promise<void> {
     const { lease, failed } = this.#options;
@@ -285,9 +285,9 @@ export class KeyedQueueWorker {
   }
 
   /**
-   * Runs one processing cycle. It claims free partitions, waits up to `wait` milliseconds for messages, and applies
-   * them.
-   * @param signal stops the cycle in the same way that it stops {@link run}.
+   * Runs one processing cycle. The worker claims free partitions, waits up to `wait` milliseconds for messages, and
+   * applies them.
+   * @param signal cancels the cycle. See {@link run} for the effect on running transactions.
    * @returns the number of messages completed.
    * @throws a Redis error, a database error or the signal's reason.
    */
@@ -304,7 +304,7 @@ export class KeyedQueueWorker {
     return this.#completed - before;
   }
 
-  /** Claims partitions, reads messages, and starts a transaction for each key that is due. */
+  /** Claims partitions, reads messages, and starts a transaction for each key that is ready to be processed. */
   async #startWork(wait: number, signal: AbortSignal | undefined): Promise<void> {
     signal?.throwIfAborted();
     if (this.#running.size >= maxRunning) return;
@@ -350,7 +350,7 @@ export class KeyedQueueWorker {
     }
   }
 
-  /** Returns the next time that work is due even if no message arrives. */
+  /** Returns the time of the next scheduled task, such as a retry or a lease renewal. */
   #nextDue(): number {
     if (this.#running.size > 0) return 0;
     let next = this.#claimDue;
@@ -384,7 +384,7 @@ export class KeyedQueueWorker {
     }
   }
 
-  /** Runs one transaction for a key, and schedules the next one. It never rejects. */
+  /** Runs one transaction for a key and schedules the key's next transaction. The returned promise never rejects. */
   async #process(owned: Owned, lane: Lane, cancel: AbortController, stop: AbortSignal | undefined): Promise<void> {
     const { lease, retry, failed } = this.#options;
     const timeout = Math.min(this.#options.timeout * 2 ** lane.timeouts, 2 ** 31 - 1);
@@ -412,7 +412,7 @@ export class KeyedQueueWorker {
     }
   }
 
-  /** Applies consecutive messages for up to a quarter of the lease, and returns the key's new sequence number. */
+  /** Applies a batch in order, stopping after a quarter of the lease duration. Returns the last sequence number. */
   async #apply(session: Session, owned: Owned, lane: Lane, stop?: AbortSignal): Promise<number> {
     const { lease } = this.#options;
     const { partition, epoch } = owned;
@@ -440,7 +440,7 @@ export class KeyedQueueWorker {
     return number;
   }
 
-  /** Saves the position and renews the lease, if either is due. */
+  /** Saves the stream position and renews the lease when the position has changed or a renewal is due. */
   async #keep(owned: Owned): Promise<void> {
     const { partition, epoch } = owned;
     const { lease } = this.#options;
@@ -470,7 +470,7 @@ function addEntry({ lanes }: Owned, entry: Entry): void {
   lanes.set(key, lane);
   const before = lane.entries.filter(({ message }) => message.number <= number);
   lane.entries.splice(before.length, 0, entry);
-  // Wake a lane that is waiting for a missing message, but do not shorten the retry delay after a failure.
+  // If the key is waiting for a missing message, retry it now. If the key is backing off, keep its retry delay.
   if (lane.due === Number.POSITIVE_INFINITY) lane.due = 0;
   if (lane.entries.length <= most) return;
   const { after, message } = lane.entries.pop() as Entry;
@@ -489,8 +489,8 @@ function advance(owned: Owned, lane: Lane, last: number): number {
   lane.due = lane.entries[0]?.message.number === last + 1 ? 0 : Number.POSITIVE_INFINITY;
   if (lane.missed && lane.missed.highest <= last) lane.missed = undefined;
   if (!lane.missed && lane.entries.length === 0) owned.lanes.delete(lane.key);
-  // Rewind only when a dropped message is next in sequence. Keep the lane, so that already applied messages are skipped
-  // when they are reread. Otherwise, they could push the needed message out of the buffer again.
+  // Rewind the stream only when the next message to apply was dropped from the buffer. Keep the key's state so that
+  // applied messages are skipped during the reread. Otherwise, those messages could fill the buffer again.
   if (lane.missed && lane.missed.lowest <= last + 1) {
     owned.cursor = earliest([owned.cursor, lane.missed.after]);
     lane.missed = undefined;
@@ -498,7 +498,7 @@ function advance(owned: Owned, lane: Lane, last: number): number {
   return before - lane.entries.length;
 }
 
-/** Returns the stream ID up to which all messages have been applied. */
+/** Returns the stream ID that is safe to save. All messages up to that ID have been applied. */
 function doneUpTo({ cursor, lanes }: Owned): string {
   const open = [...lanes.values()].flatMap(({ entries }) => entries.map(({ after }) => after));
   for (const { missed } of lanes.values()) if (missed) open.push(missed.after);
@@ -525,8 +525,8 @@ function messageOf(list: readonly string[]): Message | undefined {
 }
 
 /**
- * Runs `work` and pings the idle session every `ms` milliseconds, so that the idle timeout fires only if the worker is
- * frozen. Once the signal aborts, the returned promise rejects and the session refuses further queries.
+ * Runs `work` while pinging the session every `ms` milliseconds, so that only a frozen worker hits the idle timeout.
+ * Once the signal aborts, the returned promise rejects and the session refuses further queries.
  */
 async function withKeepalive<T>(
   session: Session,

@@ -13,12 +13,12 @@
  * duplicates, messages with the same key are published in commit order. The relay's advisory lock (its claim) and
  * settings are transaction-scoped, so the relay can share a pool and run behind PgBouncer in transaction mode.
  *
- * Requirements: Redis does not lose acknowledged writes, because a message marked as sent is never published again.
+ * Requirements: Redis must not lose acknowledged writes, because a message marked as sent is never published again.
  * `listen` needs a direct connection to Postgres. Sent rows may be deleted at any time. The relay does not trim the
  * stream.
  *
  * Limits: a message may be published more than once, for example if the relay crashes before marking it as sent, loses
- * its claim or misses a response. The receiver detects duplicates by key and sequence number.
+ * its lock or gets no response from Redis. The receiver detects duplicates by key and sequence number.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { inspect } from 'node:util';
@@ -67,7 +67,7 @@ export interface RelayOptions {
    * elapses, Postgres terminates the transaction, which releases the relay's claim.
    */
   readonly silence?: number;
-  /** A subscription that wakes the relay when messages are announced. Without it, messages wait for the next poll. */
+  /** Subscribes the relay to notifications of new messages. If this option is omitted, the relay relies on polling. */
   readonly listen?: Listen;
   /** A callback that receives errors. The relay retries after an error. */
   readonly failed?: (error: unknown) => void;
@@ -121,7 +121,7 @@ const defaultBatch = 1000;
 /** This limit keeps transactions short when there is a backlog, and caps the number of duplicates after a crash. */
 const batchesPerTransaction = 10;
 
-// Allocate the sequence number first. That locks the key's counter before the row ID is generated.
+// Allocate the sequence number first, so that the key's counter is locked before the row ID is generated.
 const enqueueStatement = `
 INSERT INTO outbox (key, number, payload) SELECT $1, number, $2 FROM outbox_number($1) AS number RETURNING number`;
 
@@ -140,8 +140,8 @@ export async function enqueue(session: Session, key: string, payload: string): P
  * Returns a function that wakes the relay with a NOTIFY. Call it after committing a transaction that enqueued messages.
  * Sending NOTIFY inside that transaction would be slower, because Postgres serializes the commits of notifying
  * transactions. If a notification is lost, the relay finds the messages on its next poll.
- * @param most the longest time in milliseconds to collect commits before sending one NOTIFY for all of them (default:
- * 25). An isolated commit is announced immediately.
+ * @param most the maximum time in milliseconds to batch commits into one NOTIFY (default: 25). The first commit after
+ * an idle period is announced immediately.
  */
 export function announcer(database: Session, most = 25): () => void {
   let lately = false;
@@ -152,7 +152,7 @@ export function announcer(database: Session, most = 25): () => void {
     if (lately) return;
     lately = true;
     const sent = database.query(`NOTIFY ${channel}`).catch(() => {});
-    // The relay may handle this NOTIFY before later transactions commit, so announce those transactions separately.
+    // If more transactions commit in the meantime, send another NOTIFY. The relay may already have handled this one.
     void Promise.all([sent, pause(gathering)]).then(() => {
       lately = false;
       gathering = again ? Math.min(most, 2 * gathering + 1) : 0;
@@ -254,7 +254,7 @@ async function mark(session: Session, rows: readonly Row[]): Promise<void> {
   await session.query('UPDATE outbox SET sent_at = now() WHERE id = ANY($1::bigint[])', [rows.map(({ id }) => id)]);
 }
 
-/** Marks rows from an earlier connection as sent. Whole rows are compared, since IDs can be reused after a failover. */
+/** Marks previously published rows as sent. Rows are matched on content too, because a failover can reuse IDs. */
 async function markAgain(session: Session, rows: readonly Row[]): Promise<void> {
   await session.query(
     `UPDATE outbox SET sent_at = now() WHERE sent_at IS NULL AND (id, key, number, payload) IN (
@@ -264,8 +264,8 @@ async function markAgain(session: Session, rows: readonly Row[]): Promise<void> 
 }
 
 /**
- * Publishes messages until the signal aborts, then gives pending work one second to finish. Errors go to `failed`. Only
- * one relay publishes at a time. A relay frozen for `silence` ms loses its lock and may later publish duplicates.
+ * Publishes messages until the signal aborts, with a one-second grace period. Errors are passed to `failed`. Only one
+ * relay publishes at a time. A relay that freezes for `silence` ms loses its lock and may later publish duplicates.
  */
 export async function relay(database: Database, streams: Streams, options: RelayOptions): Promise<void> {
   refuseNodeRedis(streams);
@@ -277,7 +277,7 @@ export async function relay(database: Database, streams: Streams, options: Relay
   const unmarked: (readonly Row[])[] = [];
   let expectsRows = false;
   const publishOnce = async (session: Session): Promise<Pass> => {
-    // Mark the previous pass's batches first. Otherwise, a batch slower than `silence` would be republished forever.
+    // First mark published batches as sent. Otherwise, a batch that always times out would be republished forever.
     for (const rows of unmarked) await markAgain(session, rows);
     unmarked.length = 0;
     if (!expectsRows && (await readUnsent(session, 1, [])).length === 0) return 'drained';
@@ -336,7 +336,7 @@ async function publishWithClaim(
   }
 }
 
-/** A wake-up flag that stays set until it is read, so the relay cannot miss a commit made just before it waits. */
+/** A wake-up flag that stays set until it is read, so notifications are not lost while the relay is busy. */
 class Bell {
   #rung = false;
   #heard: (() => void) | undefined;
@@ -366,7 +366,7 @@ class Bell {
 }
 
 /**
- * Waits for `work`. Once the signal aborts, the wait is limited to `ms` milliseconds in case a server never responds.
+ * Waits for `work`. If the signal aborts, `work` has `ms` milliseconds to finish. This guards against hung servers.
  * @throws the signal's reason if `work` does not finish within that grace period.
  */
 function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promise<T>): Promise<T> {

@@ -17,9 +17,9 @@
  * Other keys are not affected. Lost connections and the errors in `transientCodes` are retried without limit. Any other
  * thrown value counts as a failure.
  *
- * Requirements: the newest row of each key is kept, and one sender numbers each key's messages without gaps
+ * Requirements: each key's newest row must be kept. A single sender must number each key's messages without gaps
  * (`local-message-table.ts`). Set `idle_in_transaction_session_timeout` so that a frozen consumer cannot block its
- * keys, and make it longer than the slowest handler's duration. PgBouncer's transaction mode is supported.
+ * keys. The timeout must exceed the slowest handler's duration. PgBouncer's transaction mode is supported.
  *
  * Limits: a rollback does not undo a handler's external side effects, such as sending email. Messages that follow a gap
  * in the sequence stay pending in the stream. The same applies to a message whose key is too long for a Postgres index
@@ -39,8 +39,8 @@ export interface Session {
 /** The receiving service's database. */
 export interface Database extends Session {
   /**
-   * Runs `work` in a transaction, committing if it resolves and rolling back if it throws. Must also throw if Postgres
-   * responds to COMMIT with ROLLBACK.
+   * Runs `work` in a transaction, committing if it resolves and rolling back if it throws. This method must also throw
+   * if Postgres responds to COMMIT with ROLLBACK.
    */
   transaction<T>(work: (session: Session) => Promise<T>): Promise<T>;
 }
@@ -77,7 +77,7 @@ export interface InboxOptions {
  * SQL that creates the receiver's inbox tables and functions. Never delete a key's newest `inbox` row, because it
  * determines which message comes next.
  *
- * A message is ready if its predecessor has been handled, unless the message itself or an earlier one is parked.
+ * A message is ready if its predecessor has been handled and neither the message nor any earlier message is parked.
  * `inbox_receive` inserts rows for the ready messages and returns their zero-based positions in its input arrays. Using
  * functions lets Postgres cache the query plans and process a batch in one statement.
  */
@@ -123,7 +123,7 @@ ON CONFLICT (key, number) DO UPDATE SET parked = true`;
 const forgetTries = 'DELETE FROM inbox_trouble WHERE key = $1 AND number = $2';
 const unpark = `${forgetTries} AND parked`;
 
-// Records an attempt before it is made. A message taken over from a crashed consumer may crash this consumer too.
+// Records an attempt in advance, because a message that crashed another consumer may crash this consumer too.
 const countTry = `
 INSERT INTO inbox_trouble AS t (key, number, payload, tries, error, parked)
 SELECT $1, $2, $3, 2, 'its consumer ended', false
@@ -139,7 +139,7 @@ WHERE NOT EXISTS (SELECT FROM inbox WHERE key = $1 AND number = $2)
 ON CONFLICT (key, number) DO UPDATE SET tries = t.tries + $5, error = $4
 RETURNING tries`;
 
-// Parks a message. The inbox row that `receive` just inserted served only as a lock, so it is deleted again.
+// Parks a message and deletes its inbox row, which `receive` inserted only to lock the message.
 const park = `
 WITH unlocked AS (DELETE FROM inbox WHERE key = $1 AND number = $2)
 UPDATE inbox_trouble SET parked = true WHERE key = $1 AND number = $2`;
@@ -148,7 +148,7 @@ UPDATE inbox_trouble SET parked = true WHERE key = $1 AND number = $2`;
 const transientCodes: ReadonlySet<unknown> = new Set([
   // Connection failures. 08P01 is excluded because passing the wrong number of parameters also causes that error.
   ...['08000', '08001', '08003', '08004', '08006', '08007'],
-  // A serialization failure, a statement with an unknown outcome, or a deadlock.
+  // Serialization failures, unknown statement outcomes and deadlocks.
   ...['40001', '40003', '40P01'],
   // The server is out of resources, is restarting, or has become read-only.
   ...['53000', '53100', '53200', '53300', '57P01', '57P02', '57P03', '57P05', '25006'],
@@ -158,7 +158,7 @@ const transientCodes: ReadonlySet<unknown> = new Set([
 
 /** The state of a single call to the handler. */
 interface Try {
-  /** Errors from the handler's queries, including those that it caught. */
+  /** All errors from the handler's queries, even if the handler caught them. */
   readonly errors: unknown[];
   state: 'running' | 'returned' | 'threw';
 }
@@ -193,7 +193,7 @@ export type Fate = 'handled' | 'again' | 'parked' | 'early';
 
 /**
  * Handles and records a message if it is next in its key's sequence. Call this function inside a transaction.
- * @param noted whether an earlier attempt may have been recorded. If true, that record is deleted on success.
+ * @param noted true if earlier attempts may have been recorded. Their record is deleted once the message is handled.
  * @throws the error from `handle` or from the database. The caller must then roll back the transaction.
  */
 export async function handleOnce(session: Session, message: Message, handle: Handle, noted = false): Promise<Fate> {
@@ -228,7 +228,7 @@ async function handleReceived(
     return 'handled';
   }
   if (await wasHandled(session, key, number)) {
-    // An attempt may have been counted while another transaction was committing this message.
+    // Delete any attempt count that was recorded while another transaction was committing this message.
     if (noted) await session.query(`${forgetTries} AND NOT parked`, [encode(key), number]);
     return 'again';
   }
@@ -310,7 +310,7 @@ export class Inbox {
    * transactions. This function never rejects.
    */
   readonly take = async (deliveries: readonly Delivery[]): Promise<Outcome[]> => {
-    // Handle redelivered messages one at a time, so that a crash uses up an attempt for only one message.
+    // Handle redelivered messages one at a time, so that a crash increases only one message's attempt count.
     if (deliveries.length > 1 && deliveries.some(({ tried }) => tried === 'perhaps')) return this.#oneByOne(deliveries);
     let at = -1;
     let last: Try | undefined;
@@ -345,9 +345,9 @@ export class Inbox {
       });
     } catch (error) {
       this.#failed(error);
-      // A SQL error aborts the transaction even if a handler catches it, so an earlier message may be at fault.
+      // Even a caught SQL error aborts the transaction, so an earlier message may have caused this failure.
       if (caughtError && deliveries.length > 1) return this.#oneByOne(deliveries);
-      // If a batch fails at COMMIT, the failure cannot be attributed to any one message.
+      // If COMMIT fails for a batch, there is no way to tell which message caused the failure.
       const guilty = deliveries.length === 1 ? deliveries[0] : deliveries[at];
       const outcome = guilty && (countsAsFailure(last, error) ? await this.#note(guilty, error) : 'failed');
       return this.#oneByOne(deliveries, outcome && { guilty, outcome });
@@ -376,14 +376,14 @@ export class Inbox {
   }
 
   /**
-   * Counts a redelivery attempt in advance, in case it crashes the process.
+   * Increments a redelivered message's attempt count before the handler runs, in case the handler crashes.
    * @returns true if the message exceeded its attempt limit and was parked.
    */
   async #countedOut(delivery: Delivery | undefined): Promise<boolean> {
     if (delivery?.tried !== 'perhaps') return false;
     const { key, number, payload } = delivery.message;
     const { rows } = await this.#database.query<{ tries: number }>(countTry, [encode(key), number, encode(payload)]);
-    // Always attempt the first redelivery, because the previous consumer may never have called the handler.
+    // Never park a message on its first redelivery, because the previous consumer may not have called the handler.
     return (rows[0]?.tries ?? 0) > Math.max(2, this.#tries) && this.#park(delivery.message);
   }
 
@@ -402,7 +402,7 @@ export class Inbox {
 
   /**
    * Parks a message unless it has been handled. The call to `receive` waits for any transaction that is still handling
-   * the message. Without that wait, a successful message could be parked and would block its key.
+   * the message. Otherwise, a successfully handled message could be parked and block later messages.
    */
   #park(message: Message): Promise<boolean> {
     return this.#database.transaction(async (session) => {

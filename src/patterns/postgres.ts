@@ -7,16 +7,17 @@
  *
  * Guarantees: `transaction` resolves only if Postgres committed. A session rejects queries once its callback has
  * settled or the signal has aborted, so no statement runs outside its transaction. An unfinished transaction is rolled
- * back before its connection is reused. Aborting the signal interrupts every wait. Works behind PgBouncer in
- * transaction mode.
+ * back before its connection is reused. When the signal aborts, all pending calls reject. PgBouncer's transaction mode
+ * is supported.
  *
  * Requirements: a callback must send its queries through the session that it receives. A query on the `Database` object
  * would wait for a second connection. A `transaction` callback must not send COMMIT or ROLLBACK. If you wrap a single
  * client, do not query that client directly while a session is open.
  *
  * Limits: a COMMIT or a single statement that was already sent may still commit after a connection error or an abort. A
- * single client does not reconnect, and keeps its session settings and advisory locks after an abort. If `pg` is too
- * old to have `getTransactionStatus`, the adapter cannot detect that a `session` callback has left a transaction open.
+ * wrapped `pg.Client` does not reconnect. It also keeps its session settings and advisory locks after an abort. If `pg`
+ * is too old to have `getTransactionStatus`, the adapter cannot detect that a `session` callback has left a transaction
+ * open.
  */
 
 /** A Postgres session, which runs one query at a time. */
@@ -133,8 +134,8 @@ export function databaseOfClient(client: PgClient, signal?: AbortSignal): Databa
 
 /**
  * Runs `use` on the client, and rolls back any transaction that the callback leaves open.
- * @param abandon called if the connection may still be busy or in a transaction. The call happens before this function
- * settles.
+ * @param abandon a callback for a connection that may still be busy or in a transaction. It runs before the returned
+ * promise settles.
  */
 async function runSession<T>(
   client: PgClient,
@@ -144,7 +145,10 @@ async function runSession<T>(
 ): Promise<T> {
   signal?.throwIfAborted();
   let broken = false;
-  /** `pg` reports an error before it updates the status, so after a failed 'BEGIN; …' the client may still appear idle. */
+  /**
+   * Whether a failed query may have opened a transaction. `pg` reports an error before it updates the transaction
+   * status, so the client may still appear idle after 'BEGIN; …' fails.
+   */
   let mayHaveBegun = false;
   /** Resolves to whether the latest statement succeeded. Each statement waits for this promise before it is sent. */
   let last = Promise.resolve(true);

@@ -12,9 +12,9 @@
  * increases with every acquisition, so a store that tracks the highest token can reject stale writes
  * (`fenced-write.ts`).
  *
- * Requirements: the client's and the server's clocks run at the same rate. Redis does not lose data, fail over or evict
- * the keys, because any of these events can cause a token to be issued twice. If you need to tolerate these failures,
- * use `store-issued-fence.ts`.
+ * Requirements: the client's and the server's clocks must run at the same rate. Redis must not lose data, fail over or
+ * evict the keys, because any of these events can cause a token to be issued twice. If you need to tolerate these
+ * failures, use `store-issued-fence.ts`.
  *
  * Limits: when a process freezes, its watchdog freezes too, so a holder can lose the lock well before it is notified.
  * Only the store can reject that holder's writes.
@@ -137,8 +137,8 @@ export class FencedLock {
   }
 
   /**
-   * A signal that aborts when the lock is lost, at which point the work should stop. It can fire late, so only a
-   * fencing token check in the store reliably prevents stale writes.
+   * A signal that aborts when the lock is lost. The holder should then stop its work. The signal can fire late, so the
+   * store must still check fencing tokens to prevent stale writes.
    */
   get lost(): AbortSignal {
     return this.#lost.signal;
@@ -146,7 +146,7 @@ export class FencedLock {
 
   /**
    * Releases the lock and stops the watchdog. The watchdog stops even if the release fails.
-   * @param signal stops the wait for the response.
+   * @param signal cancels waiting for the response, but does not cancel the release.
    * @returns false if this client no longer held the lock, for example because the lease had expired.
    * @throws the connection's error or the signal's reason if no response arrives. If the release did not reach Redis,
    * the lock is freed when its lease expires.
@@ -197,8 +197,8 @@ export class FencedLock {
 }
 
 /**
- * Acquires a Redis lock with a fencing token, waiting until the lock is free. Connection failures are retried. Before
- * throwing, the function sends a release, so no lock is left behind as long as Redis is reachable.
+ * Acquires a Redis lock with a fencing token, waiting until the lock is free. Connection failures are retried. If the
+ * call fails, it tries to release the lock in case Redis has already granted it.
  * @param key the lock's full key name in Redis. Its token counter is stored under {@link fenceKey} and never expires.
  * @throws the signal's reason if it aborts.
  * @throws the Redis error if a retry cannot fix it, for example when the key has the wrong type.
@@ -220,7 +220,7 @@ export async function acquireFencedLock(
       const asked = redis.eval(acquireScript, keys.length, ...keys, token, String(ttl));
       // Wait for at most one lease duration. A later response could only grant a lease that has already expired.
       const answer = await within(ttl, asked, signal).catch((error) => {
-        // If Redis rejects the legacy key, retry without it. The early version cannot have used that key either.
+        // If Redis rejects the legacy key, retry without it. Redis would have rejected it for the early version too.
         if (keys.length > 2 && error instanceof Error && /CROSSSLOT|NOPERM/.test(error.message)) rejected = keys.pop();
         else unlessPassing(error);
       });
@@ -238,15 +238,15 @@ export async function acquireFencedLock(
 }
 
 /**
- * Returns the Redis key of a lock's fencing token counter, which is in the same cluster slot as the lock. Redis Cluster
- * hashes a key's hash tag (the text in its first braces), or the whole key if it has none. If a lock name contains a
+ * Returns the Redis key of a lock's fencing token counter. The counter is in the same cluster slot as the lock. Redis
+ * Cluster hashes only the hash tag (the text in the first pair of braces) if a key has one. If a lock name contains a
  * closing brace but no hash tag, the slots differ and Redis Cluster returns a CROSSSLOT error.
  */
 export function fenceKey(key: string): string {
   return hashTag.test(key) ? `${key}:fence` : `{${key}}:fence`;
 }
 
-/** Returns whether this lock has separate legacy keys that one script can access together with its current keys. */
+/** Returns whether this lock has distinct legacy keys, and a single script can access both the old and new keys. */
 function hasLegacyNames(redis: object, key: string): boolean {
   const { isCluster, options } = redis as { isCluster?: boolean; options?: { keyPrefix?: string } };
   return hashTag.test(key) && (!isCluster || hashTag.test(options?.keyPrefix ?? ''));

@@ -6,15 +6,15 @@
  *
  * Guarantees: until `Lease.validUntil`, no other client of this Redis server holds the same lock. A lost response never
  * leaves a client waiting for its own lease to expire, because each retry atomically sets the key or recognizes the
- * client's own token. This works whether or not the Redis client resends commands automatically, as ioredis does by
- * default.
+ * client's own token. This guarantee holds whether or not the Redis client resends commands automatically, as ioredis
+ * does by default.
  *
- * Requirements: Redis does not lose data, fail over or evict the key, and no other code writes to the key. The client's
- * and the server's clocks run at the same rate. In Redis Cluster, these requirements apply to the node that owns the
- * key.
+ * Requirements: Redis must not lose data, fail over or evict the key. Other code must not write to the key. The
+ * client's and the server's clocks must run at the same rate. In Redis Cluster, these requirements apply to the node
+ * that owns the key.
  *
  * Limits: a process that pauses until its lease has expired can resume and write while another client holds the lock.
- * Only a fencing token check in the store prevents that (`redis-fenced-lock.ts`).
+ * Only a fencing token check in the store prevents such writes (`redis-fenced-lock.ts`).
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -70,11 +70,11 @@ const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|N
 const maxDelay = 2 ** 31 - 1;
 
 /**
- * Acquires a Redis lock, waiting until it is free. Connection failures are retried. Before throwing, the function sends
- * a release, so no lock is left behind as long as Redis is reachable.
+ * Acquires a Redis lock, waiting until it is free. Connection failures are retried. If the call fails, it tries to
+ * release the lock in case Redis has already granted it.
  *
- * The lease is measured on the monotonic clock from just before the request is sent. Redis starts counting later, so
- * `validUntil` errs on the safe side.
+ * The lease is measured on the monotonic clock from just before the request is sent. Redis starts the lease later, so
+ * `validUntil` is slightly earlier than the actual expiration time.
  * @param key the lock's full key name in Redis.
  * @throws the signal's reason if it aborts.
  * @throws the Redis error if a retry cannot fix it, for example when the key has the wrong type.
@@ -105,7 +105,7 @@ export async function acquireRedisLock(redis: RedisCommands, key: string, option
 
 /**
  * Releases a Redis lock, deleting its key only if it still contains this client's token.
- * @param signal stops the wait for the response.
+ * @param signal cancels waiting for the response, but does not cancel the release.
  * @returns false if this client no longer held the lock, for example because the lease had expired.
  * @throws the connection's error or the signal's reason if no response arrives. If the release did not reach Redis, the
  * lock is freed when its lease expires.

@@ -1,6 +1,6 @@
 /**
  * A fair single-server Redis lock that notifies waiters through pub/sub, so they do not need to poll. Waiters join a
- * FIFO queue in Redis. The release script atomically hands the lock to the first waiter with a fresh lease.
+ * FIFO queue in Redis. The release script atomically hands the lock to the first waiter and starts a new lease.
  *
  * Sources:
  * - The lock and compare-and-delete: "Distributed Locks with Redis",
@@ -14,14 +14,14 @@
  * on notifications. A lost notification only causes a delay, because each waiter retries when the leases of the clients
  * ahead of it are due to expire. A key's fencing token increases with every acquisition.
  *
- * Requirements: Redis does not lose data, fail over or evict the keys. The client's and the server's clocks run at the
- * same rate. In Redis Cluster, or if the subscriber is connected to a replica, the server that hands over the lock
+ * Requirements: Redis must not lose data, fail over or evict the keys. The client's and the server's clocks must run at
+ * the same rate. In Redis Cluster, or if the subscriber is connected to a replica, the server that hands over the lock
  * cannot check whether a waiter is still subscribed. The waiter must then claim the lock within a tenth of its lease,
  * or the lock passes to the next waiter.
  *
  * Limits: a holder that pauses until its lease has expired can resume and write while another client holds the lock.
- * Only a fencing token check in the store prevents that (`fenced-write.ts`). A waiter that loses its connection may
- * lose its position in the queue.
+ * Only a fencing token check in the store prevents such writes (`fenced-write.ts`). A waiter that loses its connection
+ * may lose its position in the queue.
  *
  * Upgrades: an early version (70e1d91) used `{key}:fence` and `{key}:queue` even when the key had a hash tag. For such
  * keys, each acquisition continues from the higher of the two counters and updates both. Waiters in the legacy queue
@@ -196,8 +196,8 @@ if not legacyQueue and redis.call('exists', queue) == 0 then return redis.call('
 return 1`,
 );
 
-// Removes the caller from the queue. If the lock was already handed to the caller, it passes to the next waiter. If the
-// caller was first in line, the new first waiter is notified.
+// Removes the caller from the queue. If the caller has already been granted the lock, the script hands the lock to the
+// next waiter. If the caller was first in line, the script notifies the next waiter.
 const leaveScript = script(
   '',
   `local first = redis.call('lindex', queue, 0)
@@ -231,13 +231,13 @@ class Wait {
   readonly ttl: number;
   /** The lock, once it has been granted. */
   lock: QueueLock | undefined;
-  /** True after a cancellation or release. If the lock is granted afterward, it must be passed to the next waiter. */
+  /** Whether the caller has canceled or released. A lock that is granted afterward must go to the next waiter. */
   abandoned = false;
   /** A Redis error that a retry cannot fix. */
   failure: unknown;
   /** The earliest possible start of this acquisition's lease, in milliseconds on the local clock. */
   readonly #began = performance.now();
-  /** The Redis time in the last response and the local time when its request was sent, both in milliseconds. */
+  /** Matching Redis and local timestamps from the last request, in ms. The local timestamp is the send time. */
   #clocks: { readonly redis: number; readonly ours: number } | undefined;
   #event = Promise.withResolvers<void>();
   #timer: NodeJS.Timeout | undefined;
@@ -272,7 +272,7 @@ class Wait {
 
   /**
    * Handles a notification that the lock was granted. `till` is the lease deadline in milliseconds on the Redis clock.
-   * Converting it to local time with `#clocks` ensures that a delayed notification does not extend the lease.
+   * The deadline is converted to local time with `#clocks`, so that a delayed notification does not extend the lease.
    */
   handed(fence: number, till: number): void {
     const now = performance.now();
@@ -344,7 +344,7 @@ export class QueueLocks {
 
   /**
    * Releases the lock and atomically hands it to the first waiter.
-   * @param signal stops the wait for the response.
+   * @param signal cancels waiting for the response, but does not cancel the release.
    * @returns false if this client no longer held the lock, for example because the lease had expired.
    * @throws the connection's error or the signal's reason if no response arrives. If the release did not reach Redis,
    * the lock is freed when its lease expires.
@@ -363,7 +363,7 @@ export class QueueLocks {
     wait.wakeIn(wait.ttl);
     try {
       const answer = await this.#run(acquireScript, wait.key, wait.token, String(wait.ttl));
-      // In Redis Cluster, this request may have run after the release. Leave the queue again to undo the request.
+      // In Redis Cluster, this request may have run after the release and requeued the caller, so leave again.
       if (wait.abandoned) return this.#leave(wait);
       if (wait.lock) return;
       if (!Array.isArray(answer)) return wait.granted(Number(answer), sent + wait.ttl);
@@ -376,7 +376,7 @@ export class QueueLocks {
         wait.failure = error;
         return wait.wake();
       }
-      // The request may or may not have acquired the lock. The retry finds out by comparing the owner token.
+      // The failed request may have acquired the lock. The retry checks the owner token to detect that case.
       wait.wakeIn(20 + Math.random() * 20);
     }
   }
@@ -392,16 +392,16 @@ export class QueueLocks {
     else wait.wakeIn(Number(number) + grace());
   }
 
-  /** Subscribes and then makes all waiters retry, because notifications published while disconnected are lost. */
+  /** Subscribes to notifications. All waiters then retry, in case they missed a notification while disconnected. */
   #listen(): void {
     const asking = (): void => {
       for (const wait of this.#waits.values()) if (!wait.abandoned && !wait.lock) wait.wake();
     };
-    // If the connection fails, the next 'ready' event subscribes again.
+    // If the connection fails, the 'ready' listener subscribes again after the client reconnects.
     this.#subscriber.subscribe(this.#channel).then(asking, () => {});
   }
 
-  /** Leaves the queue. If the request fails, the waiter stays in `#waits` so it can hand over a lock granted later. */
+  /** Leaves the queue. If the request fails, the entry stays in `#waits` so that a later grant can be passed on. */
   #leave(wait: Wait): void {
     wait.abandoned = true;
     // This script runs after all earlier requests on the same connection.
@@ -417,7 +417,7 @@ export class QueueLocks {
 
   async #run(script: Script, key: string, ...args: string[]): Promise<unknown> {
     const base = hashTag.test(key) ? key : `{${key}}`;
-    // Locks named `a` and `{a}` have the same base name. Sharing a counter is safe, but they need separate queues.
+    // Locks named `a` and `{a}` have the same base name. They can share a counter but must have separate queues.
     const queue = key.startsWith('{') && key.endsWith('}') ? `${base}:waiters` : `${base}:queue`;
     const keys = [key, `${base}:fence`, queue];
     if (hasLegacyNames(this.#commands, key)) {
@@ -441,7 +441,7 @@ export class QueueLocks {
   }
 }
 
-/** Returns whether this lock has separate legacy keys that one script can access together with its current keys. */
+/** Returns whether this lock has distinct legacy keys, and a single script can access both the old and new keys. */
 function hasLegacyNames(redis: object, key: string): boolean {
   const { isCluster, options } = redis as { isCluster?: boolean; options?: { keyPrefix?: string } };
   return hashTag.test(key) && (!isCluster || hashTag.test(options?.keyPrefix ?? ''));

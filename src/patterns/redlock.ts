@@ -7,12 +7,12 @@
  * Guarantees: until `validUntil`, no other client holds the same lock. The lock remains available if a minority of the
  * masters crash.
  *
- * Requirements: all clocks run at nearly the same rate, and no master loses a lock that it granted. A master that
- * restarts without its data must stay offline for the longest lease duration, or it can help a second client reach a
- * majority. The masters must be independent, so replicas and nodes of the same Redis Cluster do not qualify.
+ * Requirements: all clocks must run at nearly the same rate, and masters must not lose locks. A master that restarts
+ * without its data must stay offline for the longest lease duration. Otherwise, it could grant the same lock twice. The
+ * masters must be independent. Do not use replicas or nodes of the same Redis Cluster.
  *
  * Limits: a client that pauses past `validUntil` can resume and write while another client holds the lock. Only a
- * fencing token check in the store prevents that, and Redlock does not provide fencing tokens.
+ * fencing token check in the store prevents such writes, but Redlock does not provide fencing tokens.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -21,7 +21,7 @@ import { setTimeout as pause } from 'node:timers/promises';
  * A connection to one Redis master. An ioredis client implements this interface.
  *
  * If the client resends a successful `SET` after a lost response, the second `SET` fails and counts as a refusal. That
- * master keeps the key until the attempt is undone or the lock is released.
+ * master keeps the key until the client cleans up the failed attempt or releases the lock.
  */
 export interface RedlockNode {
   set(key: string, value: string, px: 'PX', milliseconds: number, nx: 'NX'): Promise<'OK' | null>;
@@ -51,11 +51,11 @@ export interface RedlockOptions {
 export interface Votes {
   readonly granted: number;
   readonly refused: number;
-  /** The number of masters that failed or had not responded in time. They may still have granted the lock. */
+  /** The number of masters that failed or did not respond in time. These masters may still have granted the lock. */
   readonly silent: number;
 }
 
-/** The vote tally for one request, together with the set of masters that responded. */
+/** The vote counts for a request, and the masters that responded to it. */
 interface Answers {
   readonly votes: Votes;
   readonly heard: ReadonlySet<RedlockNode>;
@@ -123,10 +123,10 @@ export class Redlock {
   }
 
   /**
-   * Resets the lease to `ttl` milliseconds from now. This succeeds only if the lock is still valid, a majority of the
-   * masters still have this client's token, and the extension limit has not been reached.
-   * @returns whether the lease was extended. If not, the lock keeps its previous deadline, or expires after `ttl`
-   * milliseconds if that is sooner.
+   * Resets the lease to `ttl` milliseconds from now. The lock must still be valid, and a majority of the masters must
+   * still have this client's token. The call also fails once the extension limit is reached.
+   * @returns whether the lease was extended. After a failure, the lock expires at its previous deadline or after `ttl`
+   * milliseconds, whichever comes first.
    */
   async extend(ttl: number): Promise<boolean> {
     const sent = performance.now();
@@ -135,21 +135,21 @@ export class Redlock {
     this.#asked += 1;
     const nth = this.#asked;
     const validUntil = sent + ttl - drift(ttl);
-    // The new lease may be shorter, and it applies even if the responses are lost. Shorten the local deadline first.
+    // If the new lease is shorter, update the deadline now. The masters may apply it even if their responses are lost.
     this.#validUntil = Math.min(this.#validUntil, validUntil);
     const extend = (node: RedlockNode): Promise<boolean> =>
       node.eval(extendScript, 1, this.key, this.token, String(ttl)).then((answer) => Number(answer) === 1);
     const { votes } = await majority(this.#nodes, extend, this.#limit);
     if (votes.granted < quorum(this.#nodes) || performance.now() >= this.#validUntil) return false;
-    // If calls to `extend` overlap, only the latest call sets the deadline, because the masters apply it last.
+    // If `extend` calls overlap, use the deadline from the latest call, because the masters process that call last.
     if (nth === this.#asked) this.#validUntil = validUntil;
     return true;
   }
 
   /**
    * Releases the lock on all masters, including those that did not respond during acquisition. The call returns once a
-   * majority confirm, or once every master that responded during acquisition has replied. If a master is unreachable,
-   * or receives the original `SET` after the release, its key remains until the lease expires.
+   * majority of the masters confirm the release, or all previously responsive masters have replied. If a master is
+   * unreachable, or receives the original `SET` after the release, its key remains until the lease expires.
    * @returns whether this client still held the lock on a majority of the masters.
    */
   async release(): Promise<boolean> {
@@ -162,7 +162,7 @@ export class Redlock {
  *
  * Each attempt contacts all masters in parallel and ends as soon as a majority is reached or becomes impossible. A
  * failed attempt is undone on every master, because a master that did not respond may still have granted the lock.
- * @throws RedlockRefused after `tries` attempts, or without retrying if a majority of the masters do not respond.
+ * @throws RedlockRefused if all `tries` attempts fail, or as soon as a majority of the masters fail to respond.
  * @throws the signal's reason if it aborts.
  */
 export async function acquireRedlock(
@@ -225,12 +225,12 @@ function majority(
   const heard = new Set<RedlockNode>();
   let [granted, refused, failed] = [0, 0, 0];
   const count = (): void => resolve({ votes: { granted, refused, silent: nodes.length - granted - refused }, heard });
-  // After a process pause, unread responses may be waiting. `setImmediate` delays the count until they are read.
+  // Use `setImmediate` so that responses that arrived during a process pause are read before the votes are counted.
   const timer = setTimeout(() => setImmediate(count), limit);
   signal?.addEventListener('abort', count);
   const look = (): void => {
     const open = nodes.length - granted - refused - failed;
-    // Report a failure only once it is clear whether the cause is contention or unreachable masters.
+    // Before reporting a failure, wait for enough responses to distinguish contention from unreachable masters.
     const told = heard.size >= quorum(nodes) || failed > nodes.length - quorum(nodes);
     if (granted >= quorum(nodes) || (granted + open < quorum(nodes) && told)) count();
   };
@@ -255,9 +255,9 @@ function majority(
 }
 
 /**
- * Sends a release to all masters and returns the number that confirmed deleting the key. Resolves as soon as a majority
- * have confirmed, all masters in `heard` have responded, or the timeout elapses. The remaining masters are not awaited,
- * because one frozen master would then delay every release by the full timeout.
+ * Releases the lock on all masters and returns how many deleted the key. The wait ends when a majority confirm, when
+ * all masters in `heard` respond, or when the timeout elapses. If the function waited for every master, one frozen
+ * master would delay each release by the full timeout.
  */
 async function releaseOnAll(
   nodes: readonly RedlockNode[],

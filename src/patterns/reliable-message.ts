@@ -17,9 +17,9 @@
  * Guarantees: a message is delivered, at least once, if and only if its local transaction committed. If a status check
  * finds no transaction, it records a rollback, so that a slow producer cannot commit afterward.
  *
- * Requirements: the broker does not lose data, and can reach the producer before it runs out of checks. No transaction
- * ID is used twice, not even for a retry. Do not use both 'a' and '{a}' as topics, because they share their half
- * messages. PgBouncer's transaction mode is supported.
+ * Requirements: the broker must not lose data, and must reach the producer before the check limit is exceeded. Never
+ * reuse a transaction ID, even for a retry. Do not use both 'a' and '{a}' as topics, because they map to the same half
+ * message stream. PgBouncer's transaction mode is supported.
  *
  * Limits: messages are not ordered, and may be delivered more than once. The receiver detects duplicates by key
  * (`message-inbox.ts`).
@@ -103,8 +103,8 @@ export interface CheckOptions {
 }
 
 /**
- * SQL that creates the producer's transaction status table. A row can be deleted once its half message is gone and no
- * delayed producer can still start that transaction.
+ * SQL that creates the producer's transaction status table. Keep each row until its half message has been resolved and
+ * a delayed producer can no longer start the transaction.
  */
 export const transactionTable = `
 CREATE TABLE message_transaction (
@@ -132,7 +132,7 @@ export type HalfMessages = Pick<TransactionBroker, 'prepare' | 'commit' | 'rollb
 
 /**
  * Runs a local transaction and sends a message that is delivered only if the transaction commits.
- * @param work makes the local changes, all of which must be in the given session's transaction.
+ * @param work makes the local changes. It must run all its statements on the given session.
  * @param id the transaction ID, which is also the message key. Never reuse an ID.
  * @throws TransactionRefused if the ID already has an outcome.
  * @throws the error from `work`. Both the transaction and the message are then rolled back.
@@ -153,7 +153,7 @@ export async function sendInTransaction<T>(
     result = await database.transaction(async (session) => {
       if ((await session.query(beginStatement, [id])).rowCount === 0) throw new TransactionRefused(id);
       const made = await work(session);
-      // If `transaction` was aborted while `work` was running, the half message was rolled back, so do not commit.
+      // Do not commit if the call was aborted during `work`, because the half message has already been rolled back.
       if (abandoned) throw new Error(`Transaction ${id} was abandoned before its work finished.`);
       worked = true;
       return made;
@@ -211,8 +211,8 @@ end
 redis.call('xack', KEYS[1], ARGV[2], ARGV[1])
 return 1`;
 
-// Adds a half message with an ID that is unique across the current and legacy streams. An older producer may still be
-// writing to the legacy stream, so the ID's sequence part is set higher than any that the legacy stream will use.
+// Adds a half message with an ID that is unique across the current and legacy streams. Older producers may still write
+// to the legacy stream. To avoid collisions with their IDs, this script uses a very high sequence number.
 const prepareScript = `
 local id = redis.call('xadd', KEYS[1], '*', unpack(ARGV))
 local time, sequence = string.match(id, '(%d+)-(%d+)')
@@ -285,7 +285,7 @@ export class TransactionBroker {
     return this.#decideAnywhere(half, 'rollback');
   }
 
-  /** Returns the messages that were still undecided after their last check, as transaction IDs by half message ID. */
+  /** Returns the messages that are undecided after their last check. The result maps their IDs to transaction IDs. */
   async parked(): Promise<Record<string, string>> {
     const legacy = await this.#inLegacy(({ parked }) => this.#streams.hgetall(parked));
     return { ...legacy, ...(await this.#streams.hgetall(this.#store.parked)) };
@@ -300,7 +300,7 @@ export class TransactionBroker {
 
   /**
    * Runs one status check for each half message that is due. Several processes can call this method concurrently,
-   * because each claims a message before checking it.
+   * because each process claims a message before checking it.
    * @throws the Redis error if a command fails.
    */
   async check(ask: Ask, options: CheckOptions): Promise<void> {
@@ -312,9 +312,9 @@ export class TransactionBroker {
   }
 
   /**
-   * Runs status checks until the signal aborts, polling for due messages every `look` milliseconds (default: 1000). It
-   * reports errors to `failed` and continues. After the abort, it waits at most `patience` milliseconds for checks in
-   * progress, even if Redis is unresponsive.
+   * Runs status checks until the signal aborts, polling for due messages every `look` milliseconds (default: 1000).
+   * Errors are passed to the `failed` callback and do not stop the loop. After the abort, the method waits at most
+   * `patience` milliseconds for checks in progress, even if Redis is unresponsive.
    */
   async run(
     ask: Ask,
@@ -341,8 +341,8 @@ export class TransactionBroker {
 
   async #checkStore(store: Store, ask: Ask, options: CheckOptions): Promise<void> {
     const { name, first = 6000, interval = 30_000, signal } = options;
-    // Reading a half message starts the timer for its first check. Stop at the first page that is not full, because a
-    // busy topic may never return an empty page.
+    // Read all new half messages, which starts the timers for their first status checks. Stop after a partial page
+    // instead of waiting for an empty page, which a busy topic may never return.
     for (let received = page; received === page && !signal?.aborted; ) {
       const reply = await this.#streams.xreadgroup('GROUP', group, name, 'COUNT', page, 'STREAMS', store.half, '>');
       received = (reply as [string, unknown[]][] | null)?.[0]?.[1].length ?? 0;
@@ -429,7 +429,7 @@ async function orElse<T>(fallback: T, call: () => Promise<T>): Promise<T> {
 }
 
 /**
- * Waits for `work`. Once the signal aborts, the wait is limited to `ms` milliseconds in case a server never responds.
+ * Waits for `work`. If the signal aborts, `work` has `ms` milliseconds to finish. This guards against hung servers.
  * @throws the signal's reason if `work` does not finish within that grace period.
  */
 function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promise<T>): Promise<T> {

@@ -10,10 +10,10 @@
  *   "Semantic ACID properties in multidatabases" (1998)
  *
  * Guarantees: a step has a single recorded outcome, no matter how often or in which order the step and its compensation
- * are requested. Each takes effect at most once. Works behind PgBouncer in transaction mode.
+ * are requested. Neither operation takes effect more than once. PgBouncer's transaction mode is supported.
  *
- * Requirements: transactions use READ COMMITTED, the default. Rows in `saga_step` are kept for as long as a request can
- * still arrive.
+ * Requirements: transactions must use READ COMMITTED, the default. Rows in `saga_step` must be kept for as long as a
+ * request can still arrive.
  *
  * Limits: the compensation itself must be correct. It should apply the inverse change to the current row, such as
  * adding 30 back to a balance. Restoring an old value would overwrite other transactions' changes.
@@ -63,8 +63,8 @@ CREATE TABLE IF NOT EXISTS saga_lock (
 export class StepRefused extends Error {}
 
 /**
- * The error thrown when another saga holds a semantic lock. As with any other error, the orchestrator retries the step
- * up to its retry limit.
+ * The error thrown when another saga holds a semantic lock. The orchestrator treats this error like any other, and
+ * retries the step until the retry limit is reached.
  */
 export class SemanticallyLocked extends Error {
   constructor(key: string) {
@@ -73,8 +73,8 @@ export class SemanticallyLocked extends Error {
 }
 
 /**
- * Runs a saga step once and records its outcome. A duplicate request gets the recorded outcome, after waiting for the
- * first request if that is still running.
+ * Runs a saga step once and records its outcome. A duplicate request gets the recorded outcome. If the original request
+ * is still running, the duplicate waits for it to finish.
  * @param work makes the step's changes, or throws {@link StepRefused} to reject the request.
  * @returns the step's outcome, which is 'compensated' if the step arrives after its compensation.
  * @throws a database error, or any other error from `work`. The outcome is then unknown, and the step is safe to retry.
@@ -86,7 +86,7 @@ export async function runStep(
 ): Promise<StepOutcome> {
   try {
     return await database.transaction(async (session) => {
-      // Check for a duplicate first. Rerunning a completed step would see the changed data and might wrongly refuse.
+      // Check for a duplicate first. If a completed step ran again, its own changes could make it reject the request.
       if (!(await enter(session, id, 'done'))) return outcomeOf(session, id);
       await work(session);
       return { state: 'done' };
@@ -99,11 +99,11 @@ export async function runStep(
 
 /**
  * Runs a saga step that consists of a single SQL statement. The step is done if the statement changes a row, and
- * refused otherwise. The same statement records the success, so it needs no explicit transaction and takes one round
- * trip instead of four.
+ * refused otherwise. The outcome is recorded in the same statement, so a successful step needs no explicit transaction
+ * and takes one round trip instead of four.
  * @param statement an INSERT, UPDATE or DELETE without RETURNING. `values` are bound to `$1`, `$2` and so on.
  * @param refusal the reason to report if no row is changed.
- * @returns the step's outcome, as for {@link runStep}.
+ * @returns the step's outcome. See {@link runStep}.
  * @throws the database's error if a query fails. The outcome is then unknown, and the step is safe to retry.
  */
 export async function runStatement(
@@ -132,9 +132,9 @@ export async function runStatement(
 }
 
 /**
- * Compensates a saga step by undoing it, or by blocking it if it has not run yet.
- * @param undo reverses the step's changes. Omit it for the pivot step, so that a completed pivot stays in effect and
- * reports 'done'.
+ * Compensates a saga step. A completed step is undone. A step that has not run yet is prevented from running later.
+ * @param undo reverses the step's changes. Omit this argument for the pivot step. A completed pivot then stays in
+ * effect, and the function returns 'done'.
  * @throws the error from `undo` or from the database. The orchestrator then retries.
  */
 export function compensateStep(
@@ -153,7 +153,7 @@ export function compensateStep(
 }
 
 /**
- * Records a step's outcome, after waiting for any concurrent transaction on the same step.
+ * Records a step's outcome. If another transaction is recording the same step, this call waits for it to finish.
  * @returns false if the step already has an outcome.
  */
 async function enter(session: Session, { saga, step }: StepId, state: string, reason?: string): Promise<boolean> {

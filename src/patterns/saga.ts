@@ -10,16 +10,16 @@
  * - Compensating a step that never ran, and blocking it if it arrives later: DTM's "sub-transaction barrier",
  *   https://github.com/dtm-labs/dtm
  *
- * The log records the start of a saga and of its compensation, but not individual steps. Services store their own
- * outcomes, so a resumed saga repeats its requests from the first step. Once the pivot is done, its service prevents
- * compensation. If no pivot is declared, the orchestrator logs that point of no return itself.
+ * The log records when a saga starts and when it begins compensating, but does not record individual steps. Services
+ * store their own outcomes, so a resumed saga repeats its requests from the first step. Once the pivot is done, its
+ * service prevents compensation. If no pivot is declared, the orchestrator logs that point of no return itself.
  *
  * Guarantees: after recovery from any crash, either all steps are done or all completed steps are compensated. Two
- * orchestrators can safely work on the same saga. Works behind PgBouncer in transaction mode.
+ * orchestrators can safely work on the same saga. PgBouncer's transaction mode is supported.
  *
- * Requirements: each service stores its outcomes (`saga-step.ts`), and every call has a timeout. At least one process
- * resumes abandoned sagas, and an operator handles sagas that are parked after repeated failures. One pass over the
- * steps takes less than 64 lease periods, or else orchestrators can keep taking the saga over from each other.
+ * Requirements: each service must store its outcomes (`saga-step.ts`), and every call must have a timeout. A process
+ * must resume abandoned sagas, and an operator must handle sagas that are parked after repeated failures. The steps
+ * must finish within 64 lease periods, or orchestrators may keep taking over from each other.
  *
  * Limits: there is no isolation. Other transactions see each step's changes before the saga is decided. `lockFor` in
  * `saga-step.ts` reduces this problem but does not eliminate it.
@@ -47,7 +47,7 @@ export type Call = (service: string, operation: string, request: Json) => Promis
  * A saga step, which consists of a service operation and an optional compensation.
  *
  * The last step that has a compensation can be the pivot, which decides the saga's outcome. The pivot's compensation
- * never undoes the step. It blocks a step that has not run yet, and returns 'done' if the step has already run.
+ * never undoes the step. The compensation returns 'done' if the step has already run, and blocks the step otherwise.
  *
  * Steps without a compensation must come last and must never be refused. They are retried until they succeed or the
  * saga is parked.
@@ -58,7 +58,7 @@ export interface SagaStep {
   readonly compensation?: string;
   /**
    * Whether this step is the pivot. Only the last step with a compensation can be the pivot, and its service must never
-   * undo the step. Declaring the pivot saves a durable log write.
+   * undo the step. Declaring the pivot lets the orchestrator skip one durable log write.
    */
   readonly pivot?: boolean;
 }
@@ -69,19 +69,19 @@ export type StepOutcome =
   | { readonly state: 'refused'; readonly reason: string }
   | { readonly state: 'compensated' };
 
-/** The log, transport and retry settings of a saga orchestrator. */
+/** The configuration for a saga orchestrator, including its log, transport and retry policy. */
 export interface Orchestrator {
   readonly log: Log;
   readonly call: Call;
   /**
-   * Lease duration in milliseconds (default: 10,000). No other orchestrator takes over the saga during the lease, which
-   * is renewed for each retry. To let a slow saga finish, the duration doubles with every takeover after the first, up
-   * to 64 times this value.
+   * Lease duration in milliseconds (default: 10,000). No other orchestrator takes over the saga during the lease. Each
+   * retry renews the lease. To let a slow saga finish, the duration doubles with every takeover after the first, up to
+   * 64 times this value.
    */
   readonly lease?: number;
   /** Maximum number of attempts for a compensable step before the saga starts compensating (default: 4). */
   readonly tries?: number;
-  /** Maximum number of attempts for a compensation or a non-compensable step before parking the saga (default: 10). */
+  /** Attempt limit for compensations and non-compensable steps (default: 10). The saga is parked at this limit. */
   readonly parkAfter?: number;
   /**
    * Initial retry backoff in milliseconds (default: 100). It doubles after each attempt, and the actual delay is a
@@ -120,7 +120,7 @@ CREATE INDEX IF NOT EXISTS saga_open ON saga (claimed_until) WHERE state IN ('ru
 const defaults = { lease: 10_000, tries: 4, parkAfter: 10, backoff: 100, longestPause: 30_000 };
 type Driver = Required<Orchestrator>;
 
-/** A saga claimed by this orchestrator. The claim is valid as long as `epoch` matches the epoch in the log. */
+/** A saga that this orchestrator has claimed. The claim is valid until the saga's epoch changes in the log. */
 interface Claimed {
   readonly id: string;
   readonly steps: readonly SagaStep[];
@@ -131,7 +131,7 @@ interface Claimed {
   readonly undo_from: number | null;
 }
 
-/** Returns SQL that computes an epoch's lease multiplier: 1, 1, 2, 4, and so on up to 64. */
+/** Returns a SQL expression for the lease multiplier. Successive epochs get 1, 1, 2, 4 and so on, up to 64. */
 function leaseFactor(epoch: string): string {
   return `2 ^ least(greatest(${epoch} - 2, 0), 6)`;
 }
@@ -140,12 +140,12 @@ const renewal = `claimed_until = now() + ($3 * ${leaseFactor('epoch')} + $4) * i
 
 /** The error thrown when another orchestrator has taken over the saga. */
 class TakenOver extends Error {}
-/** The error thrown when an operation fails and compensation is not an option. It causes the saga to be parked. */
+/** The error thrown when an operation fails and cannot be compensated. The orchestrator then parks the saga. */
 class Stuck extends Error {}
 
 /**
- * Starts a saga and runs it until it finishes or is parked. Each step receives `{ saga, step, request }`. If `id` has
- * already been started, or another orchestrator takes over, the function returns the saga's current state.
+ * Starts a saga and runs it until it finishes or is parked. Each step receives `{ saga, step, request }`. If the saga
+ * already exists or another orchestrator takes over, the function returns the saga's current state.
  * @throws TypeError if a step with a compensation follows a step without one.
  * @throws the database's error if a query on the log fails. If the saga was already logged, {@link resumeSagas} resumes
  * it after its lease expires.
@@ -298,8 +298,8 @@ function isReversible(step: SagaStep | undefined): boolean {
 }
 
 /**
- * Calls a service until it returns an outcome, making at most `tries` attempts. An error is not an outcome, because the
- * step may have run or may still run.
+ * Calls a service until it returns an outcome, making at most `tries` attempts. Errors are retried, because a failed
+ * call does not show whether the step took effect.
  */
 async function ask(
   by: Driver,
@@ -349,8 +349,8 @@ async function note(
 }
 
 /**
- * Records the saga's final state. If a crash loses this write, the saga is resumed. The commit therefore waits for a
- * disk flush only if resuming the saga could produce a different result.
+ * Records the saga's final state. If this write is lost in a crash, recovery runs the saga again, which is usually
+ * harmless. The commit waits for a disk flush only if a second run could produce a different result.
  */
 async function end(by: Driver, { id, epoch, steps }: Claimed, state: 'done' | 'compensated'): Promise<SagaState> {
   const mustBeDurable = state === 'done' && isReversible(steps.at(-1));

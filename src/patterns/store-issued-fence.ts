@@ -1,5 +1,5 @@
 /**
- * A Redis lock whose fencing tokens are issued by the protected store, so that they remain safe after a Redis failover.
+ * A Redis lock whose fencing tokens are issued by the protected store. The tokens remain safe after a Redis failover.
  *
  * A counter in Redis can go backward when a lagging replica is promoted, so this pattern keeps the counter in the
  * store. A client acquires the lock in three steps:
@@ -7,7 +7,7 @@
  * 2. Acquire the Redis lock, as in `redis-lock.ts`.
  * 3. Increment the token with a compare-and-set, as in optimistic locking. If the token has changed, start over.
  *
- * The compare-and-set fails if another client has incremented the token first, which can happen if this client was slow
+ * The compare-and-set fails if another client has incremented the token first. This can happen if this client was slow
  * or Redis lost its lock. Each client reads the token before acquiring the lock and increments it afterward, so tokens
  * are always issued in acquisition order.
  *
@@ -17,8 +17,8 @@
  * Guarantees: if two clients both believe that they hold the lock, the store accepts writes only from the later one,
  * even if Redis has lost data or responses have been dropped.
  *
- * Requirements: every writer passes its token to `writeFenced` (`fenced-write.ts`), the row exists, and the store is
- * durable.
+ * Requirements: every writer must pass its token to `writeFenced` (`fenced-write.ts`). The row must already exist, and
+ * the store must be durable.
  *
  * Limits: mutual exclusion is not guaranteed. The Redis lock only reduces contention, and safety comes from the store's
  * token check.
@@ -93,9 +93,9 @@ interface Taken {
 }
 
 /**
- * Acquires the Redis lock for an order and gets a fencing token from the order's row. It waits until the lock is free,
- * and retries Redis connection failures. Before throwing, the function sends a release, so no lock is left behind as
- * long as Redis is reachable.
+ * Acquires the Redis lock for an order and gets a fencing token from the order's row. The function waits until the lock
+ * is free, and retries Redis connection failures. If the call fails, it tries to release the lock in case Redis has
+ * already granted it.
  * @param key the order ID, which is also the lock's full key name in Redis.
  * @throws the database's error if a query fails.
  * @throws the signal's reason if it aborts.
@@ -135,7 +135,7 @@ async function take(
   token: string,
   { ttl, retry = 50, signal }: StoreFencedLockOptions,
 ): Promise<Taken> {
-  /** The fencing token to reuse after a request with an unknown outcome, which may have acquired the lock. */
+  /** The fencing token read before an attempt that may have acquired the lock. Retries must reuse this token. */
   let unsure: number | undefined;
   for (;;) {
     const holder = await within(ttl, redis.get(key), signal).catch(unlessPassing);
@@ -162,7 +162,7 @@ async function readFence(sql: Sql, key: string, signal: AbortSignal | undefined)
 
 /**
  * Releases a lock that was acquired with {@link acquireStoreFencedLock}.
- * @param signal stops the wait for the response.
+ * @param signal cancels waiting for the response, but does not cancel the release.
  * @returns false if this client no longer held the lock, for example because the lease had expired.
  * @throws the connection's error or the signal's reason if no response arrives. If the release did not reach Redis, the
  * lock is freed when its lease expires.

@@ -9,12 +9,12 @@
  * share a key. A blocked key cannot fill the consumer's buffer. Once a key has been blocked for one second, its backlog
  * is left pending in Redis and reread later.
  *
- * Requirements: Redis is version 6.2 or later, and keeps each message until it is acknowledged. If the response to a
- * read is lost, its messages are redelivered after `idle` milliseconds.
+ * Requirements: Redis must be version 6.2 or later, and must keep each message until it is acknowledged. If the
+ * response to a read is lost, its messages are redelivered after `idle` milliseconds.
  *
- * Limits: another consumer may hold a key's next message, or take over a message that has been in progress for longer
- * than `idle`. `take` must detect both cases. A slow call to `take` delays all keys in that call. Reading pauses if the
- * number of blocked keys reaches the `most` option, as in a database outage.
+ * Limits: another consumer may receive a key's next message, or take over a message that has been in progress for
+ * longer than `idle`. `take` must detect both cases. A slow call to `take` delays all keys in that call. Reading pauses
+ * if the number of blocked keys reaches the `most` option, for example during a database outage.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { inspect } from 'node:util';
@@ -70,8 +70,8 @@ export interface Message {
 /**
  * The retry status of a delivered message.
  * - 'never': the message has not been attempted.
- * - 'perhaps': another consumer, or this one before a restart, may have attempted it without reporting a result.
- * - 'here': this consumer attempted it and failed.
+ * - 'perhaps': the message may have been attempted by another consumer or before a restart. The result is unknown.
+ * - 'here': this consumer tried to process the message and failed.
  */
 export type Tried = 'never' | 'perhaps' | 'here';
 
@@ -82,7 +82,7 @@ export interface Delivery {
 }
 
 /**
- * A handler that processes a batch of messages, in order within each key. If it throws, the messages count as failed.
+ * A handler that processes a batch of messages in order for each key. If the handler throws, the whole batch fails.
  * @returns one result per message: 'done' to acknowledge it, 'failed' to retry it, or 'early' if an earlier message
  * with the same key is not done yet.
  */
@@ -100,7 +100,7 @@ export interface ConsumerOptions {
   readonly idle?: number;
   /** Maximum number of concurrent calls to `take` (default: 8). Messages with the same key go to the same call. */
   readonly parallel?: number;
-  /** Reading pauses at this many buffered messages (default: 100). A key stuck in `take` counts as one message. */
+  /** Maximum number of buffered messages (default: 100). A key that is blocked in `take` uses only one slot. */
   readonly most?: number;
   /**
    * A callback that receives errors from Redis and from `take`. An error that `turn` throws to its caller is not also
@@ -165,8 +165,8 @@ export class StreamConsumer {
   }
 
   /**
-   * Processes messages until the signal aborts, and reports errors to `failed`. After the abort, each pending command and call
-   * of `take` gets one more second. Messages that are unfinished by then stay pending in Redis.
+   * Processes messages until the signal aborts. Errors are passed to the `failed` callback. After an abort, each
+   * pending command or `take` call has one second to finish. Unfinished messages stay pending in Redis.
    */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
@@ -198,9 +198,9 @@ export class StreamConsumer {
   }
 
   /**
-   * Runs one processing cycle. It waits up to `wait` milliseconds for messages, processes those that are due, and
-   * acknowledges those that are done.
-   * @param signal stops the wait for Redis and for `take` after a one-second grace period.
+   * Runs one processing cycle. The consumer waits up to `wait` milliseconds for new messages, processes the messages
+   * that are ready, and acknowledges each completed message.
+   * @param signal cancels the cycle. Pending Redis commands and `take` calls have one second to finish.
    * @returns the number of messages acknowledged.
    * @throws a Redis error or the signal's reason.
    * @throws the first error from `take`, after the other messages have been acknowledged.
@@ -240,7 +240,7 @@ export class StreamConsumer {
     }
   }
 
-  /** Returns how many more messages fit in the buffer. A key whose call to `take` is stuck counts as one message. */
+  /** Returns the number of free slots in the buffer. A key that is blocked in `take` uses only one slot. */
   #room(): number {
     const blockedSince = performance.now() - blockedAfter;
     let room = this.#options.most - this.#inHand.size;
@@ -251,7 +251,7 @@ export class StreamConsumer {
     return room;
   }
 
-  /** Returns the next time that work is due even if no message arrives. */
+  /** Returns the time of the next scheduled task, such as a retry or a check for abandoned messages. */
   #nextDue(): number {
     if (this.#done.length > 0 || this.#running.size > 0) return 0;
     let next = this.#claimDue;
@@ -268,7 +268,7 @@ export class StreamConsumer {
     return count;
   }
 
-  /** Evicts each blocked key's messages from the buffer, except for the first message and any being processed. */
+  /** Evicts the backlog of each blocked key. The key's first message and any messages in progress stay buffered. */
   #evictBacklogs(now: number): void {
     for (const lane of this.#lanes.values()) {
       const attempted = lane.vain > 0 || lane.active.length > 0;
@@ -312,7 +312,7 @@ export class StreamConsumer {
     return entries.length === 0 ? this.#read(ms, count) : this.#receive(entries, 'perhaps');
   }
 
-  /** Adds entries to their keys' lanes, and returns the IDs of entries that have been deleted from the stream. */
+  /** Buffers entries by key, and returns the IDs of any entries that have been deleted from the stream. */
   #receive(entries: readonly RawEntry[], tried: Tried): string[] {
     for (const [id, fields] of entries) {
       if (fields === null || this.#inHand.has(id)) continue;
@@ -350,7 +350,7 @@ export class StreamConsumer {
       const left = lane.entries.filter((entry) => fateOf.get(entry) !== 'done');
       if (left.length < lane.entries.length) {
         this.#rewind ||= lane.evicted;
-        // Drop later messages to make room for the evicted messages. All of them are reread after the rewind.
+        // Drop the later messages to make room for the evicted messages. Both sets are reread after the rewind.
         if (lane.evicted) for (const { id } of left.splice(1)) this.#inHand.delete(id);
         Object.assign(lane, newLane(lane.key));
       }
@@ -364,8 +364,8 @@ export class StreamConsumer {
   }
 
   /**
-   * Schedules a retry of the lane's first message. An 'early' message is retried sooner than a failed one, because
-   * another consumer may already be processing its predecessor.
+   * Schedules a retry of a key's first message. The delay is shorter for a message that arrived out of order than for
+   * one that failed, because another consumer may already be processing the preceding message.
    */
   #wait(lane: Lane, first: Entry, failed: boolean): void {
     const { retry } = this.#options;
@@ -392,7 +392,7 @@ function messageOf(id: string, list: readonly string[]): Message {
 }
 
 /**
- * Waits for `work`. Once the signal aborts, the wait is limited to `ms` milliseconds in case a server never responds.
+ * Waits for `work`. If the signal aborts, `work` has `ms` milliseconds to finish. This guards against hung servers.
  * @throws the signal's reason if `work` does not finish within that grace period.
  */
 function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promise<T>): Promise<T> {

@@ -3,9 +3,9 @@
  * resources, the coordinator logs the decision in a single row and sends Confirm. Otherwise it sends Cancel. The
  * participant side is in `tcc-participant.ts`.
  *
- * Unlike Seata's coordinator, this one does not log a transaction before starting it. Recovery queries the services for
- * their open branches, and cancels any transaction that has no logged decision. This is the same approach as presumed
- * abort in `two-phase-commit.ts`.
+ * Unlike Seata's coordinator, this implementation does not log a transaction before starting it. Recovery queries the
+ * services for their open branches, and cancels any transaction that has no logged decision. This is the same approach
+ * as presumed abort in `two-phase-commit.ts`.
  *
  * Sources:
  * - P. Helland, "Life beyond Distributed Transactions: an Apostate's Opinion", CIDR 2007
@@ -13,11 +13,11 @@
  *
  * Guarantees: after recovery, either all branches are confirmed or all are canceled, no matter when the coordinator or
  * a service crashed. Other transactions are not blocked in the meantime, although reserved resources are unavailable.
- * Works behind PgBouncer in transaction mode.
+ * PgBouncer's transaction mode is supported.
  *
- * Requirements: the log is durable, the services behave like `tcc-participant.ts`, and every call has a timeout.
- * Recovery runs periodically. The `olderThan` argument to `recover` must exceed the duration of a normal transaction,
- * because recovery cancels undecided transactions that are older than that.
+ * Requirements: the log must be durable, and every call must have a timeout. The services must behave like
+ * `tcc-participant.ts`. Recovery must run periodically. The `olderThan` argument to `recover` must exceed the duration
+ * of a normal transaction, because recovery cancels any older transaction that is still undecided.
  *
  * Limits: there is no isolation. Between the first and the last Confirm, other transactions see only some of the
  * changes. However, a confirmed change is never undone.
@@ -80,8 +80,8 @@ export interface TccRecovery {
 }
 
 /**
- * The error thrown when a TCC transaction is canceled, so that none of its branches will be confirmed. The message
- * gives the reason.
+ * The error thrown when a TCC transaction is canceled. None of the transaction's branches will be confirmed. The error
+ * message gives the reason for the cancellation.
  */
 export class TccCancelled extends Error {}
 
@@ -161,8 +161,9 @@ export class TccCoordinator {
 
   /**
    * Completes open transactions according to the log, and cancels those that have no logged decision. Recovery is safe
-   * to run at any time, even while other coordinators are running or recovering transactions. However, it may cancel
-   * transactions that they have not decided yet. Unreachable services are retried in the next recovery run.
+   * to run at any time, even while other coordinators are running or recovering transactions. However, recovery may
+   * cancel a transaction that another coordinator has not decided yet. Unreachable services are retried in the next
+   * recovery run.
    * @param olderThan the minimum time since a branch's Try, in milliseconds on the service's clock. Newer branches are
    * left to their coordinator.
    * @throws the database's error if a query on the log fails.
@@ -179,8 +180,8 @@ export class TccCoordinator {
     await Promise.all(this.#services.map((service) => look(service).catch(() => untold.add(service))));
     const ended: Record<TccOutcome, string[]> = { confirm: [], cancel: [] };
     const end = async (id: string, asked: readonly Asked[]): Promise<void> => {
-      // Log the decision first. The original coordinator may still be running and could otherwise confirm other
-      // branches.
+      // Log the decision before canceling any branch. Otherwise, the original coordinator could still confirm the
+      // transaction's other branches.
       const outcome = await this.#decide(id, 'cancel');
       for (const service of await this.#tell(asked, outcome)) untold.add(service);
       ended[outcome].push(id);
@@ -191,9 +192,9 @@ export class TccCoordinator {
 
   /**
    * Deletes confirm decisions that every service has applied. Cancel decisions are kept, because they are rare and a
-   * delayed coordinator must still find them.
-   * @param olderThan the minimum age of a decision in milliseconds. It must exceed both the duration of a recovery run
-   * and the few seconds of commits that a service can lose in a crash.
+   * delayed coordinator may still need to read them.
+   * @param olderThan the minimum age of a decision in milliseconds. The age must exceed the duration of a recovery run.
+   * It must also be more than a few seconds, because a service that crashes can lose its most recent commits.
    * @returns the number of decisions deleted.
    * @throws the error from the log or from a service. Nothing is deleted if a service is unreachable, because it may
    * still need the decisions.
@@ -204,7 +205,8 @@ export class TccCoordinator {
        WHERE outcome = 'confirm' AND starts_with(id, $1) AND decided < clock_timestamp() - $2 * interval '1 ms'`,
       [`${this.#name}:`, olderThan],
     );
-    // List open branches after reading the decisions. A decided transaction with no open branch has finished.
+    // The decisions must be read before the open branches are listed. If a transaction was already decided and has no
+    // open branches, it has finished.
     const open = await Promise.all(this.#services.map((service) => this.#open(service, 0)));
     const needed = new Set(open.flat().map(transactionOf));
     const ended = rows.map(({ id }) => id).filter((id) => !needed.has(id));
@@ -262,8 +264,8 @@ export class TccCoordinator {
   }
 
   /**
-   * Sends Confirm or Cancel to one branch, and returns whether the branch reached that state. Only failed calls are
-   * retried, because a response that reports the opposite state is final.
+   * Sends Confirm or Cancel to one branch, and returns whether the branch applied the decision. Only failed calls are
+   * retried. If the service reports the opposite outcome, a retry cannot change that outcome.
    */
   async #end({ service, branch }: Asked, outcome: TccOutcome): Promise<boolean> {
     for (let attempt = 0; attempt < this.#attempts; attempt += 1) {

@@ -1,7 +1,7 @@
 /**
  * A TCC (Try-Confirm-Cancel) participant, which reserves resources and later confirms or cancels the reservation.
- * Requests can be duplicated, delayed, reordered or lost. To handle this, a fence table records each branch's state in
- * the same transaction as the business change.
+ * Requests can be duplicated, delayed, reordered or lost. To handle these faults, a fence table records each branch's
+ * state in the same transaction as the business change.
  *
  * Sources:
  * - Tentative operations: P. Helland, "Life beyond Distributed Transactions: an Apostate's Opinion", CIDR 2007
@@ -10,10 +10,10 @@
  *
  * Guarantees: for any sequence of requests, a branch is reserved at most once, and is then either confirmed once or
  * canceled once. A Cancel that arrives before its Try (an empty rollback) leaves a tombstone, so the late Try is
- * rejected. Works behind PgBouncer in transaction mode.
+ * rejected. PgBouncer's transaction mode is supported.
  *
- * Requirements: transactions use READ COMMITTED, the default. Fence rows are kept for as long as a request can still
- * arrive.
+ * Requirements: transactions must use READ COMMITTED, the default. Fence rows must be kept for as long as a request can
+ * still arrive.
  *
  * Limits: only the coordinator can complete a branch (`tcc-coordinator.ts`). Until then, the reserved resources are
  * unavailable, but other transactions do not block on them as they would on a lock.
@@ -45,20 +45,20 @@ export interface Database extends Session {
  */
 export interface Resource<Request> {
   /**
-   * Validates the request and reserves everything needed for `confirm` to succeed. Omit it if there is nothing to
-   * reserve, as when crediting an account.
+   * Validates the request and reserves everything needed for `confirm` to succeed. Omit this method if there is nothing
+   * to reserve, for example when crediting an account.
    * @throws TccRefused if the request cannot be fulfilled.
    */
   reserve?(session: Session, request: Request): Promise<unknown>;
   /**
-   * Applies the change using the reserved resources. It must not refuse, because `reserve` has done all the validation.
+   * Applies the reserved change. All validation belongs in `reserve`, because Confirm cannot be refused.
    *
-   * If one SQL statement is enough, pass it as a string, which takes one round trip instead of four. The statement
-   * reads the request from `tried`:
+   * If one SQL statement is enough, pass it as a string. Confirm then takes one round trip instead of four. The
+   * statement reads the request from `tried`:
    * `UPDATE account SET … FROM tried WHERE id = request->>'account'`
    */
   readonly confirm: string | ((session: Session, request: Request) => Promise<unknown>);
-  /** Releases the reserved resources. Omit it if nothing is reserved. */
+  /** Releases the reserved resources. Omit this method if the service does not reserve anything. */
   cancel?(session: Session, request: Request): Promise<unknown>;
 }
 
@@ -66,7 +66,7 @@ export interface Resource<Request> {
 export class TccRefused extends Error {}
 
 /**
- * A participant's response, which reports the branch's current state, even if an earlier request set that state. A
+ * A participant's response. It reports the branch's current state, even if an earlier request set that state. A
  * rejected Try or Confirm returns 'cancelled', and a rejected Cancel returns 'confirmed'. A Confirm without a preceding
  * Try is also rejected, and returns 'absent'.
  */

@@ -10,11 +10,11 @@
  * - Prepared transactions: https://www.postgresql.org/docs/current/sql-prepare-transaction.html
  *
  * Guarantees: after recovery, either all branches are committed or none is, no matter when the coordinator or a
- * database crashed. Works behind PgBouncer in transaction mode.
+ * database crashed. PgBouncer's transaction mode is supported.
  *
- * Requirements: `max_prepared_transactions` is above its default of 0. Sessions have a `lock_timeout`, because Postgres
- * cannot detect a deadlock across servers. The log is durable. Recovery runs periodically, because a PREPARE can still
- * complete after its connection is lost and the coordinator has aborted the transaction.
+ * Requirements: `max_prepared_transactions` must be above 0 (the default). Sessions need a `lock_timeout`, because
+ * Postgres cannot detect a deadlock across servers. The log must be durable. Recovery must run periodically, because a
+ * PREPARE can still complete after its connection is lost and the coordinator has aborted the transaction.
  *
  * Limits: a prepared branch holds its locks until it receives the decision. If the coordinator crashes, the locks stay
  * held until the next recovery run. Branches do not commit at the same instant, so a client that reads two databases
@@ -32,8 +32,8 @@ export interface Session {
 }
 
 /**
- * A Postgres database that takes part in two-phase commit. `query` uses any idle session, and `session` provides a
- * dedicated one until `use` settles.
+ * A Postgres database that takes part in two-phase commit. The `query` method runs on any idle session. The `session`
+ * method reserves a session until its callback finishes.
  */
 export interface Database extends Session {
   session<T>(use: (session: Session) => Promise<T>): Promise<T>;
@@ -52,7 +52,7 @@ export type Outcome = 'commit' | 'abort';
 export interface Committed {
   /** The transaction's ID in the log. Its branches appear in `pg_prepared_xacts` as `<id>:<database name>`. */
   readonly id: string;
-  /** The databases that have not acknowledged the commit. The next recovery run retries them. */
+  /** The databases that have not acknowledged the commit. The next recovery run resends the decision to them. */
   readonly untold: readonly string[];
 }
 
@@ -60,7 +60,7 @@ export interface Committed {
 export interface Recovery {
   readonly committed: readonly string[];
   readonly aborted: readonly string[];
-  /** The databases that failed to list their branches or to apply a decision. Branches may remain prepared there. */
+  /** The databases that failed to list their branches or apply a decision. They may still have prepared branches. */
   readonly untold: readonly string[];
 }
 
@@ -136,7 +136,7 @@ export class TwoPhaseCommit {
   /**
    * Completes prepared transactions according to the log, and aborts those that have no logged decision. Recovery is
    * safe to run at any time, even while other coordinators are running or recovering transactions. However, it may
-   * abort transactions that they have not decided yet. Unreachable databases are retried in the next recovery run.
+   * abort another coordinator's undecided transactions. Unreachable databases are retried in the next recovery run.
    * @param olderThan the minimum time since a branch was prepared, in milliseconds on the database's clock. Newer
    * branches are left to their coordinator.
    * @throws the database's error if a query on the log fails.
@@ -161,7 +161,7 @@ export class TwoPhaseCommit {
 
   /**
    * Deletes commit decisions that every database has applied. Abort decisions are kept, because they are rare and a
-   * delayed coordinator must still find them.
+   * delayed coordinator may still need to read them.
    * @param olderThan the minimum age of a decision in milliseconds. It must exceed the duration of a recovery run.
    * @returns the number of decisions deleted.
    * @throws the error from the log or from a database. Nothing is deleted if a database is unreachable, because it may
@@ -173,7 +173,7 @@ export class TwoPhaseCommit {
        WHERE outcome = 'commit' AND starts_with(id, $1) AND decided < clock_timestamp() - $2 * interval '1 ms'`,
       [`${this.#name}:`, olderThan],
     );
-    // List prepared branches after reading the decisions. A decided transaction with no prepared branch has finished.
+    // List the branches last. If an already decided transaction has no prepared branches, it has finished.
     const prepared = await Promise.all(Object.keys(this.#databases).map((branch) => this.#prepared(branch, 0)));
     const open = new Set(prepared.flat());
     const ended = rows.map(({ id }) => id).filter((id) => !open.has(id));
@@ -230,8 +230,8 @@ export class TwoPhaseCommit {
    */
   async #decided(id: string): Promise<Outcome> {
     try {
-      // If the response is lost, try to log 'abort', as recovery would. If 'commit' was already logged, that decision
-      // is returned. Otherwise, the 'abort' row prevents 'commit' from being logged later.
+      // If logging 'commit' fails, try to log 'abort', as recovery would. The second call returns 'commit' if the first
+      // write actually succeeded. Otherwise, the 'abort' row prevents a delayed commit.
       return await this.#decide(id, 'commit').catch(() => this.#decide(id, 'abort'));
     } catch (cause) {
       throw new TransactionInDoubt(`${id} is in doubt because the decision log is unavailable. Run recover().`, {

@@ -12,8 +12,8 @@
  * Guarantees: once all writes to a key have arrived, the key has the value of the highest version. Works behind
  * PgBouncer in transaction mode.
  *
- * Requirements: a single owner assigns each key's versions. Two senders with separate counters would produce duplicate
- * versions, and timestamps are unsafe because clocks can go backward.
+ * Requirements: a single owner must assign each key's versions. Two senders with separate counters would produce
+ * duplicate versions, and timestamps are unsafe because clocks can go backward.
  *
  * Limits: `writeNewer` skips late writes, so each write must carry the whole value. For relative changes, use
  * `writeNext`. With that function, a missing version blocks all later changes to the same key.

@@ -11,12 +11,12 @@
  * Guarantees: clients acquire the lock in FIFO order, and each release wakes only one waiter. If the holder crashes,
  * the lock is released when its session expires. Lost responses do not leave orphaned nodes behind.
  *
- * Requirements: `LockClient.state` is accurate, which is possible with a standalone server. In an ensemble, a follower
- * that is partitioned from the leader keeps serving reads for a while, so a client can still appear 'connected' after
- * the leader has expired its session.
+ * Requirements: `LockClient.state` must be accurate. A standalone server makes this possible. In an ensemble, a
+ * follower that is partitioned from the leader keeps serving reads for a while, so a client can still appear
+ * 'connected' after the leader has expired its session.
  *
  * Limits: a frozen or partitioned holder detects that it has lost the lock only when it next checks its clock. Until
- * then, it can write while another client holds the lock. Only a fencing token check in the store prevents that
+ * then, it can write while another client holds the lock. Only a fencing token check in the store prevents such writes
  * (`fenced-write.ts`).
  */
 import { randomBytes } from 'node:crypto';
@@ -40,13 +40,13 @@ export interface LockClient {
   exists(path: string, watch?: () => void): Promise<{ readonly czxid: bigint } | undefined>;
   children(path: string): Promise<string[]>;
   /**
-   * Reads a node, or rejects with 'NoNode' and sets no watch if the node is missing. Without this method, the lock
-   * falls back to `exists`, which leaves a watch on a missing node.
+   * Reads a node. If the node is missing, the call must reject with 'NoNode' without setting a watch. If this method is
+   * omitted, the lock uses `exists`, which sets a watch even on a missing node.
    */
   get?(path: string, watch?: () => void): Promise<unknown>;
   /**
-   * Waits for the server to catch up with its leader. Without this method, a lagging server may not list this client's
-   * node. The client then creates a duplicate node, which remains until the lock is released.
+   * Waits for the server to catch up with its leader. If this method is omitted, a lagging server may not list this
+   * client's node. The client then creates a duplicate node, which remains until the lock is released.
    */
   sync?(path: string): Promise<void>;
 }
@@ -59,7 +59,7 @@ export interface ZooKeeperLockOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The error thrown when the session has ended or its node is gone. The code matches the ZooKeeper client's code. */
+/** The error thrown when the session or its node is gone. It uses ZooKeeper's error code for an expired session. */
 class SessionOver extends Error {
   readonly code = 'SessionExpired';
 }
@@ -181,7 +181,7 @@ class Place {
     }
   }
 
-  /** Waits until a node is deleted or the session state changes, in which case the watch event may never arrive. */
+  /** Waits until a node is deleted. A session state change also ends the wait, because the watch may never fire. */
   async #change(node: string, signal?: AbortSignal): Promise<void> {
     const { promise: woken, resolve: wake } = Promise.withResolvers<void>();
     const deaf = onChange(this.client, signal, wake);
@@ -243,7 +243,7 @@ export class ZooKeeperLock {
   readonly #place: Place;
   readonly #lost = new AbortController();
   readonly #deaf: () => void;
-  /** Whether the node has been confirmed to exist since the last disconnection. */
+  /** False after a disconnection, until the server confirms that the node still exists. */
   #sure = true;
 
   constructor(place: Place, node: string) {
@@ -257,16 +257,16 @@ export class ZooKeeperLock {
   }
 
   /**
-   * Whether the holder may currently continue its work. It is false while the session is suspended, and permanently
-   * false once the lock is lost.
+   * Whether the holder can continue its work. The value is false while the session is suspended. Once the lock is lost,
+   * the value never becomes true again.
    */
   get held(): boolean {
     return this.#place.client.state === 'connected' && this.#place.alive && this.#sure && !this.lost.aborted;
   }
 
   /**
-   * A signal that aborts when the lock is lost, at which point the work should stop. It can fire late, so only a
-   * fencing token check in the store reliably prevents stale writes.
+   * A signal that aborts when the lock is lost. The holder should then stop its work. The signal can fire late, so the
+   * store must still check fencing tokens to prevent stale writes.
    */
   get lost(): AbortSignal {
     return this.#lost.signal;
@@ -347,7 +347,7 @@ export async function acquireZooKeeperLock(
 }
 
 /**
- * Waits until the session is connected or `worthIt` returns false.
+ * Waits until the session is connected. The wait ends early if the `worthIt` callback returns false.
  * @throws the signal's reason if it aborts.
  */
 async function connected(client: LockClient, signal?: AbortSignal, worthIt = (): boolean => true): Promise<void> {

@@ -13,7 +13,7 @@ import { lockSearch } from '../../workloads/locks/lock-search.ts';
 import { order as key, orderServer, orderTables, protectedOrder } from '../../workloads/locks/protected-store.ts';
 import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
 
-/** Lease duration in milliseconds. It outlasts a failover on a busy machine, so no lease expires in this lab. */
+/** Lease duration in milliseconds. The lease is long enough not to expire during a failover, even on a busy machine. */
 const ttl = 6000;
 /** Duration of the work done while holding the lock, in milliseconds. */
 const task = 200;
@@ -62,8 +62,9 @@ async function finish(client: ClientHandle, value: string, reconnected?: Promise
 }
 
 /**
- * Freezes A during its work and calls `loseLock` to make Redis lose A's lock. B then acquires the lock, and A resumes
- * while B holds it. With faults disabled, A releases the lock before B acquires it.
+ * Freezes client A while it holds the lock, and calls `loseLock` to make Redis lose that lock. Client B then acquires
+ * the lock, and client A resumes while B is still holding it. If faults are disabled, client A releases the lock before
+ * client B acquires it.
  */
 async function loseLockWhileFrozen(stage: Stage, acquired: boolean, loseLock: () => Promise<void>): Promise<void> {
   const [a, b] = clientPair(stage);

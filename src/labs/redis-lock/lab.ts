@@ -24,7 +24,10 @@ const longTask = 1200;
 /** Limit on each client's additional lock acquisitions while the user is debugging another client. */
 const maxRounds = 500;
 
-/** One acquire, work and release cycle. The acquire operation may already be in progress. */
+/**
+ * A cycle in which a client acquires the lock, does its work and releases the lock. The `acquire` call may already be
+ * in progress.
+ */
 interface Use {
   readonly client: ClientHandle;
   readonly asking?: Operation;
@@ -41,8 +44,8 @@ async function use({ client, asking = client.invoke('acquire', key, ttl), length
 
 /**
  * Runs the clients concurrently. While the user steps through one client in the debugger, the other clients repeatedly
- * acquire and release the lock. Each client requests the lock again as soon as the next client acquires it, so there is
- * always a waiter.
+ * acquire and release the lock. To keep the lock contended, each client requests it again as soon as another client has
+ * acquired it.
  */
 async function runConcurrently(
   { debugged }: Stage,
@@ -104,7 +107,7 @@ const wrongRelease: Scene = {
     await a.invoke('acquire', key, ttl).ok();
     const work = a.invoke('work', key, task / 2);
     await stage.fault('freeze', 'A');
-    // A finishes its work and releases the lock as usual, but only after it resumes.
+    // After client A resumes, it finishes its work and releases the lock as usual.
     const ending = (async () => {
       await work.ok();
       await a.invoke('work', key, task / 2).ok();
@@ -113,7 +116,7 @@ const wrongRelease: Scene = {
     // Avoid an unhandled rejection if the scene ends before awaiting this promise.
     ending.catch(() => {});
 
-    // While frozen, A cannot renew or release the lock. Its lease expires while B is waiting.
+    // Client A cannot renew or release the lock while it is frozen, so the lease expires while client B is waiting.
     const entering = b.invoke('acquire', key, ttl);
     await entering.ok();
     const next = c.invoke('acquire', key, ttl);
@@ -129,7 +132,7 @@ const wrongRelease: Scene = {
     }
     await ending;
 
-    // Wait for C's next attempt, which succeeds if A deleted B's lock.
+    // Wait for client C to retry. If client A has deleted client B's lock, the retry succeeds.
     await next.asked();
     await b.invoke('work', key, task).ok();
     await b.invoke('release', key).ok();

@@ -17,7 +17,9 @@ import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 /** The key in Redis, and the path of the queue in ZooKeeper. */
 const key = '/order-42';
-/** Lease duration in scenes without a crash, in milliseconds. It outlasts any wait, so it never expires. */
+/**
+ * Lease duration in milliseconds for scenes without a crash. The lease is long enough never to expire in those scenes.
+ */
 const longLease = 5000;
 /**
  * Lease duration in the crash scene and ZooKeeper session timeout, in milliseconds. Using the same value makes the
@@ -25,8 +27,8 @@ const longLease = 5000;
  */
 const ttl = 1500;
 /**
- * Work durations in milliseconds. With five clients, `long` makes each wait span several polling intervals. `short`
- * keeps the other scenes brief.
+ * Work durations in milliseconds. The `long` duration forces each of five competing clients to wait for several polling
+ * intervals. The other scenes use `short` so that they finish quickly.
  */
 const task = { long: 250, short: 150 };
 /**
@@ -38,7 +40,10 @@ const slack = 1000;
 const contended = 10;
 /** Number of rounds in the fairness scene. An unfair lock is unlikely to pass twice by chance. */
 const rounds = 2;
-/** Command limit per acquisition. A queue needs two commands on Redis and five requests on ZooKeeper. */
+/**
+ * Maximum number of commands per lock acquisition. A queue-based lock needs two commands on Redis, or five requests on
+ * ZooKeeper.
+ */
 const maxCommands = 6;
 
 const lockScene = { watch: [key] } as const;
@@ -114,13 +119,14 @@ const inLine: Scene = {
     ];
     for (let round = 0; round < rounds; round++) {
       await hold(a);
-      // Wait for each client's first response before starting the next client, to fix the arrival order.
+      // Start each client only after the previous client has received a response. This makes the arrival order
+      // deterministic.
       const second = acquire(b);
       await second.asked();
       const third = acquire(c);
       await third.asked();
       await a.invoke('release', key).ok();
-      // D arrives last, just as the lock is released.
+      // Client D requests the lock last, immediately after client A releases it.
       await Promise.all([use(b, second), use(c, third), use(d)]);
     }
   },
@@ -148,7 +154,7 @@ const crash: Scene = {
   check: (events) => checkLock(events, key, inSequence(checkExclusion, checkCrash)),
 };
 
-/** Checks that the crashed holder's lock is freed when its Redis lease or ZooKeeper session expires. */
+/** Checks that a crashed client's lock is released when the client's Redis lease or ZooKeeper session expires. */
 function checkCrash(events: readonly HistoryEvent[]): CheckResult {
   const inZooKeeper = statesOf(events, key).some(({ service }) => service === 'zookeeper');
   const result = inZooKeeper

@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import type { LockFactory } from 'distributed-lab';
 
-// Acquires the lock or joins the queue. A free lock always goes to the first waiter, even if that
-// is not the caller. Returns [1 if the caller holds the lock or else 0, remaining lease in ms].
+// Acquires the lock or joins the queue. A free lock is always granted to the first waiter.
+// Returns [held, remaining lease in ms]. `held` is 1 if the caller holds the lock, and 0 if not.
 const tryAcquire = `
 if redis.call('get', KEYS[1]) ~= ARGV[1] then
   if not redis.call('lpos', KEYS[2], ARGV[1]) then redis.call('rpush', KEYS[2], ARGV[1]) end
@@ -15,7 +15,7 @@ end
 local mine = redis.call('get', KEYS[1]) == ARGV[1] and 1 or 0
 return {mine, redis.call('pttl', KEYS[1])}`;
 
-// Hands the lock to the first waiter with a new lease, which expires if that waiter has crashed.
+// Hands the lock to the first waiter. If that waiter has crashed, its new lease simply expires.
 const handOver = `
 if redis.call('get', KEYS[1]) ~= ARGV[1] then return 0 end
 local first = redis.call('lpop', KEYS[2])
@@ -28,7 +28,7 @@ end
 return 1`;
 
 const lock: LockFactory = ({ redis, pause }) => {
-  // This ID prefixes all our tokens and names our channel, so one subscription is enough.
+  // Every token starts with this ID, so all of this client's notifications use one channel.
   const clientId = randomBytes(20).toString('hex');
   const subscriber = redis.duplicate();
   const held = new Map<string, { token: string; ttl: number }>();

@@ -12,9 +12,9 @@ const key = 'lock:order-42';
 const masters = ['redis-1', 'redis-2', 'redis-3', 'redis-4', 'redis-5'] as const;
 /** Lease duration in milliseconds. */
 const ttl = 1500;
-/** A lease that outlasts restarting three containers, even on a busy machine, in milliseconds. */
+/** A long lease duration in milliseconds. It leaves enough time to restart three containers, even on a busy machine. */
 const longTtl = 30_000;
-/** A lease shorter than the 400 ms round trip to a slow master, in milliseconds. */
+/** A short lease duration in milliseconds. The lease expires during the 400 ms round trip to a slow master. */
 const shortTtl = 180;
 /** Duration of the work done while holding the lock, in milliseconds. */
 const task = 400;
@@ -120,9 +120,10 @@ const votesLeft: Scene = {
     await Promise.all(silentMasters.map((master) => loseVote(stage, acquiring, master)));
     await acquiring.ok();
     await workAndRelease(a);
-    // A slow master may process the release after A stops waiting for it. Do not kill redis-3 before then.
+    // Wait for redis-3 to delete the lock before killing the server. A slow master may still be processing the release
+    // after client A's call has returned.
     await stage.owned(key, null, 'redis-3');
-    // With redis-3 down, B needs a vote from one of the masters whose response to A was lost.
+    // Once redis-3 is down, client B cannot reach a majority without one of the masters whose responses were dropped.
     await stage.fault('kill', 'redis-3');
     await b.invoke('acquire', key, ttl).ok();
     await workAndRelease(b);
@@ -139,7 +140,10 @@ async function bareMajority(stage: Stage, length: number): Promise<void> {
   await Promise.all(['redis-1', 'redis-2', 'redis-3'].map((master) => stage.owned(key, 'A', master)));
 }
 
-/** Calls `run` to restart masters, then waits until B, which needs them for a majority, has reconnected. */
+/**
+ * Calls `run` to restart the given masters, and waits for client B to reconnect to them. Client B needs these masters
+ * to reach a majority.
+ */
 async function reachable(stage: Stage, ids: readonly string[], run: () => Promise<void>): Promise<void> {
   const connected = Promise.all(ids.map((id) => stage.client('B').connects(id)));
   await run();
@@ -195,6 +199,7 @@ export const redlock: Lab = defineLab({
   services: masters.map((id) => ({ id, kind: 'redis' })),
   clients: [naiveClient, { ...referenceClient, pattern: 'redlock.ts' }],
   scenes: [minorityDown, noMajority, slowMasters, votesLeft, restartedEmpty, delayedRestart],
-  // Restarts in the search preserve acknowledged writes. Data loss is not a client bug and has its own scene.
+  // When the fault search restarts a master, the master keeps all acknowledged writes. Data loss is not a client bug,
+  // so a separate scene covers it.
   search: lockSearch({ key, services: masters, survivesRestart: true }),
 });

@@ -20,7 +20,7 @@ const lock: LockFactory<RedisMastersTools> = ({ masters, pause, refusal }) => {
     return Promise.race([request, pause(limit).then((): Vote => 'silent')]).catch((): Vote => 'silent');
   }
 
-  /** Releases the lock on every master, because a master that timed out may still have voted. */
+  /** Releases the lock on every master. Even a master that timed out may have granted the lock. */
   async function releaseVotes(key: string): Promise<boolean> {
     const releases = masters.map((redis) => redis.eval(compareAndDelete, 1, key, token).catch(() => 0));
     const answers = await Promise.all(releases.map((answer) => Promise.race([answer, pause(limit)])));

@@ -163,7 +163,8 @@ function sentenceOf({ says, command, time }: Decision): Text {
 }
 
 /**
- * Blames the command behind a decision. For a status check, this is the last command that the producer's handler sent.
+ * Identifies the command that is responsible for a decision. If the decision came from a status check, the function
+ * picks the last command sent by the producer's check handler.
  */
 function blameFor(operations: Operations, { command, says }: Decision): Pick<Explanation, 'guilty' | 'line'> {
   const { op } = command.invoke;
@@ -171,7 +172,7 @@ function blameFor(operations: Operations, { command, says }: Decision): Pick<Exp
   const answer = [...operations.values()].find(({ invoke }) => invoke.parent === op)?.invoke.op;
   if (answer === undefined) return {};
   const last = lastCommandOf(operations, answer);
-  // Report no source line if the handler sent no commands. The only available line is in the broker.
+  // If the handler sent no commands, omit the source line, because it would point to the broker's code.
   return last === answer ? { guilty: answer } : blame(operations, last);
 }
 
@@ -182,7 +183,10 @@ function decisionsOn(operations: Operations, { id, transaction }: HalfMessage): 
   });
 }
 
-/** Returns all send, commit and rollback commands and all status check results. */
+/**
+ * Returns every decision about a message. A decision is either a status check result or a call to `send`, `commit` or
+ * `rollback`.
+ */
 function decisionsOf(operations: Operations): Decision[] {
   return [...operations.values()].flatMap((command): Decision[] => {
     const { invoke, completion } = command;

@@ -19,12 +19,18 @@ export class MessageHarness extends ServiceHarness {
     return this.stage.client('order-service').ask('order', one);
   }
 
-  /** Makes the broker check every half message until it is resolved, or parked after `checks` inconclusive checks. */
+  /**
+   * Makes the broker run status checks on all half messages. The broker parks any message that is still unresolved
+   * after the given number of checks.
+   */
   checkBack(checks?: number): Operation {
     return this.stage.client('message-broker').ask('checkBack', checks === undefined ? {} : { checks });
   }
 
-  /** Rechecks parked messages, as an operator would. Retries, because a correct response can still arrive too late. */
+  /**
+   * Rechecks parked messages, as an operator would. The method tries several times, because a status check can time out
+   * even if the producer is correct.
+   */
   async resume(): Promise<void> {
     for (let i = 0; i < resumes; i++) {
       const { value } = await this.stage.client('message-broker').ask('resume', {}).ok();

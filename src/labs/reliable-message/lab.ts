@@ -15,8 +15,8 @@ import { reliableMessageSearch } from './search.ts';
 const file = 'reliable-message/services.ts';
 
 /**
- * Only the order service runs the selected client's code. Status checks have a short timeout, so a missing response
- * delays the next check only briefly.
+ * Only the order service runs the selected client's code. Status checks have a short timeout so that the broker can
+ * retry quickly if the producer does not respond.
  */
 const processes = [
   part('order-service', {

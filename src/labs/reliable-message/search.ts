@@ -34,8 +34,9 @@ import { halfMessageIn, halfMessagesOf, isSent } from './half-messages.ts';
 import { MessageHarness } from './harness.ts';
 
 /**
- * A half message is considered unresolved after `tries` final rounds, each with up to `checks` status checks. These
- * rounds take longer than any fault schedule.
+ * Limits for the status checks at the end of a run. The broker runs up to `tries` rounds, and checks each half message
+ * up to `checks` times per round. Together, the rounds last longer than any fault schedule. Any half message that
+ * remains afterward is considered unresolved.
  */
 const tries = 3;
 const checks = 60;
@@ -123,8 +124,8 @@ export function reliableMessageSearch(base: Pick<LabSearch, 'processes' | 'watch
     },
     run: (stage) =>
       settling(stage, async (harness, tracker) => {
-        // Place three orders so that at least the second one commits and can be verified. A fault may abort the first
-        // order, and a status check may roll back the third.
+        // Place three orders, because a fault may abort the first and a status check may roll back the third. The
+        // second order should still commit, which gives the checker a delivery to verify.
         for (const [i, begin] of [begun, begun, checkedWhileOpen].entries()) {
           await tracker.allUp();
           const ordering = await begin(harness, order(i + 1), stage);
@@ -143,8 +144,8 @@ async function begun(harness: MessageHarness, one: Order): Promise<Operation> {
 }
 
 /**
- * Places an order and keeps its transaction open during a status check. Otherwise, faults would reach this path through
- * the check handler only by chance.
+ * Places an order and keeps its transaction open during a status check. This ensures that the fault search tests how
+ * the check handler treats an open transaction.
  */
 async function checkedWhileOpen(harness: MessageHarness, one: Order, stage: Stage): Promise<Operation> {
   const slow = await stage.crashPoint('order-service', { side: 'before', ...writing });
@@ -157,7 +158,7 @@ async function checkedWhileOpen(harness: MessageHarness, one: Order, stage: Stag
 
 /**
  * Keeps a transaction open during ten status checks, then lets the producer continue.
- * @param last the crash point at which the producer is then killed
+ * @param last the crash point where the producer is killed after it resumes
  */
 async function outlastChecks(stage: Stage, harness: MessageHarness, last: CrashPointFilter): Promise<void> {
   const slow = await stage.crashPoint('order-service', { side: 'before', ...writing });
@@ -191,8 +192,9 @@ async function settling(
 }
 
 /**
- * Runs `checkDelivery`, but does not report a violation for a message that is still in flight, or for a half message
- * that is unresolved because the producer was unreachable.
+ * Runs `checkDelivery`, but treats two situations as inconclusive instead of as violations:
+ * - A message is still in flight.
+ * - A half message is unresolved because the producer was unreachable.
  */
 function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
   const result = checkDelivery(events);
@@ -205,7 +207,7 @@ function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
   return stillInProgress(miscount.wanted.id);
 }
 
-/** Returns the transactions whose last status check got a response from the producer, even an error. */
+/** Returns the transactions whose most recent status check received a response. Error responses are included. */
 function answeredChecks(events: readonly HistoryEvent[]): ReadonlySet<unknown> {
   const answered = new Set<unknown>();
   for (const { invoke, completion } of operationsOf(events).values()) {

@@ -18,11 +18,11 @@ export const orderService = ({ database, call }: ServiceTools) => ({
     const { half } = await call<{ half: string }>('message-broker', 'prepare', { transaction: id, payload });
     // If this throws, a later status check determines the outcome.
     await database.transaction(async ({ query }) => {
-      // Insert this row first, so a concurrent check blocks on it. Throws if a check came first.
+      // Insert this row first to block concurrent checks. If a check already ran, this throws.
       await query("INSERT INTO message_transaction (id, state) VALUES ($1, 'committed')", [id]);
       await query("INSERT INTO orders VALUES ($1, $2, $3, $4, $5, 'placed')", [id, customer, item, quantity, amount]);
     });
-    // If this commit is lost, the broker will run a status check later.
+    // If the commit request is lost, the broker will run a status check later.
     await call('message-broker', 'commit', { half }).catch(() => {});
     return { id };
   },

@@ -1,4 +1,4 @@
-/** The shopping cart that this lab's scenes modify, and functions that read its rows and changes from a history. */
+/** Defines this lab's shopping cart, and provides functions for reading cart rows and changes from a history. */
 
 import type { ServerSpec } from '../../engine/servers/server-spec.ts';
 import { queueTables } from '../../patterns/keyed-queue.ts';
@@ -20,7 +20,7 @@ export const services: readonly ServerSpec[] = [
   redisBroker,
 ];
 
-/** The server state to record: cart rows, queues and their consumer positions, locks, and lock waits. */
+/** The server state to record. It includes cart rows, queues, consumer positions, locks and lock waits. */
 export const watch = ['entry', queue, 'lock:', 'waiting/'] as const;
 
 /** Ann adds a book to her cart and then removes it. */

@@ -10,7 +10,10 @@ import { type Text, text } from '../../protocol/text.ts';
 import { changeIn, lineIn } from './cart.ts';
 import type { Change } from './naive.ts';
 
-/** A change and its acknowledged request. If `sending` is undefined, the change may or may not have been delivered. */
+/**
+ * A cart change and the request that sent it. If no request was acknowledged, `sending` is undefined and the change may
+ * or may not have been delivered.
+ */
 export interface SentChange {
   readonly change: Change;
   readonly sending: Operation | undefined;

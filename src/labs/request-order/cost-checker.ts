@@ -12,8 +12,9 @@ import { lineIn } from './cart.ts';
 import { checkCart, sentChanges, timeOf } from './checker.ts';
 
 /**
- * Checks the cart and measures changes to keys that start with `measured`. Earlier changes are a warm-up that opens
- * sessions and claims partitions. Each change to an item must set a different quantity.
+ * Checks the cart and measures the cost of its changes. Only keys with the prefix `measured` are included in the
+ * measurement. Changes to other keys warm up the services, giving them time to open sessions and claim partitions. Each
+ * change to an item must set a different quantity.
  */
 export function checkWithCost(events: readonly HistoryEvent[], measured: string): CheckResult {
   const operations = operationsOf(events);

@@ -14,7 +14,7 @@ interface Stream {
   readonly groups: readonly { readonly delivered: string; readonly pending: readonly unknown[] }[];
 }
 
-/** Crash points, each paired with its service instance. */
+/** A list of crash points and the service instances that they belong to. */
 export type CrashPoints = readonly { readonly instance: Instance; readonly point: CrashPoint }[];
 
 /** Describes the condition that a scene waits for before it ends. */
@@ -23,7 +23,10 @@ export const queuesDrained = 'all queued changes have been applied';
 /** SQL fragments that identify a write to the cart. */
 const writes = ['into entry', 'update entry'] as const;
 
-/** An instance's in-flight statements (by `op`), and its counts of open transactions and completed cart statements. */
+/**
+ * A service instance's database activity. `inFlight` holds the running statements, keyed by operation ID. `open` counts
+ * the open transactions, and `written` counts the completed statements on the cart table.
+ */
 interface Busy {
   readonly inFlight: Map<number, string>;
   open: number;
@@ -66,8 +69,8 @@ export class CartHarness extends ServiceHarness {
   }
 
   /**
-   * Returns the first crash point that a change reaches, or undefined if the change is applied without reaching any.
-   * Releases all other crash points.
+   * Waits for a change to reach one of the crash points, and releases the other crash points.
+   * @returns the crash point that was reached, or undefined if the change was applied without pausing.
    */
   async firstReached(points: CrashPoints, sending: Operation): Promise<CrashPoints[number] | undefined> {
     const hits = points.map((one) => one.point.hit.then(() => one));
@@ -96,7 +99,7 @@ export class CartHarness extends ServiceHarness {
     );
   }
 
-  /** Waits for the next response from `process` to the operation, whether it accepts or rejects the change. */
+  /** Waits until the operation receives its next response from `process`. A rejection also ends the wait. */
   waitForResponse({ op }: Operation, process: string): Promise<void> {
     return waitForEvent(this.stage, (event) => isCompletion(event) && event.parent === op && event.service === process);
   }
@@ -137,7 +140,7 @@ export class CartHarness extends ServiceHarness {
     const statement = busy.inFlight.get(event.op);
     busy.inFlight.delete(event.op);
     if (statement?.includes('entry')) busy.written += 1;
-    // An unknown outcome means that the session was lost, which also ends its transaction.
+    // If a statement's outcome is unknown, the connection was lost, so its transaction has ended too.
     if (/^(COMMIT|ROLLBACK)$/i.test(statement ?? '') || event.type === 'info') busy.open = Math.max(0, busy.open - 1);
   }
 

@@ -13,7 +13,10 @@ import { cartSearch } from './search.ts';
 
 /** Call timeout in milliseconds. It is long enough for a delayed request to succeed, even on a slow machine. */
 const callLimit = 10_000;
-/** Freeze duration in milliseconds if no other instance takes over. It exceeds every lease in this lab. */
+/**
+ * Maximum time that an instance stays frozen, in milliseconds. Every lease in this lab expires within this time, which
+ * lets the other instance take over.
+ */
 const longPause = 4000;
 
 const processes = [
@@ -35,7 +38,8 @@ const onTheWay: Scene = {
     const link = `${sender}>${first}`;
     await stage.fault('cut', link);
     const adding = harness.send(addBook);
-    // Wait until the request is stuck in the link or has taken another route. Without faults, let it complete.
+    // Wait until the request has been sent over the partitioned link or has completed by another route. If faults are
+    // disabled, always wait for the request to complete.
     await (stage.faultless ? adding.done : Promise.race([harness.waitForCall(adding, first), adding.done]));
     const removing = harness.send(removeBook);
     await Promise.race([harness.waitForCall(removing, first), harness.waitUntilApplied(removing)]);
@@ -81,7 +85,7 @@ const frozen: Scene = {
       point.release();
       const waiting = instances.map((one) => waitUntilBlocked(stage, one));
       const removing = harness.send(removeBook);
-      // Wait until the other instance applies the change, or the change is blocked by the frozen instance.
+      // Wait until the change is either applied by the running instance or blocked by the frozen instance.
       await Promise.race([
         harness.waitUntilApplied(removing),
         harness.waitForCall(removing, instance),

@@ -29,7 +29,7 @@ export function checkDelivery(events: Events): CheckResult {
   return { ...result, name: delivery.name, sentence: text(`${delivery.words.en} ${en}`, delivery.words['zh-cn'] + zh) };
 }
 
-/** Returns the key of the message that a command or a broker state refers to. The key is the order's ID. */
+/** Extracts the message key from a command or a broker state event. The message key is the order ID. */
 function messageKeyOf(event: HistoryEvent): string | undefined {
   if (event.type === 'state') return (rowOf<HalfMessage>('half', event) ?? rowOf<HalfMessage>('messages', event))?.key;
   return event.type === 'invoke' ? (event.value as HalfMessage | undefined)?.key : undefined;

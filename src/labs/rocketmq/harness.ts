@@ -1,4 +1,7 @@
-/** Drives the producer and tracks its half messages. The broker schedules checks itself; only a running producer receives them. */
+/**
+ * Controls the producer and tracks its half messages. The broker schedules status checks on its own, but the producer
+ * receives them only while its `run` operation is active.
+ */
 import type { CrashPoint, CrashPointFilter } from '../../engine/stage/crash-point.ts';
 import type { Operation } from '../../engine/stage/stage.ts';
 import type { Order } from '../../workloads/messaging/stock-withdrawals.ts';
@@ -51,7 +54,8 @@ export class BrokerHarness extends ServiceHarness {
   }
 
   /**
-   * Starts the producer's status check handler. Resolves when the broker stops checking or the producer skips a check.
+   * Starts the producer's status check handler. The promise resolves when the broker stops sending checks, or when the
+   * producer leaves a check unanswered.
    */
   async answerChecks(): Promise<void> {
     const sent: string[] = [];
@@ -66,14 +70,19 @@ export class BrokerHarness extends ServiceHarness {
     unlisten();
   }
 
-  /** Waits until every half message is resolved or abandoned, and every delivered message is acknowledged. */
+  /**
+   * Waits until the broker has stopped sending status checks and the consumer has acknowledged every delivered message.
+   */
   async waitUntilIdle(): Promise<void> {
     await this.stage.refreshState();
     await this.waitUntil(() => !this.#isChecking, 'the broker stops sending status checks');
     await this.waitUntil(() => this.rows('messages').length === 0, 'all messages are acknowledged');
   }
 
-  /** Waits until the broker is idle. If it gave up on any half message, resumes the checks and waits again. */
+  /**
+   * Waits until the broker is idle. If the broker has given up on any half messages, this method restarts their status
+   * checks and waits again.
+   */
   async settle(): Promise<void> {
     await this.waitUntilIdle();
     if (this.rows('half').length === 0) return;

@@ -18,7 +18,7 @@ const common = {
   check: checkDelivery,
 } as const;
 
-/** The point at which the order has been inserted but not committed. */
+/** The crash point between inserting the order and committing the transaction. */
 const written = { side: 'after', service: 'orders', words: 'insert into orders' } as const;
 
 const checkBack: Scene = {

@@ -16,7 +16,7 @@ import { BrokerHarness, beforeBrokerCommit, consumer, producer } from './harness
 
 /** Approximate number of injection points in the producer or the consumer during this workload. */
 const boundaries = 24;
-/** Twice the broker's longest delay before the first status check, in milliseconds. */
+/** Time allowed for the first status check, in milliseconds. This value is twice the broker's maximum delay. */
 const checked = 1500;
 const links = { [producer]: ['orders', 'rocketmq'], [consumer]: ['inventory', 'rocketmq'] };
 const all = Object.entries(links).flatMap(([from, to]) => to.map((service) => `${from}>${service}`));
@@ -39,8 +39,8 @@ const checkedFirst: Scenario = {
 };
 
 /**
- * Tests pauses both before and after the local transaction. They share one run, because a run ties up a broker for the
- * whole pause.
+ * Pauses one order before its local transaction, and another order after its local transaction. Both pauses are tested
+ * in the same run to save time, because a run occupies a broker until the pause ends.
  */
 const lateResume: Scenario = {
   id: 'late-resume-after-check',
@@ -105,8 +105,8 @@ async function run(stage: Stage, rounds: readonly (readonly number[])[]): Promis
   for (const process of [producer, consumer]) tracker.keepRunning(process, () => stage.client(process).ask('run', {}));
   for (const round of rounds)
     await Promise.all(round.map((n) => tracker.runWhenUp(() => harness.placeOrder(order(n)))));
-  // Send the abandoned half message last. If resolved half messages followed it in the queue, the broker would sleep
-  // for a second before checking it.
+  // Send the abandoned half message last. If the queue had resolved half messages after this message, the broker would
+  // delay the status check by one second.
   await stage.client('operator').ask('abandon', order(1)).ok();
   await harness.settle();
 }

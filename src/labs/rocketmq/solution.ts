@@ -7,11 +7,11 @@ export const orderService = ({ database, rocketmq }: RocketMqTools) => ({
     const { id, customer, item, quantity, amount } = order;
     const half = await rocketmq.prepare(id, JSON.stringify(order));
     await database.transaction(async ({ query }) => {
-      // A concurrent status check blocks on this row. The insert throws if a check came first.
+      // This row blocks concurrent status checks. If a check has already run, the insert throws.
       await query("INSERT INTO message_transaction (id, state) VALUES ($1, 'committed')", [id]);
       await query("INSERT INTO orders VALUES ($1, $2, $3, $4, $5, 'placed')", [id, customer, item, quantity, amount]);
     });
-    // If this commit is lost, the broker will run a status check later.
+    // If the commit request is lost, the broker will run a status check later.
     await rocketmq.commit(half).catch(() => {});
     return { id };
   },
@@ -27,7 +27,7 @@ export const orderService = ({ database, rocketmq }: RocketMqTools) => ({
   },
 });
 
-/** Returns a transaction's outcome, and prevents a late start. Throws if it is still running. */
+/** Returns a transaction's outcome and makes it final. Throws if the transaction is running. */
 function outcome(database: Database, id: string): Promise<string | undefined> {
   return database.transaction(async ({ query }) => {
     await query("SET LOCAL lock_timeout = '50ms'");

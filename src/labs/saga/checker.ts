@@ -52,7 +52,7 @@ function balanceIn(state: ServerState): number | undefined {
   return rowOf<{ balance: number }>('account', state)?.balance;
 }
 
-/** Moves the blame from the service, which only executed the request, to its caller. */
+/** Attributes a violation to the caller instead of the service, because the service only executed the request. */
 function blameCaller(events: readonly HistoryEvent[], result: CheckResult): CheckResult {
   const operations = operationsOf(events);
   const parentOf = (op: number | undefined): number | undefined => operations.get(op ?? -1)?.invoke.parent;
@@ -79,7 +79,9 @@ export function checkOrderCompleted(events: readonly HistoryEvent[], id: string)
   return requireCompleted(checkOrders(events), transactionOutcomes(events, transactions), id, sentence);
 }
 
-/** Checks the orders, and also that no reader saw a charge that was later refunded. */
+/**
+ * Runs {@link checkOrders} and also checks for dirty reads. A read is dirty if it saw a charge that was later refunded.
+ */
 export function checkDirtyReads(events: readonly HistoryEvent[]): CheckResult {
   const isolation = checkIsolation(events, {
     value: balanceIn,

@@ -13,7 +13,8 @@ export const meanings: DataAnnotations = {
         words: { running: 'running', compensating: 'compensating', done: 'done', compensated: 'compensated' },
       },
     },
-    // Use the order's status instead of its steps, because an order stays open until it is approved or rejected.
+    // For the orders database, display the order's status instead of the step records. An order remains open until it
+    // is approved or rejected.
     {
       table: 'orders',
       transaction: 'id',

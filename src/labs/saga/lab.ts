@@ -62,7 +62,7 @@ const orderScene = {
 const lateRefusal: Scene = {
   ...orderScene,
   id: 'late-refusal',
-  // This scene delays nothing, so use a call timeout that even a slow machine will not reach.
+  // No call should time out in this scene, so use a timeout that is long enough for a slow machine.
   processes: [{ ...coordinator, callLimit: 8000 }, ...servers],
   faults: false,
   expect: { naive: 'violated', compensating: 'holds', reference: 'holds' },

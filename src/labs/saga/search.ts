@@ -1,4 +1,7 @@
-/** The fault search for saga coordinators. The workload places several orders, one of which is refused partway. */
+/**
+ * The fault search for saga coordinators. The workload places several orders. One order is refused after some of its
+ * steps have completed.
+ */
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
@@ -19,7 +22,7 @@ import {
 } from '../../workloads/services/service-search.ts';
 import { checkOrderCompleted, checkOrders } from './checker.ts';
 
-/** Number of injection points during three orders. */
+/** Number of injection points in a workload of three orders. */
 const boundaries = 30;
 /** Number of injection points in a service that handles a few requests in sequence. */
 const serviceBoundaries = 24;
@@ -31,14 +34,20 @@ const links = services.map((service) => `coordinator>${service}`);
 const log = 'coordinator>orders';
 /** Duration of a link outage in milliseconds. It exceeds the call timeout. */
 const outageMs = 2600;
-/** Number of consecutive unanswered calls after which a coordinator may leave an order to an operator. */
+/**
+ * Minimum number of attempts that a coordinator must make. If this many consecutive calls get no response, the
+ * coordinator may leave the order for an operator to resolve.
+ */
 const maxAttempts = 10;
-/** Milliseconds after which an order that has not started is assumed to be queued. No event reports queuing. */
+/**
+ * Time to wait for an order to start, in milliseconds. The history does not show when a coordinator queues an order, so
+ * the search assumes that the order is queued once this timeout elapses.
+ */
 const startTimeoutMs = 1000;
 
 /**
  * Random fault schedules never kill a service, because the exercise does not specify how long a coordinator must keep
- * retrying. A service can still be unreachable for longer than the call timeout.
+ * retrying. However, a network fault can make a service unreachable for longer than the call timeout.
  */
 const faults: readonly FaultRange[] = [
   ...processFaults('coordinator', { boundaries, links: services }),
@@ -186,8 +195,8 @@ async function downBefore(last: LastCall, stage: Stage, requests: readonly objec
 }
 
 /**
- * Places orders one at a time until the coordinator is about to call the operation named by `last`.
- * @param meanwhile runs while the coordinator is paused before that call
+ * Places orders one at a time until the coordinator pauses just before calling the `last` operation.
+ * @param meanwhile a callback to run while the coordinator is paused
  */
 async function whilePausedBefore(
   last: LastCall,
@@ -219,8 +228,9 @@ async function crashAndRecover(stage: Stage, whileDown?: (stage: Stage) => Promi
 }
 
 /**
- * Checks the orders, but reports a violation as inconclusive if the coordinator is still processing an order or has
- * exhausted its retries on an unreachable service.
+ * Checks the orders. A violation is reported as inconclusive in two situations:
+ * - The coordinator is still processing an order.
+ * - The coordinator has run out of retries because a service is unreachable.
  */
 function check(events: readonly HistoryEvent[]): CheckResult {
   const result = checkOrders(events);

@@ -74,7 +74,7 @@ export const accountService = ({ database }: ServiceTools) => ({
     return compensateStep(database, first(order), (session) => move(session, 'shop', order.customer, order.amount));
   },
 
-  /** Compensates the pivot by blocking a charge that has not run yet. A completed charge stays in place. */
+  /** Compensates the pivot step. A late charge is blocked, but a completed charge is not refunded. */
   async prevent(order: Order) {
     return compensateStep(database, first(order));
   },

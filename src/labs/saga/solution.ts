@@ -51,7 +51,7 @@ export const coordinator = ({ database, call, pause }: ServiceTools) => {
     return true;
   }
 
-  /** Compensates every step in reverse: an unacknowledged step may have run, or may run late. */
+  /** Compensates all steps in reverse order, since even unacknowledged steps can take effect. */
   async function compensate(order: Order): Promise<void> {
     for (const { service, compensation } of steps.toReversed()) {
       if (compensation) await ask(service, compensation, order, Number.POSITIVE_INFINITY);

@@ -12,7 +12,10 @@ import { findReportFailure } from './report-failure-checker.ts';
 import { isCall, reportsOf } from './report-history.ts';
 import { checkImpact, checkSecondImpact } from './schema-change-checker.ts';
 
-/** Maximum calls per report. It allows two calls to each service, for solutions that fetch data in stages. */
+/**
+ * Maximum number of service calls per report. The limit allows two calls to each service, because some solutions fetch
+ * data in stages.
+ */
 const maxCalls = 10;
 
 /** Checks that every report matches the tables. */

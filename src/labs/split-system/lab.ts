@@ -47,7 +47,10 @@ const monolith = part('monolith', {
 
 const watch = ['owner/'];
 
-/** Runs all participants except the last in one process. A process for each would be too heavy for a laptop. */
+/**
+ * Runs the last participant in its own process, and all other participants in a shared process. Running one process per
+ * participant would overload a laptop.
+ */
 function together(...participants: readonly Participant[]): Pick<Scene, 'processes' | 'sharing' | 'watch'> {
   return { processes: participants, sharing: [namesOf(participants.slice(0, -1))], watch };
 }
@@ -62,7 +65,7 @@ async function administer(stage: Stage, operation: string): Promise<void> {
   await stage.refreshState();
 }
 
-/** Requests the report, and then the expected result to compare it with. */
+/** Requests the report, and then fetches the expected result for comparison. */
 async function report(stage: Stage): Promise<void> {
   await stage.client('orders').ask('report', {}).done;
   await perform(stage, 'dba', 'truth');
@@ -137,7 +140,7 @@ const ownerDown: Scene = {
   // `stock` comes last so that it gets its own process and can be killed separately.
   ...together(dba, ...others, ...ownedByOrders, reporting('roundOne'), stock),
   expect: { naive: 'violated', chatty: 'violated', reference: 'holds' },
-  // The naive join is denied even when no fault is injected.
+  // The naive client's join fails with a permission error even when no fault is injected.
   brokenAnyway: true,
   async run(stage) {
     await administer(stage, 'split');

@@ -1,4 +1,4 @@
-/** The shop's operations before and after the split. Scenes call all of them to find out what a change breaks. */
+/** The shop's operations before and after the split. Scenes call every operation to measure the impact of a change. */
 import type { Owner } from './tables.ts';
 
 export interface ServiceOperation {
@@ -32,7 +32,7 @@ export const operations: readonly ServiceOperation[] = definitions.map(([process
   module,
 }));
 
-/** The same operations as served by the monolith. */
+/** The shop's operations before the split, when the monolith handles all requests. */
 export const monolithOperations: readonly ServiceOperation[] = operations.map((entry) => ({
   ...entry,
   process: 'monolith',

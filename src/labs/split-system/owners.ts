@@ -1,4 +1,4 @@
-/** The services that surround the orders service. Each reads its own tables and calls APIs for any other data. */
+/** The shop's other services. Each service reads its own tables and fetches all other data through API calls. */
 import type { ServiceTools } from 'distributed-lab';
 
 export interface Ids {

@@ -1,4 +1,4 @@
-/** Compares a report with the expected lines, matching them up even when some fields are unknown. */
+/** Compares a report's lines with the expected lines. Lines can be matched even if some of their fields are null. */
 import { blame } from '../../checkers/core/blame.ts';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { lastCommandOf, type Operations } from '../../checkers/core/operations.ts';
@@ -6,7 +6,10 @@ import { text } from '../../protocol/text.ts';
 import type { Line } from './naive.ts';
 import { columnOwners, type Report } from './report-history.ts';
 
-/** Returns a violation, or undefined if every field is either correct or null because its service did not respond. */
+/**
+ * Checks every field in a report. A field may be null if the service that provides it did not respond.
+ * @returns a violation, or undefined if the report is correct.
+ */
 export function checkReportLines(operations: Operations, report: Report): CheckResult | undefined {
   const { operation, truth, silent } = report;
   const { op, time } = operation.invoke;
@@ -72,7 +75,7 @@ export function linesOf({ operation }: Report): Line[] {
 
 const columns = Object.keys(columnOwners) as (keyof Line)[];
 
-/** Weights for matching lines. Columns that identify a line count more than the other columns. */
+/** Column weights for matching reported lines to expected lines. Columns that identify a line have higher weights. */
 const weights: Partial<Record<keyof Line, number>> = { order: 100, title: 10 };
 
 interface Pair {
@@ -81,13 +84,16 @@ interface Pair {
   readonly line: Line;
 }
 
-/** Pairs each reported line with the closest expected line. Without titles, an order's lines can look alike. */
+/**
+ * Pairs each reported line with the most similar expected line. All columns are compared, because lines in the same
+ * order are hard to tell apart when their product titles are missing.
+ */
 function paired(lines: readonly Line[], truth: readonly Line[]): Pair[] {
   const left = sorted(truth);
   const unknowns = (line: Line): number => columns.filter((name) => line[name] === null).length;
   const distance = (reported: Line, line: Line): number =>
     columns.reduce((sum, name) => (reported[name] === line[name] ? sum : sum + (weights[name] ?? 1)), 0);
-  // Match the most complete lines first, because they have the fewest candidates.
+  // Start with the lines that have the fewest null fields, because those lines are the least ambiguous.
   const pairs = sorted(lines)
     .sort((a, b) => unknowns(a) - unknowns(b))
     .flatMap((reported) => {

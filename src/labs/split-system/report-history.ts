@@ -69,8 +69,8 @@ function longFreezes(events: readonly HistoryEvent[], process: string): Interval
 
 /**
  * Returns the services whose calls failed or timed out.
- * @param frozen Start time of the caller's last long freeze. Earlier calls count as timed out even if their responses
- * arrived, because the timeout also elapsed during the freeze.
+ * @param frozen Start time of the caller's last long freeze. A call made before that time is treated as timed out even
+ * if its response arrived, because the call's timeout elapsed while the caller was frozen.
  */
 function silentOf(commands: readonly Operation[], frozen: number): string[] {
   const unanswered = commands.filter(

@@ -1,6 +1,6 @@
 /**
- * Measures the impact of a schema change. It distinguishes operations whose own SQL broke from operations that failed
- * only because they call a broken service.
+ * Measures the impact of a schema change. The checker distinguishes direct failures, where an operation's own SQL no
+ * longer works, from indirect failures, where an operation calls a broken service.
  */
 import { type CheckResult, inconclusive } from '../../checkers/core/check-result.ts';
 import { childrenOf, type Operation, operationsOf } from '../../checkers/core/operations.ts';
@@ -16,8 +16,9 @@ interface Impact {
 }
 
 /**
- * Returns the impact of the nth change to the price table (zero-based). Returns undefined if that change was not made
- * or some operation did not complete afterward.
+ * Returns the impact of a change to the price table. The result is undefined unless the change was made and every
+ * operation completed afterward.
+ * @param nth the zero-based index of the change
  */
 function impactOf(
   events: readonly HistoryEvent[],

@@ -26,8 +26,9 @@ const changes = [
 ] as const;
 
 /**
- * Builds the search. It injects no database faults, because no report is possible without the orders tables.
- * @param base The participants. The report must run in its own process, because the search kills it.
+ * Builds the fault search for the order report. The search injects no database faults, because the report cannot be
+ * generated without the orders tables.
+ * @param base The participants. The report must run in its own process, because the search kills that process.
  */
 export function reportSearch(base: Pick<LabSearch, 'processes' | 'sharing' | 'watch'>): LabSearch {
   return {
@@ -45,7 +46,7 @@ export function reportSearch(base: Pick<LabSearch, 'processes' | 'sharing' | 'wa
         await succeeds(dba.ask('truth', {}));
       }),
     ],
-    // Skip the call limit when faults are injected, because retries take extra calls.
+    // Do not limit the number of calls if faults were injected, because the client may have had to retry.
     check: (events) => (events.some(({ type }) => type === 'fault') ? checkReports : checkSplit)(events),
     async run(stage) {
       const tracker = new ProcessTracker(stage);

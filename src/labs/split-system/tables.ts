@@ -19,7 +19,7 @@ type Tables = Partial<Record<Owner, readonly string[]>>;
 export const rounds: Readonly<Record<'first' | 'second', Tables>> = { first: firstOwners, second: secondOwners };
 
 const owners: readonly string[] = [...Object.keys(firstOwners), ...Object.keys(secondOwners)];
-/** One role per service, plus one that all the monolith's modules share. */
+/** The database roles. Each service has its own role, and the monolith's modules share a single role. */
 export const logins: readonly string[] = [...owners, 'monolith'];
 
 /** Lets every role resolve unqualified table names in any schema. Reading a table still requires permission. */

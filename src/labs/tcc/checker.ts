@@ -44,8 +44,8 @@ const transactions: Transactions = {
 };
 
 /**
- * Attributes a violation to the account service, instead of the coordinator, if an order was confirmed in another
- * database but not in `accounts`.
+ * Attributes a partially confirmed order to the account service instead of the coordinator. This applies when the order
+ * was confirmed in another database but not in `accounts`.
  */
 function blameService(events: readonly HistoryEvent[], result: CheckResult): CheckResult {
   const half = transactionOutcomes(events, transactions).find(
@@ -102,8 +102,11 @@ function confirms(events: readonly HistoryEvent[], { outcome, operations: proof 
 }
 
 /**
- * Checks that orders are atomic and paid exactly once, that only reserved money is paid or released, that every
- * reservation is resolved, and that money is conserved.
+ * Checks the following invariants:
+ * - Each order is atomic, and each placed order is paid exactly once.
+ * - Only reserved money is paid or released.
+ * - Every reservation is resolved.
+ * - The total amount of money does not change.
  */
 export function checkOrders(events: readonly HistoryEvent[]): CheckResult {
   return allOf(

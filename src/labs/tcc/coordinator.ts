@@ -19,7 +19,7 @@ export const coordinator = ({ database, call, pause }: ServiceTools) => {
   const ask = (service: string, operation: string, order: Order): Promise<{ readonly state: string }> =>
     call(service, operation, { branch: order.id, request: order });
 
-  /** Returns whether the service acknowledged its Try. An unacknowledged Try may have run, or may still run. */
+  /** Sends Try and returns whether the service accepted it. A Try that gets no response may still take effect. */
   async function hasTried(service: string, order: Order): Promise<boolean> {
     try {
       return (await ask(service, 'try', order)).state === 'tried';
@@ -49,7 +49,7 @@ export const coordinator = ({ database, call, pause }: ServiceTools) => {
     return (rows[0] as { state: Outcome }).state;
   }
 
-  /** Notifies all services, even those that refused or did not respond, because a Try may still be in flight. */
+  /** Sends the decision to every service, regardless of its response to Try, because a Try may still be in flight. */
   async function end(order: Order, outcome: Outcome): Promise<void> {
     const acknowledged: boolean[] = [];
     for (const service of services) acknowledged.push(await notify(service, outcome, order));

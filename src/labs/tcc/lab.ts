@@ -41,7 +41,10 @@ const orderScene = {
   check: checkOrders,
 } as const;
 
-/** The point just before the account service's Confirm, when every Try has succeeded and the decision is logged. */
+/**
+ * The crash point just before the coordinator sends Confirm to the account service. By then, every Try has succeeded
+ * and the decision has been logged.
+ */
 const beforeConfirm: CrashPointFilter = { side: 'before', operation: 'call confirm', service: 'account-service' };
 
 const refused: Scene = {
@@ -62,7 +65,10 @@ const refused: Scene = {
   check: (events) => checkOrderCompleted(events, 'order-1'),
 };
 
-/** Pauses the account service's Try at `where` and drops its connection, so that the coordinator cancels the order. */
+/**
+ * Pauses the account service at the given crash point during a Try. The function then drops the coordinator's
+ * connection to the service, which makes the coordinator cancel the order.
+ */
 async function cancelledAt(
   stage: Stage,
   where: CrashPointFilter,
@@ -87,7 +93,7 @@ const lateTry: Scene = {
   ...orderScene,
   id: 'late-try',
   expect: { naive: 'violated', recorded: 'violated', reference: 'holds' },
-  // The Try pauses before its first statement, and resumes after every service has canceled the order.
+  // Pause the Try request before its first SQL statement. Resume it after every service has canceled the order.
   run: (stage) => cancelledAt(stage, { side: 'before', service: 'accounts' }, (ordering) => ordering.ok()),
 };
 
@@ -96,7 +102,8 @@ const cancelBesideTry: Scene = {
   id: 'cancel-beside-try',
   watch: [...orderScene.watch, 'waiting/'],
   expect: { naive: 'holds', recorded: 'violated', reference: 'holds' },
-  // The Try pauses between reserving and committing, and resumes once the Cancel has finished or is blocked.
+  // Pause the Try request after it reserves the money but before it commits. Resume it once the Cancel request has
+  // finished or is waiting for a lock.
   run: (stage) =>
     cancelledAt(stage, { side: 'after', service: 'accounts', words: 'update account' }, (ordering) =>
       Promise.race([
@@ -133,7 +140,7 @@ const deadService: Scene = {
     }
     await restartAndFinish(stage, first);
 
-    // Crash after a Confirm has committed, but before the coordinator receives the response.
+    // Kill the account service after it commits a Confirm, but before the coordinator receives the response.
     const again = await stage.crashPoint('coordinator', beforeConfirm);
     const second = order(stage, 'order-2');
     if (await again.reached(second)) {

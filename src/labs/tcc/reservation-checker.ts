@@ -66,7 +66,7 @@ interface Taken {
 }
 
 /**
- * Finds the first change in which a branch paid or released more money than it had reserved. Changes that cannot be
+ * Finds the first time that a branch paid or released more money than it had reserved. Balance changes that cannot be
  * attributed to a branch are skipped.
  */
 function firstOverdraw(operations: Operations, changes: readonly Change[]): Taken | undefined {
@@ -92,7 +92,10 @@ function causeOf({ by, branch, amount }: Taken): Text {
   );
 }
 
-/** Checks the final server state for unresolved reservations and orders, and explains the oldest one. */
+/**
+ * Checks that no reservation or order is unresolved at the end of the run. If several are unresolved, the verdict
+ * describes the oldest.
+ */
 export function checkOpenReservations(events: readonly HistoryEvent[]): CheckResult {
   const result = checkUnfinished(events, leftIn);
   const [oldest] = findUnfinished(events, leftIn);
@@ -104,7 +107,7 @@ export function checkOpenReservations(events: readonly HistoryEvent[]): CheckRes
   return { ...result, ...explanation };
 }
 
-/** Explains a leftover reservation whose branch the service had already reported as canceled. */
+/** Explains a violation in which the service reported a branch as canceled but left its money reserved. */
 function cancelledBefore(operations: Operations, by: Operation | undefined): Partial<CheckResult> {
   const branch = by && branchOf(by);
   if (!by || branch === undefined) return {};
@@ -122,7 +125,7 @@ function cancelledBefore(operations: Operations, by: Operation | undefined): Par
   };
 }
 
-/** Explains an order that is unfinished because calls to the account service keep failing. */
+/** Explains a violation in which an order cannot finish because calls to the account service keep failing. */
 function neverAnswered(operations: Operations, branch: string): Partial<CheckResult> {
   const failed = servedBy('account-service', operations, branch).filter(({ completion }) => completion?.type !== 'ok');
   const last = failed.at(-1);

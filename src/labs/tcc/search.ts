@@ -71,9 +71,9 @@ export function tccSearch(
         if (event.type === 'invoke' && event.process === 'account-service' && event.operation === 'try') tried += 1;
       });
       /**
-       * Starts an order and pauses the coordinator before it calls the operation named by `end`. Returns a function
-       * that resumes the coordinator. On a busy machine, the order may time out too early, in which case a new order is
-       * started.
+       * Starts an order and pauses the coordinator just before it calls the given operation. On a busy machine, the
+       * order may time out prematurely. The function then tries again with a new order.
+       * @returns a function that resumes the coordinator.
        */
       const decided = async (end: string): Promise<() => Promise<unknown>> => {
         for (let i = 1; ; i += 1) {
@@ -232,8 +232,8 @@ function begunIn(state: ServerState): string | undefined {
 }
 
 /**
- * Checks the orders. An order may still be open because the account service's response never arrived. In that case,
- * only an overdrawn reservation is reported as a violation, because a later retry could fix any other problem.
+ * Checks the orders. An order may still be open because the account service's response never arrived. In that case, a
+ * later retry could still fix most problems, so the check fails only if a branch used more money than it had reserved.
  */
 function check(events: readonly HistoryEvent[]): CheckResult {
   const result = checkOrders(events);

@@ -33,9 +33,9 @@ const base = {
 const allPrepared = { side: 'after', words: 'prepare transaction', nth: shopServices.length } as const;
 
 /**
- * Places an order and kills the coordinator partway through sending the statement that matches `words`. At that moment,
- * one database has acknowledged the statement and the others have not received it. The coordinator may call the
- * databases in parallel or in sequence.
+ * Places an order and kills the coordinator after only one database has acknowledged the statement that matches
+ * `words`. The other databases never receive the statement. This works whether the coordinator calls the databases in
+ * parallel or in sequence.
  * @returns false if the coordinator never reaches the crash point.
  */
 async function killedHalfway(stage: Stage, words: string, id: string): Promise<boolean> {

@@ -50,7 +50,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
     try {
       await databases[name].query(`${verb} PREPARED '${id}:${name}'`);
     } catch (error) {
-      // A missing transaction has already been resolved.
+      // If the transaction no longer exists, it has already been resolved.
       if ((error as { code?: string }).code !== notFound) throw error;
     }
   }

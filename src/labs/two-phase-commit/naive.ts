@@ -31,7 +31,7 @@ const branches = ({ id, customer, item, quantity, amount }: Order): [Name, State
   ],
 ];
 
-/** Runs two-phase commit with the decision only in memory, so a coordinator crash loses it. */
+/** Runs two-phase commit without a log. The decision is lost if the coordinator crashes. */
 export const coordinator = ({ databases }: DatabasesTools<Name>) => {
   /** For each decided order, the databases that have not committed yet. */
   const uncommitted = new Map<string, Name[]>();

@@ -64,7 +64,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
     try {
       await databases[name].query(`${verb} PREPARED '${id}:${name}'`);
     } catch (error) {
-      // A missing transaction has already been resolved according to the logged decision.
+      // If the transaction no longer exists, the logged decision has already been applied.
       if ((error as { code?: string }).code !== undefinedObject) throw error;
     }
   }

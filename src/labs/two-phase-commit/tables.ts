@@ -1,4 +1,7 @@
-/** This lab's additions to the shop schema: the decision log, and records that show where an order committed. */
+/**
+ * The tables that this lab adds to the shop schema. Besides the decision log, there are shipment and payment tables,
+ * which show whether each database committed an order.
+ */
 import { decisionLog } from '../../patterns/two-phase-commit.ts';
 
 export const tables = {

@@ -81,7 +81,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
   return {
     async order(order: Order) {
       const { id } = order;
-      // Hold both connections, because each branch is resolved on the connection that prepared it.
+      // Keep both connections open, so each branch is prepared and resolved on the same connection.
       //zh-cn 分支由哪个连接准备，就由哪个连接提交或回滚，所以两个连接都要保持到第二阶段结束。
       return databases.orders.session((orders) =>
         databases.accounts.session(async (accounts) => {

@@ -26,7 +26,7 @@ const base = {
   check: checker.atomicAndUnblocked,
 } as const;
 
-/** Sends the coordinator a book order from Ann. */
+/** Asks the coordinator to place a book order for Ann. */
 function order(stage: Stage, id: string, quantity = 1): Operation {
   return stage.client('coordinator').ask('order', { id, customer: 'ann', amount: quantity * shop.price });
 }
@@ -39,7 +39,10 @@ async function charge(stage: Stage): Promise<Operation> {
   return charging;
 }
 
-/** The crash point after both databases have prepared, just before the coordinator receives the last response. */
+/**
+ * A crash point just before the coordinator receives the last `XA PREPARE` response. Both databases have prepared by
+ * then.
+ */
 const allPrepared = { side: 'after', words: 'xa prepare', nth: databases.length } as const;
 
 const allOrNone: Scene = {
@@ -106,8 +109,8 @@ const coordinatorHangs: Scene = {
     const charging = await charge(stage);
     await recover(stage, 'standby');
     await stage.refreshState();
-    // If a branch is still prepared after recovery, do not wait for the cashier. The branch's locks block the cashier
-    // for as long as the coordinator hangs.
+    // If recovery left a branch prepared, end the scene without waiting for the cashier. The branch's locks would block
+    // the cashier until the coordinator resumed.
     if (left.size > 0) return;
     await charging.ok();
     point.release();

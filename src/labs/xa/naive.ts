@@ -57,7 +57,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
   return {
     async order(order: Order) {
       const { id } = order;
-      // Hold both connections, because each branch is resolved on the connection that prepared it.
+      // Keep both connections open, so each branch is prepared and resolved on the same connection.
       return databases.orders.session((orders) =>
         databases.accounts.session(async (accounts) => {
           const sessions = { orders, accounts };

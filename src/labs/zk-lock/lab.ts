@@ -17,7 +17,7 @@ const sessionTimeout = 1500;
  * because ZooKeeper rounds the expiration time up to the next tick, and the waiter's requests also take time.
  */
 const slack = 1000;
-/** Work duration per holder in milliseconds. It is just long enough for state sampling to observe every holder. */
+/** Time that each client holds the lock, in milliseconds. With a shorter time, state sampling could miss a holder. */
 const task = 80;
 /** Placeholder TTL, because ZooKeeper locks have no lease. */
 const noLease = 0;
@@ -27,7 +27,10 @@ const polls = 6;
 /** The first holder, A, and twenty waiters. */
 const crowd = [...'ABCDEFGHIJKLMNOPQRSTU'];
 
-/** Starts the acquire operations, and resolves when each has either set a watch or completed `polls` requests. */
+/**
+ * Starts the `acquire` calls and resolves once every client is waiting for the lock. A client is considered to be
+ * waiting once it has set a watch or completed `polls` requests.
+ */
 function waiting(stage: Stage, begin: () => readonly Operation[]): Promise<readonly Operation[]> {
   const { promise: settled, resolve } = Promise.withResolvers<void>();
   const commands = new Map<number, { readonly parent: number | undefined; readonly watches: boolean }>();

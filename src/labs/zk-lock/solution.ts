@@ -9,8 +9,8 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
   let session = '';
 
   /**
-   * Resolves when the node is gone. Rejects if the connection is lost, because the watch will never
-   * fire if the session expires.
+   * Waits for the node to be deleted. The promise rejects if the connection is lost, because the
+   * session may then expire and the watch would never fire.
    */
   function gone(path: string): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -61,7 +61,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
     },
 
     async release() {
-      // Our node blocks the queue while the session is alive, so retry until ZooKeeper responds.
+      // Retry until ZooKeeper responds. A leftover node blocks the queue until our session ends.
       for (let tries = 1; zookeeper.session === session && zookeeper.state !== 'lost'; tries++) {
         try {
           await zookeeper.delete(mine);

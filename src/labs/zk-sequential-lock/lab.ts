@@ -111,7 +111,7 @@ const lostReply: Scene = {
       await asking.ok();
       await use(a);
     } else {
-      // The orphaned node blocks the queue for as long as client A's session is alive, so kill A.
+      // Kill client A, because its orphaned node blocks the queue until its session ends.
       await stage.fault('kill', 'A');
     }
     await next.ok();

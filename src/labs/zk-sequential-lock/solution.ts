@@ -50,7 +50,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
       if (place === -1) return waitForTurn(queue, guid);
       const before = line[place - 1];
       if (before === undefined) return mine;
-      // List the queue again afterward. The predecessor may leave without ever holding the lock.
+      // Recheck the queue after this wait, because the predecessor may just have stopped waiting.
       await gone(`${queue}/${before}`);
     }
   }
@@ -76,7 +76,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
     async release(key) {
       const { mine = '', session } = held.get(key) ?? {};
       held.delete(key);
-      // Our node blocks the queue while the session is alive, so retry until ZooKeeper responds.
+      // Retry until ZooKeeper responds. A leftover node blocks the queue until our session ends.
       for (let tries = 1; zookeeper.session === session && zookeeper.state !== 'lost'; tries++) {
         try {
           await zookeeper.delete(mine);

@@ -72,8 +72,8 @@ const cutOff: Scene = {
     for (let done = 0; working && !hasEntered && done < tasks; done++) {
       working = (await a.invoke('work', key, taskLength).ok()).value !== false;
     }
-    // Client A releases the lock if it has stopped or finished its work. The return value shows whether A believed that
-    // it still held the lock.
+    // If client A is no longer working, make it release the lock. The result of `release` shows whether the client
+    // believed that it still held the lock.
     const leaving = working && hasEntered ? undefined : a.invoke('release', key);
     await entered;
     await b.invoke('write', key, 'shipped by B').ok();

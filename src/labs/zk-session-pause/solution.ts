@@ -20,7 +20,7 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
       }
       mine = `${queue}/${line[place]}`;
       if (place === 0) {
-        // Our node was created after every previous holder's node, so its czxid is higher.
+        // Use the node's czxid as the fencing token, because newer nodes have higher czxids.
         const stat = await zookeeper.exists(mine);
         if (!stat) continue;
         fence = stat.czxid;
@@ -72,7 +72,7 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
     },
 
     async release() {
-      // Our node blocks the queue while the session is alive, so retry until ZooKeeper responds.
+      // Retry until ZooKeeper responds. A leftover node blocks the queue until our session ends.
       for (let tries = 1; zookeeper.session === session && zookeeper.state !== 'lost'; tries++) {
         try {
           await zookeeper.delete(mine);

@@ -10,8 +10,8 @@ import {
 import { decodeSource, encodingOf } from '../platform/files/text-encoding.ts';
 
 /**
- * The number of bytes used to detect the format. It allows for the comments and headers that browsers and mail programs
- * insert before the HTML.
+ * The number of bytes to examine when detecting the format. This limit leaves room for any comments or headers that a
+ * browser or email client has inserted before the HTML.
  */
 const headBytes = 4096;
 
@@ -31,8 +31,8 @@ export async function* streamHistoryOrPage(path: string): AsyncGenerator<Buffer 
       const fileSize = (await stat(path)).size;
       page = isPage(head);
       if (page && fileSize > maxBytes.page) throw fileTooLarge(path, maxBytes.page);
-      // Counting lines reads the file a second time, which would not work for a pipe. However, a pipe never reports a
-      // size this large.
+      // Counting lines requires a second read of the file. Pipes cannot be read twice, but they never report a size
+      // large enough to trigger this check.
       if (fileSize > maxHistoryLines && encodingOf(head) === 'utf-8') await checkLineCount(path);
     }
     if (page === false) yield Buffer.concat(held.splice(0));

@@ -9,7 +9,10 @@ import { maxRunBytes } from './size-budget.ts';
 const maxFiles = 100;
 const maxTotalBytes = 512 * mebibyte;
 
-/** A timestamp and a run ID. Files that a user renamed, copied or added do not match, and are left alone. */
+/**
+ * Matches generated file names, which consist of a timestamp and a run ID. Files with other names belong to the user
+ * and are never deleted.
+ */
 const generatedName = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d-\d{3}Z-.+-[0-9a-f]{6}\.jsonl$/;
 
 /**

@@ -23,13 +23,16 @@ export function jsonInPage(value: unknown): string {
 
 export interface DataElement {
   readonly content: string;
-  /** The content's offset within the page. */
+  /** The position in the page where `content` starts. */
   readonly offset: number;
   /** False if the page ends inside the element, for example after an interrupted download. */
   readonly closed: boolean;
 }
 
-/** Finds a script element by ID. Browsers, formatters and minifiers change the order, quotes and case of attributes. */
+/**
+ * Finds a script element by ID. The match ignores attribute order, quoting and case, because browsers, formatters and
+ * minifiers can change them.
+ */
 export function dataElement(page: string, id: string): DataElement | undefined {
   const opening = /<script\b[^<>]{0,1000}>/gi;
   const closing = /<\/script\b/gi;

@@ -29,8 +29,8 @@ export function parseJson(json: string, end: Text): { readonly value?: unknown; 
 }
 
 /**
- * Describes and locates a schema violation.
- * @param whole how the message refers to the entire input, such as 'the line'
+ * Returns the description and position of a schema violation.
+ * @param whole the name to use for the entire input in the error message, such as 'the line'
  */
 export function schemaError(json: string, issue: v.BaseIssue<unknown>, whole: Text): JsonError {
   const path = (issue.path ?? []).map(({ key }) => key as string | number);

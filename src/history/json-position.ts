@@ -1,4 +1,7 @@
-/** Finds positions in JSON text for error messages. V8 does not locate every syntax error, and never locates values. */
+/**
+ * Finds positions in JSON text for use in error messages. V8's parser reports a position for only some syntax errors,
+ * and it cannot report the position of a parsed value.
+ */
 
 import { maxNesting } from '../platform/files/size-limits.ts';
 
@@ -20,8 +23,8 @@ class ScanError extends Error {}
 
 class JsonScanner {
   /**
-   * The offset of the most recently scanned value on the target path. If a key is duplicated, its last occurrence is
-   * used, as in JSON.parse.
+   * The offset of the last value found along the target path. If an object has duplicate keys, the last occurrence
+   * wins, as it does in JSON.parse.
    */
   nearest = 0;
   readonly #target: JsonPath;

@@ -1,4 +1,7 @@
-/** Caps the size of a stored history. The run itself continues, and its verdict is based on all of its events. */
+/**
+ * Limits the size of a history file. Reaching the limit does not stop the run, and the verdict is still based on every
+ * event.
+ */
 
 import { excessNestingAt, mebibyte, nestedTooDeeply } from '../platform/files/size-limits.ts';
 import { formatDuration } from '../protocol/duration.ts';
@@ -34,7 +37,10 @@ export class HistoryBudget {
     return undefined;
   }
 
-  /** Adds a notice about omitted events to the verdict's cause, which every view of a verdict shows. */
+  /**
+   * Adds a notice about omitted events to the verdict. The notice goes in the `cause` field, because every view
+   * displays that field.
+   */
   annotate(verdict: Verdict): Verdict {
     if (!this.#reason) return verdict;
     const { en, 'zh-cn': zh } = verdict.cause ?? text('', '');

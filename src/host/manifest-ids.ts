@@ -68,7 +68,7 @@ export const views = {
   services: 'distributedLab.services',
 } as const;
 
-/** The panel's view type, for the serializer. */
+/** The view type that VS Code uses to restore the panel after a reload. */
 export const panelType = 'distributedLab.panel';
 export const inspectorPanelTypes = {
   sandbox: 'distributedLab.sandboxInspector',

@@ -7,8 +7,8 @@ import type { HistoryEvent } from '../protocol/history.ts';
 import type { EventBatch } from '../protocol/inspector/process-messages.ts';
 
 /**
- * Approximate sizes in characters of JSON. A batch is small enough for the extension host to parse without a noticeable
- * pause.
+ * Approximate size limits, measured in characters of serialized JSON. Batches are kept small so that parsing them does
+ * not noticeably block the extension host.
  */
 export const feedLimits = { batch: 400_000, backlog: 16e6 } as const;
 
@@ -18,7 +18,9 @@ export class EventFeed {
   readonly #inspector: Inspector;
   /** Events waiting to be read. Undefined if the reader must be sent the complete history instead. */
   #queue: HistoryEvent[] | undefined;
-  /** How much the queue has grown since it was filled from the history or was last empty. */
+  /**
+   * The total size of newly queued events. This counter resets when the queue empties or is refilled from the history.
+   */
   #backlog = 0;
   #wake: (() => void) | undefined;
 

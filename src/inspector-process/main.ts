@@ -42,7 +42,7 @@ const handlers: Handlers<InspectorRequest> = {
   },
   attach: async ({ url, patterns }, signal) => {
     const { attach } = await import('../inspector/attach.ts');
-    // A PGPASSWORD that the editor happened to inherit must not be sent to another server.
+    // Pass an empty environment. The editor may have inherited a PGPASSWORD that is meant for a different server.
     attached ??= attach({ urls: [], environment: {}, patterns: parsePatterns(patterns), signal });
     return (await attached).add(url, signal);
   },

@@ -19,11 +19,14 @@ export interface AttachOptions {
   readonly patterns: KeyPatterns;
   /** Cancels startup only. Call `close` to end the session. */
   readonly signal: AbortSignal;
-  /** Scan each server completely before resolving, and take no further samples except on `refresh`. */
+  /**
+   * Whether to scan each server once instead of sampling continuously. If true, `attach` waits for the scans to finish.
+   * Call `refresh` to take another sample.
+   */
   readonly once?: boolean | undefined;
   /** Time limit for the scan when `once` is set. Defaults to 30 seconds. */
   readonly scanLimitMs?: number;
-  /** Supplies the passwords that the URLs lack; `process.env` by default. */
+  /** The environment variables to check when a URL has no password. Defaults to `process.env`. */
   readonly environment?: NodeJS.ProcessEnv;
 }
 

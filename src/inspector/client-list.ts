@@ -34,8 +34,8 @@ export class ClientList {
     const actors = [...this.#log.all('lock').flatMap(({ holders }) => holders), ...this.#log.all('transaction')];
     const owners = new Set(actors.map(({ client }) => client));
     for (const [id] of due) {
-      // Keep listing a client that has an active fault, so that the user can remove the fault. It would still apply if
-      // the client reconnected.
+      // Keep a client in the list while it has an active fault. The fault would still apply after a reconnection, so
+      // the user needs a way to remove it.
       const hasFault = Object.values(this.#log.get('client', id)?.faults ?? {}).some(Boolean);
       if (owners.has(id) || hasFault) this.#disconnectedAt.set(id, now);
       else {

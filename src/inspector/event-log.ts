@@ -6,7 +6,9 @@ import type { ChangeCause } from '../protocol/inspector/state.ts';
 import { abbreviate, abbreviateText } from './abbreviate.ts';
 import type { Command, Reply } from './traffic.ts';
 
-/** The panel draws one frame per batch, so this also sets its frame rate. */
+/**
+ * The interval between batches. It also determines the panel's frame rate, because the panel draws one frame per batch.
+ */
 const batchMs = 30;
 
 export type EventListener = (events: readonly HistoryEvent[]) => void;
@@ -30,7 +32,10 @@ export class EventLog {
   readonly #invokes = new WeakMap<Command, Invoke>();
   readonly #beforeFlush: () => void;
   #batch: HistoryEvent[] = [];
-  /** Source lines arrive on a separate channel, so they are copied as late as possible. */
+  /**
+   * The commands in the current batch. Their source lines arrive on a separate channel, so the lines are added to the
+   * events as late as possible.
+   */
   #batchCommands: [Command, Invoke][] = [];
   #index = 0;
   #timer: NodeJS.Timeout | undefined;

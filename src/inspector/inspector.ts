@@ -1,4 +1,4 @@
-/** Routes traffic and samples to one tracker per server, and publishes what they find as history events. */
+/** Routes each server's traffic and samples to its tracker, and publishes the results as history events. */
 import type { Fault } from '../protocol/history.ts';
 import type { KeyPatterns } from '../protocol/inspector/controls.ts';
 import type { ClientRecord, InspectedKind, LockRecord, ServerRecord, Snapshot } from '../protocol/inspector/records.ts';
@@ -28,7 +28,7 @@ const trackers: Readonly<Record<InspectedKind, new (context: SqlTrackerContext) 
 
 export interface InspectorOptions extends Pick<InspectionHeader, 'mode' | 'runtime'> {
   readonly patterns: KeyPatterns;
-  /** Nanoseconds since the inspection began; the monotonic clock by default. */
+  /** Returns the time since the inspection began, in nanoseconds. Defaults to the system's monotonic clock. */
   readonly clock?: () => number;
 }
 
@@ -129,7 +129,7 @@ export class Inspector {
     this.#clients.setFaults(client, faults, this.now());
   }
 
-  /** Records an injected fault. Beginning an active fault, or ending an inactive one, records nothing. */
+  /** Records the start or end of an injected fault. Does nothing if the fault is already in the requested state. */
   recordFault(fault: Fault['fault'], target: string, phase: Fault['phase']): void {
     const key = `${fault} ${target}`;
     if (this.#activeFaults.has(key) === (phase === 'begin')) return;
@@ -152,7 +152,10 @@ export class Inspector {
     return this.#log.subscribe(listener);
   }
 
-  /** Evaluates all warnings without waiting for more evidence, and delivers pending events. Use it before a final report. */
+  /**
+   * Checks all warning conditions immediately and delivers any pending events. Call this method before generating a
+   * final report.
+   */
   flush(): void {
     this.#tick();
     this.#blocking.check(this.snapshot(), true);

@@ -11,7 +11,10 @@ function parseGlob(pattern: string): Glob {
   );
 }
 
-/** Backtracks only to the last `*`. A regular expression could take exponential time on a user's pattern. */
+/**
+ * Matches a key against a glob, backtracking only to the most recent `*`. Regular expressions are avoided because a
+ * user-supplied pattern could take exponential time to match.
+ */
 function matches(glob: Glob, key: string): boolean {
   let next = 0;
   let star = -1;
@@ -41,7 +44,7 @@ function matchesAny(patterns: readonly string[], key: string): boolean {
   return parsed.get(patterns)?.some((glob) => matches(glob, key)) ?? false;
 }
 
-/** Returns how the user's patterns classify the key, or undefined if none matches. */
+/** Classifies a key according to the user's patterns. Returns undefined if no pattern matches. */
 export function overrideFor({ lockKeys, ignoreKeys }: KeyPatterns, key: string): 'declared' | 'ignored' | undefined {
   if (matchesAny(ignoreKeys, key)) return 'ignored';
   return matchesAny(lockKeys, key) ? 'declared' : undefined;
@@ -64,7 +67,7 @@ export function hasLockWord(name: string): boolean {
   return lockHint.test(name) && (name.includes('锁') || lockWord.test(wordsOf(name)));
 }
 
-/** Returns whether the name suggests work that only one process should do at a time. */
+/** Returns whether the name suggests an exclusive job, such as a cron task or a migration. */
 export function hasJobWord(name: string): boolean {
   return /\b(jobs?|tasks?|cron|scheduler?|migrations?|running|processing|busy|guard|master)\b/.test(wordsOf(name));
 }

@@ -16,7 +16,7 @@ const pace = {
   sandbox: { intervalMs: 100, maxPauseMs: 1000 },
   attach: { intervalMs: 500, maxPauseMs: 5000 },
 } as const;
-/** The pause after a slow sample, as a multiple of its duration. */
+/** After a slow sample, the monitor pauses for the sample's duration multiplied by this factor. */
 const restFactor = 4;
 /**
  * Delay before a full scan's final sample. For locks found after startup, some warnings require two samples taken one
@@ -53,7 +53,7 @@ export class ServerMonitor {
   }
 
   /**
-   * Takes a sample that begins after this call, connecting first if necessary.
+   * Takes a new sample after any sample in progress has finished. Connects to the server first if necessary.
    * @throws HumanError if the server cannot be read.
    */
   sample(): Promise<void> {

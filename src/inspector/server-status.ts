@@ -1,4 +1,7 @@
-/** Maintains one server's record: the state that its monitor reports, plus the gaps that its proxy reports. */
+/**
+ * Maintains a server's status record. The record combines status updates from the monitor with traffic gaps reported by
+ * the proxy.
+ */
 import type { ServerRecord } from '../protocol/inspector/records.ts';
 import { type Text, text } from '../protocol/text.ts';
 import type { EventLog } from './event-log.ts';
@@ -6,7 +9,7 @@ import type { TrafficSink } from './traffic.ts';
 
 type Gap = Parameters<TrafficSink['gap']>[1];
 
-/** How long a gap stays reported after the last skipped traffic, in nanoseconds. */
+/** How long to keep showing a gap notice after the proxy stops skipping traffic, in nanoseconds. */
 const gapNotice = 5e9;
 
 const gapTexts: Readonly<Record<Gap, Text>> = {

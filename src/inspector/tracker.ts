@@ -5,7 +5,7 @@ import type { ChangeCause } from '../protocol/inspector/state.ts';
 import type { Sample, SampleScope } from '../servers/core/sample-types.ts';
 import type { TrafficSink } from './traffic.ts';
 
-/** The interval during which a sample was taken. The sample may not reflect traffic after `from`. */
+/** A sample's start and end times. The sample might not include changes made after the start time. */
 export interface SampleTime {
   readonly from: number;
   readonly to: number;
@@ -22,9 +22,9 @@ export interface TrackerContext {
   /** In attach mode there is no traffic, only samples. */
   readonly mode: 'sandbox' | 'attach';
   now(): number;
-  /** Returns the user's current key patterns. The object is replaced whenever the patterns change. */
+  /** Returns the user's current key patterns. A new object is returned whenever the patterns change. */
   patterns(): KeyPatterns;
-  /** Publishes a lock, which must not be mutated afterwards. An unchanged record is ignored. */
+  /** Publishes a lock record if it has changed. The caller must not modify the record afterward. */
   putLock(lock: LockRecord, cause: ChangeCause, time: number): void;
   removeLock(id: string, cause: ChangeCause, time: number): void;
   warn(finding: Finding): void;

@@ -8,7 +8,7 @@ export interface ClientIdentity {
   readonly pid?: number | undefined;
 }
 
-/** One object per connection, so it can be used as a map key. */
+/** A proxied connection. The same object is used for the connection's lifetime, so it can serve as a map key. */
 export interface Connection {
   readonly server: string;
   readonly kind: InspectedKind;
@@ -50,7 +50,9 @@ export interface Reply {
   readonly error?: { readonly code: string; readonly message: string; readonly detail?: string };
   /** Postgres: the command tag of each completed statement, such as 'UPDATE 1' or 'COMMIT'. */
   readonly tags?: readonly string[];
-  /** Postgres: the status from ReadyForQuery. Absent in the middle of a pipeline. */
+  /**
+   * The transaction status from Postgres's ReadyForQuery message. Replies in the middle of a pipeline have no status.
+   */
   readonly transaction?: 'idle' | 'open' | 'failed';
 }
 

@@ -1,7 +1,4 @@
-/**
- * Pauses a client at points between commands. Only the operation that reaches a crash point waits, while the rest of
- * the client keeps running.
- */
+/** Implements crash points, which pause an operation between commands. The client's other operations keep running. */
 import type { Boundary } from '../protocol/client-messages.ts';
 import type { CommandBoundary, SourceLine } from '../protocol/history.ts';
 
@@ -49,7 +46,10 @@ export class CrashPoints {
     return this.#armed.size > 0 || this.#lines.size > 0;
   }
 
-  /** Like {@link at}, but also waits for earlier commands from the same operation to the same server. */
+  /**
+   * Like {@link at}, but preserves command order. The command also waits for any paused commands that its operation has
+   * already issued to the same server.
+   */
   inLine(command: CommandAtBoundary): Promise<unknown> | undefined {
     const line = `${command.parent} ${command.service}`;
     const waits = [this.#lines.get(line), this.at(command)];

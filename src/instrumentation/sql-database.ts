@@ -1,6 +1,4 @@
-/**
- * The handle through which a service accesses its own database, backed by a small pool of connections opened on demand.
- */
+/** Gives a service access to its own database through a small connection pool. Connections are opened on demand. */
 
 import type { Database, PostgresResult, Session } from '../learner-api/api.ts';
 import type { ClientLink } from '../protocol/client-messages.ts';
@@ -83,7 +81,10 @@ export async function connectDatabase<Client extends SqlClient>(
       else pool.discard(client);
     }
   };
-  /** Captures the caller's source line up front, because the caller is off the stack once a session is available. */
+  /**
+   * Captures the caller's source line. Call this function before waiting for a session, while the caller is still on
+   * the stack.
+   */
   const here = (): SourceLine | undefined => tracer.lineOf(new Error());
   return {
     query: (statement, values, line = here()) => session((one) => one.query(statement, values, line)),
@@ -108,7 +109,10 @@ export async function connectDatabase<Client extends SqlClient>(
 
 const sessionOver = 'This session has ended because its callback returned. Await every query inside the callback.';
 
-/** Runs `work` and prevents its statements from running after COMMIT or ROLLBACK, where they would autocommit. */
+/**
+ * Runs the `work` callback and ensures that none of its statements run after the transaction ends. A late statement
+ * would otherwise run in autocommit mode.
+ */
 async function withinTransaction<T>(session: Session, work: (session: Session) => Promise<T>): Promise<T> {
   const pending = new Set<Promise<unknown>>();
   let over = false;
@@ -127,7 +131,7 @@ async function withinTransaction<T>(session: Session, work: (session: Session) =
   }
 }
 
-/** A session on a pooled connection. It ends when the caller's callback finishes. */
+/** A session that borrows a pooled connection for the duration of a callback. */
 class PooledSession<Client> implements Session {
   readonly #driver: SqlDriver<Client>;
   readonly #to: QueryContext<Client>;

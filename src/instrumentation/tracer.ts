@@ -7,7 +7,10 @@ import { CrashPoints, commandText } from './crash-points.ts';
 
 type Sent = Extract<FromClient, { type: 'event' }>['event'];
 
-/** Base for command numbers, high enough to avoid the operation numbers that the lab process assigns. */
+/**
+ * The starting value for command numbers. It is large enough to prevent collisions with the operation numbers assigned
+ * by the lab process.
+ */
 const firstCommand = 1_000_000;
 
 /** The outcome of an operation, with the details to record. */
@@ -47,7 +50,7 @@ interface Current {
   readonly operation: string;
 }
 
-/** Records a notification from a watch that a command set. */
+/** Records a notification when a watch fires. */
 export type WatchListener = (key: string, event: string) => void;
 
 export class Tracer {
@@ -65,9 +68,9 @@ export class Tracer {
   readonly #atEnd = new Set<() => void>();
 
   /**
-   * @param labs the labs folder, which lab source paths are recorded relative to
+   * @param labs the labs folder. Lab source paths are recorded relative to this folder.
    * @param ordinal the client's index, which keeps command numbers unique within the run
-   * @param firstCommand the first command number, if the client sent commands before a restart
+   * @param firstCommand the command number to continue from after a restart
    */
   constructor(
     options: { name: string; labs: string; ordinal: number; firstCommand?: number },

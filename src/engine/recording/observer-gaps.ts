@@ -4,7 +4,7 @@ import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import type { ServerSpec } from '../servers/server-spec.ts';
 
-/** A period in which changes to a server were not recorded. Times are nanoseconds on the run's clock. */
+/** A period when changes on a server were not recorded. Times are in nanoseconds since the run began. */
 export interface Gap {
   readonly service: string;
   /** The time of the earliest change that may have been missed. */
@@ -15,8 +15,8 @@ export interface Gap {
 }
 
 /**
- * Returns whether the observer may have missed events during a gap. Nothing was missed if no key expired during the gap
- * and no command was in flight to the server or its group.
+ * Returns whether the observer may have missed events during a gap. Events may be missing if a key expired during the
+ * gap. They may also be missing if a command was in flight to this server or another server in its cluster.
  */
 export function mayHaveMissedEvents(
   { service, from, lostAt, to }: Gap,

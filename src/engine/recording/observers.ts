@@ -30,11 +30,11 @@ export class Observers {
   readonly #observations = new Map<string, Observation>();
   /** The keys that are known to exist on each server. */
   readonly #keys = new Map<string, Set<string>>();
-  /** The time up to which every change is known to be recorded, by server. */
+  /** The last time each server's observer was known to be up to date. */
   readonly #caughtUp = new Map<string, number>();
   /**
-   * Servers that were stopped by a fault and are not being observed again yet. The symbol identifies the most recent
-   * shutdown.
+   * Servers that a fault has stopped. A server stays in this map until its observer has restarted. Each value is a
+   * unique symbol for that server's most recent shutdown.
    */
   readonly #stopped = new Map<string, symbol>();
   readonly #gaps: Gap[] = [];
@@ -46,7 +46,7 @@ export class Observers {
     this.#owners = owners;
   }
 
-  /** Starts observing a server. After a restart, keys that the server no longer has are recorded as removed. */
+  /** Starts observing a server. If the server lost any keys in a restart, this method records them as removed. */
   async start(id: string): Promise<void> {
     const running = this.#options.services.get(id);
     if (!running) return;
@@ -95,9 +95,9 @@ export class Observers {
   }
 
   /**
-   * Returns whether clients may connect to a server. After a restart, clients must wait until the new observer has
-   * started, so that every write is recorded. Servers with client sessions are exempt, because the sessions could
-   * expire during the wait. The lock checker tolerates any znodes that are missed as a result.
+   * Returns whether clients may connect to a server. After a restart, clients must wait for the new observer to start
+   * so that every write is recorded. Clients do not wait if the server uses sessions, because their sessions could
+   * expire in the meantime. The observer may therefore miss some znodes, which the lock checker allows for.
    */
   admitsClients(id: string): boolean {
     const hasSessions = this.#options.services.get(id)?.sessionTimeout !== undefined;
@@ -116,7 +116,10 @@ export class Observers {
     await Promise.all(looks);
   }
 
-  /** Waits until a server's observer is connected and up to date. Never rejects: a lasting disconnection is recorded as a gap. */
+  /**
+   * Waits until a server's observer is connected and up to date. The promise never rejects. If the observer cannot
+   * reconnect, the outage is recorded as a gap.
+   */
   async catchUp(id: string): Promise<void> {
     if (this.#workloadEnded || this.#stopped.has(id) || this.#isEnsembleMember(id)) return;
     await within(catchUpTimeoutMs, this.#look(id), () => new NoResponseError()).catch(() => {});
@@ -131,7 +134,7 @@ export class Observers {
     await Promise.all([...this.#observations.keys()].map((id) => this.#close(id)));
   }
 
-  /** Explains why the history cannot be checked, if an observer may have missed events. */
+  /** Returns an error if an observer may have missed events. The error explains why the history cannot be checked. */
   missedEvents(events: readonly HistoryEvent[]): HumanError | undefined {
     const gap = this.#gaps.find((each) => mayHaveMissedEvents(each, [...this.#options.services.values()], events));
     return gap && disconnectionError(gap);

@@ -23,13 +23,13 @@ export class PendingOperations {
   readonly #names: readonly string[];
   readonly #owners: ValueOwners;
   readonly #recorder: () => Recorder | undefined;
-  /** Operations and commands without an outcome yet, by `op`. */
+  /** Pending operations and commands, keyed by `op`. */
   readonly #open = new Map<number, Open>();
   /** Each client's next command number. */
   readonly #nextCommand = new Map<string, number>();
   #operations = 0;
 
-  /** @param recorder Returns undefined before and after the run. */
+  /** @param recorder Returns the run's recorder, or undefined if the run is not in progress. */
   constructor(names: readonly string[], owners: ValueOwners, recorder: () => Recorder | undefined) {
     this.#names = names;
     this.#owners = owners;
@@ -60,8 +60,8 @@ export class PendingOperations {
     const { operation, key, time: from, value: wanted } = invocation;
     this.#record((time) => {
       const { lease, ...reported } = outcome;
-      // Correct the reported lease: use the requested duration, and ensure that the lease does not start before the
-      // request.
+      // Do not rely on the lease times that the client reported. Use the requested duration, and make sure that the
+      // lease starts no earlier than the request.
       const length = Number(wanted) * 1e6;
       const granted = lease && length > 0 && { ...lease, from: Math.min(time, Math.max(from, lease.from)), length };
       return { ...reported, time, process: name, operation, op, key, ...(granted ? { lease: granted } : {}) };
@@ -86,7 +86,7 @@ export class PendingOperations {
     recorder.record(event);
   }
 
-  /** Returns the command number from which a restarted client continues. */
+  /** Returns the next command number for a client, so that numbering can continue after a restart. */
   nextCommand(name: string): number {
     return this.#nextCommand.get(name) ?? 0;
   }

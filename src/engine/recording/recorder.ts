@@ -77,7 +77,10 @@ export class Recorder {
     for (const listener of this.#listeners) listener(event);
   }
 
-  /** Numbers and emits the buffered events that are older than `age` milliseconds. An age of 0 flushes all events. */
+  /**
+   * Emits the buffered events that are more than `age` milliseconds old, assigning an index to each event. Pass 0 to
+   * flush all events.
+   */
   settle(age = 0): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -104,8 +107,8 @@ export class Recorder {
   }
 
   /**
-   * Suspends the timeouts on pending `until` calls while the engine does its own work, such as starting a server. The
-   * timeouts restart from zero afterward.
+   * Suspends the timeouts on pending `until` calls during an internal task, such as starting a server. The timers are
+   * reset when the task finishes.
    */
   async suspendTimeouts(work: Promise<void> | void): Promise<void> {
     if (!work) return;

@@ -11,7 +11,8 @@ export function stateEvent(
   owners: ValueOwners,
 ): Unrecorded<ServerState> {
   const { whose, age, ...fields } = seen;
-  // If the server reports an owner or a session, use it to identify the owning client. Otherwise, use the stored value.
+  // Identify the client from the owner or session ID that the server reports. If the server reports neither, fall back
+  // to the stored value.
   const names = whose !== undefined ? whose : seen.session === undefined ? seen.value : seen.session;
   const owner = seen.value === null ? null : owners.of(names);
   const since = age === undefined ? {} : { since: Math.max(0, Math.round(now - age)) };

@@ -39,7 +39,7 @@ export class ValueOwners {
   /** Looks for the owner in a hash's fields and values, or in the parts of a composite value such as '<token>:7'. */
   #ofParts(value: string): string | null {
     const parts = value.startsWith('{') ? partsOf(value) : value.split(/[:|,;/\s]/);
-    // Skip numbers. A number is a counter rather than a token, so any client could have sent it.
+    // Skip numeric parts. They are counters rather than unique tokens, so they cannot identify a client.
     const owners = new Set(parts.flatMap((part) => (/^\d*$/.test(part) ? [] : (this.#named(part) ?? []))));
     const [owner, another] = owners;
     return owner !== undefined && another === undefined ? owner : null;

@@ -52,7 +52,10 @@ function abortedOutcome(failure: unknown, check: () => CheckResult): Outcome {
   return { outcome: 'aborted', reason, sentence, cause, operations: [], line };
 }
 
-/** Returns the outcome of a CPU-starved run. Leases and timeouts kept running, so the code is not to blame. */
+/**
+ * Returns the outcome for a run that was starved of CPU time. Leases and timeouts can expire while a process waits for
+ * the CPU, so a failure in such a run does not indicate a bug.
+ */
 function starved(sentence: Text): Outcome {
   const cause = text('Run the scene again when the machine is less busy.', '请在机器空闲一些时重新运行场景。');
   return { outcome: 'aborted', reason: 'starved', sentence, cause, operations: [] };
@@ -66,7 +69,7 @@ function waited(late: number): Text {
   );
 }
 
-/** This message includes no duration, because servers do not report their scheduling lag. */
+/** This message does not say how long the delay was, because servers do not report their scheduling lag. */
 const slowServer = text(
   'This run was aborted because a server did not respond in time.',
   '有服务器未能及时响应，这次运行不能说明代码的对错。',

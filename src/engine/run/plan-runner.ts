@@ -1,4 +1,7 @@
-/** The engine's entry point. Starts the servers that test plans need and runs the plans, in parallel as far as the machine allows. */
+/**
+ * The engine's entry point. It starts the required servers and runs test plans. Plans run in parallel if the machine
+ * has enough capacity.
+ */
 import type { HistoryEvent, RunHeader, Verdict } from '../../protocol/history.ts';
 import type { Runtime } from '../../runtimes/runtime.ts';
 import { ProcessPool } from '../processes/process-pool.ts';
@@ -33,11 +36,11 @@ export class PlanRunner {
   }
 
   /**
-   * Runs a plan on servers that no other run is using. The returned duration is in milliseconds and excludes time spent
+   * Runs a plan with exclusive use of its servers. The returned duration is in milliseconds and excludes time spent
    * waiting for servers.
-   * @param searched A pool for reusing the processes under test.
+   * @param searched A pool that allows the processes under test to be reused across runs.
    * @throws HumanError if the servers cannot start.
-   * @throws The signal's reason if aborted before the run begins.
+   * @throws The signal's reason if the signal is aborted before the run begins.
    */
   run(
     request: RunRequest,

@@ -37,7 +37,7 @@ export interface RunRequest extends Pick<ProcessOptions, 'signal' | 'debug'> {
   readonly label: Pick<RunHeader, 'lab' | 'scene' | 'client'>;
   /** Returns the value for the verdict's `expected` field. By default, only the 'holds' outcome is expected. */
   isExpected?(outcome: Verdict['outcome']): boolean;
-  /** Skips all faults of the plan, to show whether they cause the outcome. */
+  /** Whether to run the plan without injecting faults. Use this option to check whether the faults cause a failure. */
   readonly faultless?: boolean | undefined;
 }
 
@@ -46,7 +46,7 @@ export interface RunOptions extends RunRequest, Pick<ProcessOptions, 'kept' | 'l
   readonly services: ServerSet;
   /** Whether this is the only run in progress. If so, a client's scheduling lag is not attributed to machine load. */
   readonly alone?: boolean | undefined;
-  /** The run's clock starts when this resolves. */
+  /** Called with the history header. The run's clock starts after this callback completes. */
   onHeader(header: RunHeader): Promise<void> | void;
   onEvents(events: readonly HistoryEvent[]): void;
 }

@@ -55,8 +55,8 @@ export interface Load {
 export class ConcurrencyLimit {
   readonly #machine: Machine;
   /**
-   * The maximum number of parallel runs, which is lowered when scheduling lag is high. Counting idle processors is not
-   * enough, because a container's CPU quota may prevent their use.
+   * The maximum number of parallel runs. This limit is lowered when scheduling lag is high. Counting idle processors is
+   * not enough, because a container with a CPU quota may be unable to use all of them.
    */
   #limit: number;
 

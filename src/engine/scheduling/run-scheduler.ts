@@ -9,11 +9,11 @@ export interface SchedulerOptions extends ServerPoolOptions {
   readonly machine: Machine;
 }
 
-/** How machine load affected a run. */
+/** The effect of machine load on a run. */
 export interface RunTiming {
   /** The worst scheduling lag, in milliseconds. */
   readonly late: number;
-  /** Whether the lag was too high for a reliable verdict. */
+  /** Whether the scheduling lag was high enough to make the verdict unreliable. */
   readonly starved: boolean;
 }
 
@@ -59,7 +59,7 @@ export class RunScheduler {
     return Math.min(this.#pool.most, Math.max(this.#pace.least, this.#running + 1));
   }
 
-  /** Resolves when {@link width} may have grown. */
+  /** Resolves when callers should check whether {@link width} has increased. */
   widened(): Promise<void> {
     return this.#begun.promise;
   }
@@ -107,7 +107,7 @@ export class RunScheduler {
       signal.throwIfAborted();
       return await work();
     } finally {
-      // The next run may need the machine to itself.
+      // Cancel pending server startups, because the next run may need exclusive use of the machine.
       if (this.#running === 1) await this.#pool.cancelStarts();
       this.#running -= 1;
       this.#alone = false;

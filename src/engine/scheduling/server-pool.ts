@@ -12,7 +12,7 @@ export interface ServerPoolOptions {
   readonly first: ServerSet;
   /** Creates an additional server set, which does not report status changes. */
   more(): ServerSet;
-  /** Creates another runtime of the same kind as the primary set's. */
+  /** Creates a runtime for an additional server set. All sets use the same kind of runtime. */
   another(): Promise<Runtime>;
   log(line: string): void;
 }
@@ -46,11 +46,10 @@ export class ServerPool {
   }
 
   /**
-   * Acquires a server set that contains the specified servers. If all sets are in use, starts a new set and takes
-   * whichever set becomes available first. An existing set may be released sooner, because starting servers can take
-   * longer than a run.
+   * Acquires a server set that contains the specified servers. If all sets are in use, this method starts a new set.
+   * Startup can take longer than a run, so the caller receives whichever set becomes available first.
    * @throws The runtime's error if the primary set cannot start.
-   * @throws The signal's reason if aborted.
+   * @throws The signal's reason if the signal is aborted.
    */
   async take(specs: readonly ServerSpec[], signal: AbortSignal): Promise<ServerSet> {
     for (;;) {

@@ -28,7 +28,7 @@ export async function failIfAlwaysThrows(stage: Pick<Stage, 'listen'>, run: () =
   try {
     await run();
   } catch (error) {
-    // The workload may be waiting for an effect of the operation that threw.
+    // The workload may have timed out because an operation threw. In that case, report the operation's error.
     throw (isWaitTimeout(error) && failure()) || error;
   } finally {
     unlisten();

@@ -13,8 +13,8 @@ export interface FaultCase {
   /** Returns false to skip an injection point where another fault case would have the same effect. */
   appliesAt?(point: InjectionPoint): boolean;
   /**
-   * The condition that ends the fault. Its trigger applies to the process that reached the injection point. By default,
-   * the fault never ends.
+   * The condition that ends the fault. If the condition has a trigger, it matches events from the process that reached
+   * the injection point. By default, the fault never ends.
    */
   readonly until?: Omit<FaultEnd, 'moment' | 'sever'> & { readonly moment?: Omit<Trigger, 'process'> };
 }
@@ -25,7 +25,7 @@ export interface FaultCasePlan {
   readonly each: readonly FaultCase[];
 }
 
-/** One fault case at one injection point. */
+/** A fault case paired with the injection point where it will be tested. */
 export interface Injection {
   readonly point: InjectionPoint;
   readonly caseId: FaultCaseId;
@@ -35,8 +35,8 @@ export interface Injection {
 }
 
 /**
- * Plans every fault case at every injection point. The result is ordered by fault case, so that all injection points
- * are tested early in the search.
+ * Pairs each fault case with every injection point where it applies. The result is ordered by fault case so that the
+ * search reaches all injection points early.
  */
 export function injectionsAt(points: readonly InjectionPoint[], { each }: FaultCasePlan): readonly Injection[] {
   const first = points.filter((point, i) => points.findIndex(({ process }) => process === point.process) === i);
@@ -49,8 +49,8 @@ export function injectionsAt(points: readonly InjectionPoint[], { each }: FaultC
 }
 
 /**
- * Plans follow-up fault cases for injection points that the code reaches only after an earlier fault.
- * @param behind The earlier fault.
+ * Plans fault cases for injection points that are reachable only after another fault has occurred.
+ * @param behind The fault that must be injected first.
  */
 export function injectionsAfter(
   behind: PlannedFault,
@@ -62,7 +62,8 @@ export function injectionsAfter(
 }
 
 /**
- * Returns the cases that apply to this file. Programs in other languages use the system clock, which cannot be skewed.
+ * Returns the fault cases that apply to a source file. Clock skew applies only to JavaScript and TypeScript, because
+ * programs in other languages read the system clock directly.
  */
 export function casesForFile(plan: FaultCasePlan, file: string): FaultCasePlan {
   return isModule(file) ? plan : { ...plan, each: plan.each.filter(({ id }) => !id.startsWith('clock-')) };

@@ -16,8 +16,8 @@ export interface PlannedFault {
   readonly target: string;
   readonly from: Trigger;
   /**
-   * When the fault ends. Absent for instantaneous or permanent faults: kill, sever, restart, promote and clock skew. If
-   * set for a kill, it specifies when the process restarts.
+   * The condition that ends the fault. This field is normally omitted for instantaneous or permanent faults (kill,
+   * sever, restart, promote and clock skew). For a 'kill' fault, it can specify when to restart the process.
    */
   readonly until?: FaultEnd;
 }
@@ -50,20 +50,20 @@ export interface Schedule {
   readonly scenario?: Scenario;
 }
 
-/** A trigger whose process and occurrence number are chosen at random. */
+/** A template for random triggers. The `process` and `nth` fields are chosen when a schedule is generated. */
 export interface TriggerRange extends Pick<Trigger, 'when' | 'operation'> {
-  /** The upper bound for `nth`, inclusive. */
+  /** The maximum value of `nth`. */
   readonly upTo: number;
 }
 
-/** The faults of one kind that a search may inject. */
+/** The possible targets and triggers for one kind of fault. */
 export interface FaultRange {
   readonly kind: FaultKind;
   /** The possible targets. For each target, `processes` lists the processes whose events may trigger the fault. */
   readonly targets: readonly { readonly target: string; readonly processes: readonly string[] }[];
   readonly from: readonly TriggerRange[];
   readonly until?: Pick<FaultEnd, 'most' | 'sever'> & { readonly moments?: readonly TriggerRange[] };
-  /** The relative probability of choosing this range. */
+  /** The relative probability that a random schedule uses this entry. */
   readonly weight: number;
 }
 
@@ -76,10 +76,11 @@ export const maxFaults = 4;
 const sizes = [45, 75, 92] as const;
 
 /**
- * Generates a schedule from a seed. Each fault has a different target, because two faults on one target would cancel
- * each other out.
- * @param ranges The faults to choose from. If there are none, the schedule is empty.
- * @param faultCount The number of faults, if there are enough targets. Defaults to between 1 and {@link maxFaults}.
+ * Generates a schedule from a seed. Each fault has a different target, because two faults on the same target would
+ * cancel each other out.
+ * @param ranges The faults to choose from. An empty list produces an empty schedule.
+ * @param faultCount The number of faults to generate, limited by the number of available targets. The default is a
+ * random number from 1 to {@link maxFaults}.
  */
 export function randomSchedule(seed: number, ranges: readonly FaultRange[], faultCount?: number): Schedule {
   const random = randomFrom(seed);
@@ -97,7 +98,7 @@ export function randomSchedule(seed: number, ranges: readonly FaultRange[], faul
   return { seed, faults };
 }
 
-/** Returns a key that is equal for schedules with the same faults, regardless of their seeds. */
+/** Returns a key for detecting duplicate schedules. The key depends on the faults but not on the seed. */
 export function scheduleKey({ faults }: Pick<Schedule, 'faults'>): string {
   return JSON.stringify(faults.map((fault) => JSON.stringify(fault)).sort());
 }

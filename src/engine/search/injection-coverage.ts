@@ -18,18 +18,21 @@ interface Run {
 
 type CaseResult = PointResult['trials'][number];
 
-/** Retry limits for a fault case whose injection point was not reached or whose run was inconclusive. */
+/**
+ * The maximum number of retries for a fault case. `unreached` applies if the run never reached the injection point, and
+ * `unknown` applies if the run was inconclusive.
+ */
 const retries = { unreached: 5, unknown: 2 } as const;
 
 interface Entry extends Omit<Injection, 'behind'> {
   /**
-   * The fault that was originally chosen to make the code reach this injection point. A retry may use a different
-   * fault, so `behind` stores the fault for the current attempt.
+   * The prerequisite fault in the original plan. Injecting this fault first makes the code reach the injection point. A
+   * retry may use a different prerequisite, which is stored in the `behind` field.
    */
   readonly planned: PlannedFault | undefined;
   behind?: PlannedFault | undefined;
   schedule: Schedule;
-  /** Whether the fault was injected at a command that had no effect anyway. */
+  /** Whether the targeted command would have had no effect even without the fault. */
   idle?: boolean;
   end?: Omit<CaseResult, 'name'>;
   /** The injection points that the code reached in this case's run. */
@@ -80,8 +83,9 @@ export class InjectionCoverage {
   }
 
   /**
-   * Returns one function for each round that follows {@link schedules}. Call each function only after recording the
-   * previous round's results. Once the code has failed a fault case, the remaining functions return no schedules.
+   * Returns a planning function for each round after the initial {@link schedules} round. Record each round's results
+   * before calling the next function. If any fault case has exposed a failure, the remaining functions return no
+   * schedules.
    */
   followUps(seed: number): readonly (() => readonly Schedule[])[] {
     const rounds = [
@@ -92,8 +96,8 @@ export class InjectionCoverage {
   }
 
   /**
-   * Plans fault cases for injection points that the fault-free run missed. Other runs discovered these points before
-   * any fault was injected.
+   * Plans fault cases for injection points that were not discovered in the fault-free run. Later runs reached these
+   * injection points without the help of a fault.
    */
   #missed(seed: number): readonly Schedule[] {
     const known = [...this.#points.values()];
@@ -101,8 +105,8 @@ export class InjectionCoverage {
       ...this.#emptyCachePoints,
       ...this.#entries.flatMap(({ beforeFault = [] }) => beforeFault),
     ]);
-    // Clock skew is injected only at a process's first injection point. To identify that point correctly, plan for all
-    // injection points and then keep only the new ones.
+    // Clock skew applies only to a process's first injection point, which `injectionsAt` determines from the list it
+    // receives. Pass the full list, then filter the result to the new injection points.
     const attempts = injectionsAt([...known, ...late], this.#cases).filter(({ point }) => late.includes(point));
     return this.#plan(seed, attempts);
   }
@@ -120,9 +124,10 @@ export class InjectionCoverage {
   }
 
   /**
-   * Plans retries for fault cases whose injection point was not reached. Reaching a point often depends on timing.
-   * Successive retries cycle through the original plan and the other faults that are known to lead to that point. If a
-   * run was inconclusive, for example because the machine was busy, its schedule is retried unchanged.
+   * Plans retries for fault cases that did not reach their injection point, which often happens because of timing. The
+   * first retry uses the original plan. Later retries also try other faults that are known to lead to the same
+   * injection point. If a run was inconclusive (for example, because the machine was busy), its schedule is retried
+   * unchanged.
    */
   #again(seed: number, round: number): readonly Schedule[] {
     const leading = this.#entries.filter(({ behind, end }) => !behind && end?.outcome === 'holds');
@@ -142,8 +147,8 @@ export class InjectionCoverage {
   }
 
   /**
-   * Yields each pair of fault cases once, in an order determined by the seed. Skips pairs with the same target, which
-   * would cancel each other out.
+   * Yields each pair of fault cases once, in an order determined by the seed. A pair is skipped if both faults have the
+   * same target, because the faults would cancel each other out.
    */
   *pairs(seed: number): Generator<Schedule, void> {
     const random = randomFrom(seed);
@@ -197,7 +202,7 @@ export class InjectionCoverage {
   }
 }
 
-/** Returns whether a case has run without producing a conclusive result. */
+/** Returns whether a fault case was attempted but did not produce a conclusive result. */
 function isOpen({ end, idle = false }: Entry): boolean {
   return idle || end?.outcome === 'unreached' || end?.outcome === 'unknown';
 }

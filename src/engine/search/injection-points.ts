@@ -27,7 +27,7 @@ export interface InjectionPoint {
   readonly line?: SourceLine;
   /** Set if the command was sent after its operation completed, such as a watchdog's lease renewal. */
   readonly background?: true;
-  /** Set if a transaction is still open after the command, so a rollback would undo the command. */
+  /** Set if the command is part of a transaction that is still open and could be rolled back. */
   readonly uncommitted?: true;
   /** Set if the code reached this point only after Redis returned NOSCRIPT. */
   readonly scriptUnknown?: true;
@@ -41,8 +41,8 @@ export interface PointFilter {
 }
 
 /**
- * Returns the injection points that the selected processes reached in a run, in command order. Repeated visits, as in a
- * loop, count as one point if they have the same line, command and operation.
+ * Returns the injection points that the selected processes reached during a run, in command order. Commands with the
+ * same source line, name and operation share an injection point, so a loop does not create duplicates.
  */
 export function findPoints(
   events: readonly HistoryEvent[],
@@ -54,8 +54,8 @@ export function findPoints(
   const over = new Set<number>();
   const uncommitted = uncommittedOf(operations.values());
   /**
-   * `refused` contains the operations that received a NOSCRIPT error. `usual` contains the injection points that were
-   * reached without that error.
+   * The `refused` set contains the operations that received a NOSCRIPT error. The `usual` set contains the injection
+   * points that are reachable without a NOSCRIPT error.
    */
   const [refused, usual] = [new Set<number | undefined>(), new Set<string>()];
   for (const event of events) {

@@ -7,7 +7,7 @@ import type { Stage } from '../stage/stage.ts';
 
 export interface Contender {
   readonly process: string;
-  /** If set, only this operation's commands belong to the contender. */
+  /** An operation name. If set, only commands sent by that operation are interleaved. */
   readonly during?: string;
 }
 
@@ -18,14 +18,14 @@ export interface Race {
   /** Whether both contenders do the same work, so that it does not matter which goes first. */
   readonly symmetric?: boolean;
   /**
-   * The crash point at which interleaving begins. The first contender runs alone until then, because the two contenders
-   * cannot interact any earlier.
+   * The crash point where interleaving begins. The first contender runs alone until it reaches this crash point,
+   * because its earlier commands cannot affect the second contender.
    */
   readonly start?: CrashPointFilter;
   /**
    * Starts both contenders. This method must finish regardless of how the contenders behave.
-   * @param started Resolves when the second contender may start. This promise may never resolve if the first contender
-   * does not reach the `start` crash point.
+   * @param started Resolves when the second contender is allowed to start. If the first contender never reaches the
+   * `start` crash point, this promise can remain pending forever.
    */
   run(stage: Stage, started: Promise<void>): Promise<void>;
 }
@@ -39,7 +39,8 @@ export interface Step extends Pick<CommandBoundary, 'operation' | 'service' | 'w
 }
 
 /**
- * Returns all interleavings of a race. Those with the fewest switches come first, as they are easiest to understand.
+ * Returns all interleavings for a race. Interleavings that switch between clients least often come first, because they
+ * are the easiest to understand.
  */
 export function allInterleavings({ commands, symmetric }: Pick<Race, 'commands' | 'symmetric'>): Interleaving[] {
   const from = (first: number, second: number): Interleaving[] =>
@@ -56,8 +57,8 @@ export function allInterleavings({ commands, symmetric }: Pick<Race, 'commands' 
 }
 
 /**
- * Returns whether an interleaving is equivalent to the executed steps, meaning that it reorders only independent
- * commands.
+ * Returns whether an interleaving is equivalent to a sequence of steps that has already run. The two are equivalent if
+ * they differ only in the order of independent commands.
  * Source: P. Godefroid, "Partial-Order Methods for the Verification of Concurrent Systems", LNCS 1032, chapter 3.
  */
 export function isCovered(order: Interleaving, steps: readonly Step[]): boolean {

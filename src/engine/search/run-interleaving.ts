@@ -16,7 +16,7 @@ const turnTimeout = 200;
  * from overtaking the commands that are being interleaved.
  */
 const extraCommands = 4;
-/** How long to wait for the other contender once one contender is ready to send a command, in milliseconds. */
+/** The maximum time, in milliseconds, that a contender waits for the other contender to be ready to send a command. */
 const joinTimeout = 1000;
 
 interface LineUp {
@@ -76,7 +76,10 @@ async function nextReply(stage: Stage, process: string): Promise<void> {
   unlisten();
 }
 
-/** Returns a race's commands, up to its bound, in the order in which they were actually sent. */
+/**
+ * Returns the contenders' commands in the order they were sent. The result includes at most `commands` entries per
+ * contender.
+ */
 export function stepsOf(events: readonly HistoryEvent[], { contenders, commands }: Race): Step[] {
   const invokes = events.filter((event) => event.type === 'invoke');
   const names = new Map(invokes.map(({ op, operation }) => [op, operation]));

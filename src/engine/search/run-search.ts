@@ -40,7 +40,7 @@ export interface RunSearchOptions extends Pick<RunRequest, 'label' | 'signal'> {
 }
 
 export interface SearchFailure extends Omit<Extract<SearchResult, { found: true }>, 'playbacks' | 'verdict' | 'file'> {
-  /** The minimized schedule, and a run in which it broke the code. */
+  /** The minimized schedule. The `run` field contains a failing run of this schedule. */
   readonly minimized: Schedule;
   readonly run: RunResult;
 }
@@ -76,7 +76,7 @@ export async function runSearch(runner: Runner, options: RunSearchOptions): Prom
 async function explore(runner: Runner, options: RunSearchOptions, pool?: ProcessPool): Promise<SearchReport> {
   const { plan, label, seed, seconds, most, extent, signal, progress = () => {}, map = coverageFor(plan) } = options;
   const { space } = plan;
-  /** The failed runs, by verdict. */
+  /** Maps each failing verdict to the run that produced it. */
   const failedRuns = new Map<Verdict, RunResult>();
   const orders = space.race && new InterleavingCoverage(space.race);
   const scenarios = (space.scenarios ?? []).map((scenario) => ({ seed, faults: [], scenario }));
@@ -146,8 +146,8 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
 }
 
 /**
- * Returns how many times a scenario may be retried with no other runs in progress. Returns 0 if the scenario ran as
- * intended.
+ * Returns the number of retries allowed for a scenario, or 0 if the scenario ran as intended. Retries do not run in
+ * parallel with other runs.
  */
 function replaysFor({ scenario }: Schedule, { events }: RunResult): number {
   if (!scenario) return 0;

@@ -19,6 +19,6 @@ export interface Scenario {
    * no other runs in progress.
    */
   missed?(events: readonly HistoryEvent[]): boolean;
-  /** Checks invariants in addition to those of the workload's checker. Returns undefined if none is violated. */
+  /** Checks additional invariants that are specific to this scenario. Returns undefined if there is no violation. */
   check?(events: readonly HistoryEvent[]): CheckResult | undefined;
 }

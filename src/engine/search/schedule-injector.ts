@@ -64,7 +64,7 @@ class ScheduleInjector {
     await Promise.all(this.#restarts);
   }
 
-  /** Re-arms the crash points that a process lost when it restarted. */
+  /** Sets a process's crash points again, because restarting the process clears them. */
   #rearm(process: string): void {
     this.#dead.delete(process);
     for (const fault of this.#waiting) if (fault.from.process === process) void this.#arm(fault);
@@ -152,8 +152,9 @@ class ScheduleInjector {
   }
 
   /**
-   * Makes up to `tries` consecutive requests fail. Resolves when the last request is being held back. Resolves early if
-   * the operation ends, so that the fault does not use up the next operation's retries.
+   * Makes up to `tries` consecutive requests fail. The promise resolves once the link has blocked the last request. If
+   * the operation ends first, the promise resolves early so that the next operation does not spend its retries on the
+   * same fault.
    */
   async #refuse({ target: link, from: { at } }: PlannedFault, tries: number, lasts: () => boolean): Promise<void> {
     const { parent } = await this.#sent((one) => !at || isCommandOf(at, one));

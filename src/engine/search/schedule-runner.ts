@@ -24,7 +24,7 @@ export interface RunnerOptions {
   readonly room: Capacity;
   /** Runs a schedule and returns its verdict. The signal aborts the run. */
   tryOut(schedule: Schedule, signal: AbortSignal): Promise<Verdict>;
-  /** @param fraction The share of the budget used so far, from 0 to 1. */
+  /** @param fraction The fraction of the search budget that has been used, from 0 to 1. */
   progress(description: Text, fraction: number): void;
 }
 
@@ -133,7 +133,9 @@ const inconclusive: ReadonlySet<string> = new Set([
   'observer-disconnected',
 ]);
 
-/** Returns whether the code failed in a run, either by violating an invariant or through a failure such as a crash. */
+/**
+ * Returns whether the code under test failed. Failures include invariant violations and client errors such as crashes.
+ */
 export function isFailure({ outcome, reason = '' }: Pick<Verdict, 'outcome' | 'reason'>): boolean {
   return outcome === 'violated' || (outcome === 'aborted' && clientFailures.has(reason));
 }

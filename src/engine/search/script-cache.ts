@@ -13,7 +13,7 @@ export function cacheFlushesAt(points: readonly InjectionPoint[]): readonly Plan
   return restartsOf(points.filter(({ operation }) => isCallByHash(operation)));
 }
 
-/** Returns the restarts that the code needs in order to reach these injection points. */
+/** Returns faults that restart Redis if any of these injection points requires an empty script cache. */
 export function cacheFlushesFor(points: readonly InjectionPoint[]): readonly PlannedFault[] {
   return restartsOf(points.filter(({ scriptUnknown }) => scriptUnknown));
 }

@@ -18,8 +18,8 @@ export interface SearchOptions extends RunnerOptions {
   /** Lazily yields a schedule for each interleaving. These schedules run after the systematic rounds. */
   orders?(): Iterable<Schedule>;
   /**
-   * Yields schedules that combine two fault cases. They run after the interleavings and alternate with random
-   * schedules.
+   * Yields schedules that combine two fault cases. After testing the interleavings, the search alternates between these
+   * schedules and random schedules.
    */
   pairs?(): Iterable<Schedule>;
   /** The same seed yields the same schedules in the same order. */
@@ -47,7 +47,7 @@ const confirmations = { of: 3, enough: 2 };
  * instead.
  */
 const minShrinkBudget = 20_000;
-/** The number of consecutive duplicate schedules to skip before repeating one. */
+/** The maximum number of duplicate schedules to skip in a row. Beyond this limit, a duplicate is allowed to run. */
 const maxSkipped = 50;
 
 /**
@@ -120,7 +120,7 @@ async function* findFailures(tries: ScheduleRunner, options: SearchOptions): Asy
    */
   function* filled(): Generator<Schedule, void> {
     yield* planned;
-    // If the number of runs is limited, reserve the runs for the systematic rounds.
+    // Do not start extra schedules if the number of runs is limited, because the systematic rounds take priority.
     while (broke.length === 0 && most === undefined && tries.ms < options.budget) {
       const { done, value } = later.next();
       if (done) return;
@@ -128,8 +128,8 @@ async function* findFailures(tries: ScheduleRunner, options: SearchOptions): Asy
     }
   }
   for (const next of [...rounds, () => []]) {
-    // Finish the round before reporting failures, because every run adds coverage. Failures from this round are
-    // reported before failures from later schedules, because they are simpler.
+    // Finish the round before reporting failures, because every run adds coverage. Report this round's failures first,
+    // since its schedules are simpler than the later schedules.
     for await (const one of tries.failures(filled(), planned, extent === 'whole' || extent === 'complete')) {
       if (brief || one.schedule === faultFree) yield one;
       else broke.push(one);
@@ -178,7 +178,10 @@ async function isConfirmed(options: SearchOptions, { verdict, shrunk }: Found): 
   return (await reproduce(options, shrunk, confirmations)).length >= confirmations.enough;
 }
 
-/** Runs a schedule up to `of` times in parallel and returns the failing verdicts. Stops after `enough` failures. */
+/**
+ * Reruns a schedule in parallel and returns the failing verdicts. The `of` option limits the number of runs. The
+ * `enough` option is the number of failures needed to stop early.
+ */
 async function reproduce(
   options: SearchOptions,
   schedule: Schedule,

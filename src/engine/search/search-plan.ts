@@ -1,4 +1,4 @@
-/** A test plan with a space of fault schedules to explore. Each schedule yields an ordinary test plan. */
+/** Defines a test plan and the fault schedules to explore. Applying a schedule produces an ordinary test plan. */
 
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import type { Checker, TestPlan } from '../plan.ts';
@@ -18,11 +18,14 @@ export interface SearchSpace {
   readonly scenarios?: readonly Scenario[];
   /** The fault cases to run at each injection point. */
   readonly faultCases?: FaultCasePlan;
-  /** Two concurrent clients whose commands run in every interleaving. */
+  /** A race between two clients. The search tests the possible interleavings of their commands. */
   readonly race?: Race;
   /** The faults that random schedules may inject. List only faults that the code must tolerate. */
   readonly faults: readonly FaultRange[];
-  /** The fixture processes that the plan or the race itself injects faults into, independently of the schedule. */
+  /**
+   * Fixture processes that are targeted by faults outside the schedule. The plan or the race injects those faults
+   * directly.
+   */
   readonly faultTargets?: readonly string[];
   /** Processes that may crash after losing a connection, and are then restarted. */
   readonly supervised?: readonly string[];
@@ -30,9 +33,9 @@ export interface SearchSpace {
 
 export interface SearchPlan extends Omit<TestPlan, 'workload'> {
   /**
-   * Must finish even if operations fail or processes crash.
-   * @param random Yields the same values in every run of a schedule.
-   * @param faults The scheduled faults, so that the workload can limit slow cases to the fault-free run.
+   * Runs the workload. This method must finish even if operations fail or processes crash.
+   * @param random Generates the same sequence of values each time a given schedule runs.
+   * @param faults The scheduled faults. A workload can use this list to perform slow steps only in the fault-free run.
    */
   workload(stage: Stage, random: Random, faults: readonly PlannedFault[]): Promise<void>;
   readonly space: SearchSpace;

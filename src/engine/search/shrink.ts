@@ -17,7 +17,7 @@ export async function shrink<T>(
   enough: () => boolean = () => false,
 ): Promise<readonly T[]> {
   const known = new Map<string, boolean>([['', false]]);
-  /** Returns a candidate's elements. A candidate is stored as a list of indices into `parts`. */
+  /** Converts a list of indices to the corresponding elements of `parts`. */
   const partsAt = (candidate: readonly number[]): T[] => candidate.map((i) => parts[i] as T);
   const fails = async (candidate: readonly number[]): Promise<boolean> => {
     const name = candidate.join();

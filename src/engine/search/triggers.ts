@@ -1,4 +1,4 @@
-/** Triggers: the events of a run that begin or end a fault. */
+/** Defines triggers, which start or end a fault when a matching event occurs. */
 import type { ServerState, Unrecorded } from '../../protocol/history.ts';
 import type { InjectionPoint } from './injection-points.ts';
 

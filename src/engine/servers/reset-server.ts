@@ -1,4 +1,4 @@
-/** Resets a server, whatever state the previous run left it in. */
+/** Restores a server to a clean state between runs. */
 
 import { within } from '../../platform/timeouts.ts';
 import { HumanError } from '../../protocol/errors.ts';
@@ -15,10 +15,11 @@ const resetTimeout = 3000;
 const timeoutAfterRestart = 20_000;
 
 /**
- * Deletes a server's data. If that fails (for example, because the password was changed, a script is looping or the
- * server is paused), kills the server and restarts it empty. An external server is never restarted and loses only the
- * lab's own data.
- * @throws HumanError if the restart does not help, or if an external server contains foreign data.
+ * Deletes a server's data. Deletion can fail if, for example, the password was changed, a script is stuck in a loop or
+ * the server is paused. In that case, the server is killed and restarted with no data. External servers are never
+ * restarted, and only lab data is deleted from them.
+ * @throws HumanError if the reset still fails after a restart.
+ * @throws HumanError if an external server contains data that does not belong to the lab.
  */
 export async function resetServer({ node, service }: RunningServer, log: (line: string) => void): Promise<void> {
   if (node instanceof ExternalNode) return node.reset();

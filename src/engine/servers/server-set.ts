@@ -34,7 +34,10 @@ export class ServerSet {
     return this.#runtime;
   }
 
-  /** Returns whether all of these servers are ready. Two plans may use one ID for servers of different kinds. */
+  /**
+   * Returns whether all the requested servers are ready. Both the ID and the kind must match, because different plans
+   * may use the same ID for different kinds of server.
+   */
   has(wanted: readonly ServerSpec[]): boolean {
     return wanted.every((service) => this.#isReady(service));
   }
@@ -58,9 +61,10 @@ export class ServerSet {
   }
 
   /**
-   * Starts the missing servers in parallel on `runtime`. If one fails, stops the others that this call started.
+   * Starts any requested servers that are not ready yet. The servers start in parallel on `runtime`. If any server
+   * fails to start, all servers started by this call are stopped.
    * @throws HumanError if the runtime cannot start a server.
-   * @throws The signal's reason if aborted.
+   * @throws The signal's reason if the signal is aborted.
    */
   async start(
     runtime: Runtime,

@@ -15,7 +15,10 @@ export interface ServerSpec extends Pick<StartOptions, 'purpose' | 'password'> {
   readonly group?: string;
   /** Statements that create the initial data for each run. */
   readonly content?: string;
-  /** Accounts that each run creates, with new passwords and only the privileges that `content` grants. */
+  /**
+   * The accounts to create for each run. Each account gets a new password and has only the privileges granted by the
+   * statements in `content`.
+   */
   readonly logins?: readonly string[];
   /** The client session timeout in milliseconds. */
   readonly sessionTimeout?: number;

@@ -30,12 +30,12 @@ export class ClientHandle {
     );
   }
 
-  /** Starts an operation on the named export that the process runs. The request must be JSON-serializable. */
+  /** Invokes an operation on the exported service that this process runs. The request must be JSON-serializable. */
   ask(operation: string, request: unknown): Operation {
     return this.#begin(operation, undefined, request);
   }
 
-  /** Starts an operation of the client's role. */
+  /** Invokes one of the operations defined by the client's role, such as `acquire`. */
   invoke(operation: string, key: string, value?: unknown): Operation {
     return this.#begin(operation, key, value);
   }
@@ -46,9 +46,9 @@ export class ClientHandle {
   }
 
   /**
-   * Resolves when the client next connects to `service`, or immediately in a run without faults. Call this while the
-   * server is down and await it after the restart: reconnecting takes time, and an operation started too early may
-   * fail.
+   * Resolves the next time the client connects to `service`. If faults are disabled, it resolves immediately.
+   * Call this method while the server is down, and await the result after the restart. Otherwise, the next operation
+   * may fail because the client has not reconnected yet.
    * @throws HumanError 'scene-stuck' if the client does not connect in time.
    */
   connects(service: string): Promise<void> {
@@ -56,8 +56,8 @@ export class ClientHandle {
     const { limit, signal } = this.#stage.bounds;
     const over = new AbortController();
     const wait = { what: `${this.name} connects to ${service}`, limit, signal: AbortSignal.any([signal, over.signal]) };
-    // Connecting does not produce a history event, so this predicate never matches. The call only provides a timeout
-    // that excludes server startup time.
+    // Connections do not produce history events, so there is no event to match. Use `until` only for its timeout, which
+    // is suspended while a server starts.
     const late = this.#recorder.until(() => false, wait).then(() => {});
     const back = Promise.race([this.#group.connects(this.name, service), late]).finally(() => over.abort());
     // The scene may end or fail before it awaits this promise.

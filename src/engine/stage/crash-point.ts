@@ -21,8 +21,8 @@ export class CrashPoint {
   }
 
   /**
-   * Arms a crash point. Resolves when the process acknowledges it.
-   * @param faults Undefined if the scene runs without faults, in which case the process never waits.
+   * Sets a crash point and waits for the process to acknowledge it.
+   * @param faults The run's active faults. If undefined, faults are disabled and the process never pauses.
    */
   static async arm(
     process: string,
@@ -50,7 +50,7 @@ export class CrashPoint {
     return reached;
   }
 
-  /** Resumes the process, or disarms the crash point if it has not been reached. */
+  /** Removes the crash point and resumes the process if it is paused there. */
   release(): void {
     this.#disarm();
     this.#resume?.();

@@ -1,4 +1,4 @@
-/** The interface of a run for workloads and fault injectors: invoke operations, inject faults and wait for events. */
+/** The API that workloads and fault injectors use to invoke operations, inject faults and wait for events. */
 
 import type { FaultKind } from '../../protocol/faults.ts';
 import type { Invoke, ServerState, Unrecorded } from '../../protocol/history.ts';
@@ -72,9 +72,9 @@ export class Stage {
   }
 
   /**
-   * Makes a process wait at a command boundary, either before a command is sent or after its response arrives.
-   * Boundaries are counted from this call. Only the operation that reaches the boundary waits; the process keeps
-   * serving other requests. Resolves when the process acknowledges the crash point.
+   * Sets a crash point and waits for the process to acknowledge it. A crash point pauses an operation either before a
+   * command is sent or after its response arrives. The process keeps serving other requests in the meantime. The `nth`
+   * filter counts matches starting from the time of this call.
    */
   async crashPoint(process: string, where: CrashPointFilter): Promise<CrashPoint> {
     return CrashPoint.arm(process, where, this.#group, this.#faults);
@@ -100,14 +100,16 @@ export class Stage {
     await this.#faults?.link(`${process}>${service}`).answered(performance.now() - ago);
   }
 
-  /** Records the current state of every server. Listeners have received the events by the time this resolves. */
+  /**
+   * Records the current state of every server. The promise resolves after listeners have received the resulting events.
+   */
   refreshState(): Promise<void> {
     return this.#look();
   }
 
   /**
-   * Calls {@link refreshState}, then records an event if `key` does not exist, since servers do not report missing
-   * keys.
+   * Calls {@link refreshState}, then records a state event if `key` does not exist. The extra event is needed because
+   * servers report only existing keys.
    */
   async refreshKey(service: string, key: string): Promise<void> {
     await this.#look();
@@ -124,22 +126,23 @@ export class Stage {
   /** Runs `meanwhile` while holding back the response that grants `key` to the client. See {@link atReply}. */
   atGrant(pending: Operation, service: string, key: string, meanwhile: () => Promise<void>): Promise<void> {
     const { process } = pending;
-    // If the value's owner is unknown, assume that it is the requesting client. The server may have generated the
-    // value, in which case only the response would reveal the owner.
+    // If the owner is unknown, assume that the requesting client owns the key. A server-generated value cannot be
+    // linked to a client until the response has been delivered.
     const isGranted = (): boolean => {
       const isAbout = (event: Unrecorded): event is Unrecorded<ServerState> =>
         event.type === 'state' && event.key === key && event.service === service;
       const last = this.#recorder.last(isAbout) as Unrecorded<ServerState> | undefined;
-      // The data in an empty queue's parent znode is not a lock.
+      // Ignore the parent znode of an empty queue. It may contain data, but it does not represent a held lock.
       return last !== undefined && last.value !== null && last.session !== null && (last.owner ?? process) === process;
     };
     return this.atReply(pending, service, isGranted, meanwhile);
   }
 
   /**
-   * Runs the `meanwhile` callback while holding back a specific response from `service`. For each response, this method
-   * refreshes the recorded server state and calls `isTarget`. If `isTarget` returns false, the response is delivered.
-   * Resolves when the callback finishes or the operation completes without a matching response.
+   * Delays a specific response from `service` while the `meanwhile` callback runs. To find that response, this method
+   * refreshes the server state and calls `isTarget` each time a response arrives. Responses that do not match are
+   * delivered normally. The promise resolves when the callback finishes. If no response matches, it resolves when the
+   * operation completes.
    */
   async atReply(
     pending: Operation,
@@ -163,8 +166,9 @@ export class Stage {
   }
 
   /**
-   * Resolves when a server reports that the process `owner` owns `key` or, if `owner` is null, that the key is free.
-   * @param service The server to watch, if several may have the key.
+   * Waits until a server reports that `key` belongs to the given process. Pass null as `owner` to wait until the key is
+   * free.
+   * @param service The server to watch. Specify it if the key can exist on more than one server.
    */
   async owned(key: string, owner: string | null, service?: string): Promise<ServerState> {
     const about = (event: Unrecorded): event is Unrecorded<ServerState> =>
@@ -178,7 +182,8 @@ export class Stage {
   }
 
   /**
-   * Waits until the server has reported `nodes` znodes owned by `process` in the queue for `key`. Returns the last one.
+   * Waits until a process has added the given number of znodes to the lock queue for `key`. Returns the state event for
+   * the last znode.
    */
   async queued(key: string, process: string, nodes = 1): Promise<ServerState> {
     const queuedNodes = new Set<string>();
@@ -192,9 +197,9 @@ export class Stage {
   }
 
   /**
-   * Resolves when a server reports a matching state, such as a prepared transaction, a row or a blocked session.
-   * Earlier events in this run also count.
-   * @param what The condition, for the timeout message: 'o-1 is prepared in accounts'.
+   * Waits for a matching server state, such as a prepared transaction, a row or a blocked session. States reported
+   * earlier in the run can also match.
+   * @param what A description to use in the timeout message, such as 'o-1 is prepared in accounts'.
    */
   async waitForState(what: string, matches: (state: Unrecorded<ServerState>) => boolean): Promise<ServerState> {
     const isTarget = (event: Unrecorded): boolean => event.type === 'state' && matches(event);

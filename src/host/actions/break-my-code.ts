@@ -16,10 +16,10 @@ import { resolveLab, selectExercise } from './lab-actions.ts';
 import { prepareExercise, runScene, setLatestHistory } from './run-scene.ts';
 
 /**
- * Runs a fault search on the learner's code. Updates the learner's progress if the code passes at every injection
- * point.
- * @param ask whether to prompt for a time limit. If false, the search may exceed the configured limit in order to test
- * every injection point.
+ * Runs a fault search on the learner's code. If the code passes at every injection point, the learner's progress is
+ * updated.
+ * @param ask whether to prompt for a time limit. If false, the search uses the configured limit but may run longer to
+ * finish testing every injection point.
  */
 export async function breakMyCode(host: Host, target: Target, ask: boolean): Promise<void> {
   const lab = await resolveLab(host, target.lab);

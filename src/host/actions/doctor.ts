@@ -16,8 +16,8 @@ export async function runDoctor({ starter, process, viewer }: Host): Promise<voi
   const findings = await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
     const wrong = await wrongSetting(starter);
     const found = v.parse(v.array(doctorFinding), await process.request({ method: 'doctor' }, options));
-    // If a setting is invalid, omit the finding that reports whether labs can run, because it is based on the previous
-    // settings.
+    // If a setting is invalid, the lab process is still using the previous settings. Omit its conclusion about whether
+    // labs can run, because that conclusion may be wrong.
     return [...wrong, ...found.filter(({ id }) => wrong.length === 0 || id !== 'chosen')];
   });
   await viewer.showMarkdown(

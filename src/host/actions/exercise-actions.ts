@@ -30,7 +30,7 @@ export async function startNextLab(host: Host): Promise<void> {
   await startLab(host, labs[at + 1]?.id);
 }
 
-/** Shows the next hint in the panel; after the last one, offers the solution. */
+/** Shows the next hint in the panel. If no hints are left, offers to show the solution. */
 export async function showHint(host: Host, target: Target = {}): Promise<void> {
   const lab = await openExercise(host, target);
   if (!lab) return;

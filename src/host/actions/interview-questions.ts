@@ -1,4 +1,4 @@
-/** Lists all interview questions, or quizzes the user on one and demonstrates the answer with a scene. */
+/** Commands for browsing and practicing interview questions. */
 import * as vscode from 'vscode';
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import { cardText, questionsPage, sceneOf } from '../../protocol/interview-questions.ts';
@@ -16,8 +16,8 @@ export async function showQuestions({ catalogue, viewer }: Host): Promise<void> 
 }
 
 /**
- * Asks the interview question of the specified lab or a random one. Shows the user's answer with the model answer, then
- * offers to run a related scene.
+ * Asks a lab's interview question, choosing a random lab if none is specified. Shows the user's answer alongside the
+ * model answer, then offers to run a related scene.
  */
 export async function askQuestion(host: Host, { lab: id }: Target): Promise<void> {
   const labs = await host.catalogue();

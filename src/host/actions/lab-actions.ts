@@ -159,7 +159,7 @@ export async function leaveReplay(host: Host): Promise<Target> {
   return { lab: view.lab?.id, scene: view.scene, client: view.client };
 }
 
-/** If no lab is selected, selects the most recently used one, or else the first. */
+/** Ensures that a lab is selected. Defaults to the most recently used lab, then to the first lab in the catalog. */
 async function selectLastLab({ catalogue, session, workspaceState }: Host): Promise<void> {
   const labs = session.state.lab ? [] : await catalogue();
   const lab = labs.find(({ id }) => id === workspaceState.get(lastLabKey)) ?? labs[0];

@@ -32,7 +32,7 @@ export async function pickLab(labs: readonly LabInfo[], session: WindowSession):
   return pick(items, vscode.l10n.t('Choose a lab'));
 }
 
-/** Prompts for a scene, showing the latest results of each. */
+/** Prompts the user to choose a scene. The list shows each scene's latest results. */
 export function pickScene(lab: LabInfo, results: readonly SceneResult[], chosen: string): Promise<string | undefined> {
   const items = lab.scenes.map((scene, i) => {
     const { icon, description } = sceneLine(lab, scene.id, results);

@@ -58,7 +58,10 @@ export class RunOnSave implements vscode.Disposable {
   }
 }
 
-/** Reports saves of an exercise, except those made for a run or during debugging. */
+/**
+ * Calls `saved` when the user saves an exercise. Ignores the automatic save before a run and any saves during
+ * debugging.
+ */
 export function onExerciseSaved(host: Host, saved: (lab: LabInfo) => void): vscode.Disposable {
   return vscode.workspace.onDidSaveTextDocument(async ({ uri }) => {
     // Check `saving` before the first await, because the flag is cleared as soon as the save finishes.

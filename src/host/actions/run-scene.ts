@@ -44,7 +44,7 @@ export async function runScene(
   await host.workspaceState.update(lastLabKey, lab.id);
   if (!quiet && (!panel.page.visible || session.state.lab?.id !== lab.id)) await showLab(host, lab, client);
   await startServers(host, lab);
-  // A scene takes only seconds, so the user would miss much of it while the panel loads.
+  // Wait for the panel to load. A scene lasts only a few seconds, so the user could otherwise miss most of it.
   if (!aside) await panel.drawn();
   setSelection(host, aside ? code : { scene, client, ...code });
   const request = { method: 'run', scene, client, ...code, debug: debug?.process, ...(aside && { aside }) } as const;
@@ -68,7 +68,8 @@ export async function setLatestHistory({ session }: Host, file: string): Promise
 
 /**
  * Saves the learner's file and compiles it if necessary.
- * @throws HumanError if the exercise is unavailable, such as 'untrusted-workspace' or 'no-folder', or does not compile.
+ * @throws HumanError if the exercise is unavailable (for example, 'untrusted-workspace' or 'no-folder').
+ * @throws HumanError if compilation fails.
  */
 export async function prepareExercise(host: Host, lab: LabInfo): Promise<{ mine: string; program?: string }> {
   const file = await host.exercises.ensure(lab);
@@ -81,7 +82,7 @@ export async function prepareExercise(host: Host, lab: LabInfo): Promise<{ mine:
   return { mine: file.fsPath, program };
 }
 
-/** Builds the client if it is a library. */
+/** Builds a client that uses a third-party library. Does nothing for other clients. */
 async function prepareLibrary(host: Host, lab: LabInfo, client: string): Promise<{ mine?: string; program?: string }> {
   const library = libraryIn(lab.id, client);
   if (!library) return {};

@@ -10,7 +10,8 @@ export function lineAfter(
   document: vscode.TextDocument,
 ): number | undefined {
   let at: number | undefined = line;
-  // VS Code reports changes from the bottom of the document up, so applying one does not shift the remaining ones.
+  // VS Code lists changes from bottom to top, so applying a change does not affect the positions of the remaining
+  // changes.
   for (const change of changes) at = at === undefined ? undefined : afterEdit(at, editOf(change, document));
   return at;
 }

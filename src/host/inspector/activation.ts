@@ -1,4 +1,4 @@
-/** Registers the Inspector's entry points at activation, and loads the rest when one of them is used. */
+/** Registers the Inspector's entry points when the extension activates. The implementation is loaded on first use. */
 import * as vscode from 'vscode';
 import { type InspectorCommand, inspectorCommands, inspectorPanelTypes } from '../manifest-ids.ts';
 import { showError } from '../ui/notifications.ts';
@@ -51,8 +51,8 @@ export class LazyInspector {
   }
 
   /**
-   * Loads the controller and runs an action. On failure, shows the error and resolves with undefined, which makes VS
-   * Code cancel a launch that needs the result.
+   * Loads the controller and runs an action. If the action fails, this method shows the error and resolves with
+   * undefined. VS Code then cancels any launch that depends on the result.
    */
   async #use<Result>(action: (controller: InspectorController) => Result): Promise<Awaited<Result> | undefined> {
     try {

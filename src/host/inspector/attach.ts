@@ -31,7 +31,7 @@ export class AttachActions {
     });
   }
 
-  /** Asks for a server and adds it to the view. */
+  /** Prompts for a server URL and attaches the Inspector to that server. */
   async start(): Promise<void> {
     const url = await askForServer(this.#saved, this.#failedUrl);
     if (url === undefined) return;
@@ -46,14 +46,17 @@ export class AttachActions {
     else await this.session.ask({ method: 'detach', server });
   }
 
-  /** Asks for the password until the server accepts it or the user cancels. */
+  /**
+   * Connects to a server. If authentication fails, prompts for a password and retries until the login succeeds or the
+   * user cancels.
+   */
   async #logIn(url: string): Promise<void> {
     try {
       await this.#enqueue(() => this.#connect(url));
     } catch (error) {
       if (!(error instanceof HumanError && error.code === 'access-denied')) throw error;
       const tried = parseServerUrl(url);
-      // ZooKeeper has no default user, so a password alone cannot help.
+      // ZooKeeper has no default user, so do not prompt for a password unless the URL includes a user name.
       if (tried.kind === 'zookeeper' && !tried.user) throw error;
       const password = await askForPassword(url, tried.password ? error.text : undefined);
       return password === undefined ? undefined : this.#logIn(withPassword(url, password));
@@ -68,7 +71,8 @@ export class AttachActions {
     if (existing?.state === 'connected') return;
     const { address } = parseServerUrl(url);
     const request = { method: 'attach', url, patterns: currentSettings()['inspector'] } as const;
-    // The server is reconnecting, perhaps because its password has changed.
+    // This server is attached but disconnected, possibly because its password has changed. Detach it before connecting
+    // again.
     if (existing) await this.stop(existing.id);
     const title = localize(text(`Connecting to ${address}`, `正在连接 ${address}`));
     const server = await withProgress(title, vscode.ProgressLocation.Notification, (options) =>

@@ -1,4 +1,4 @@
-/** Connects the Inspector's commands and panel messages to its two sessions: the sandbox and the attached servers. */
+/** Routes Inspector commands and panel messages to either the sandbox session or the session for attached servers. */
 import { fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Shows the sandbox in the editor: locks and waits beside their lines, warnings in Problems, and a status bar item. */
+/**
+ * Displays sandbox activity in the editor. Source lines are annotated with the locks they hold or are waiting for.
+ * Warnings appear in the Problems view, and the status bar shows a summary.
+ */
 import * as vscode from 'vscode';
 import type { SourceLine } from '../../protocol/history.ts';
 import type { WarningRecord } from '../../protocol/inspector/records.ts';
@@ -82,7 +85,8 @@ export class Annotations implements vscode.Disposable {
     this.#decorate(notes);
     this.#listProblems(warnings);
     this.#showStatus(warnings.length);
-    // A program that is paused at a breakpoint produces no events, but its lease keeps counting down.
+    // Keep refreshing even if no events arrive, because a lease still counts down while the program is paused at a
+    // breakpoint.
     if (notes.length > 0) this.#schedule();
   }
 

@@ -7,7 +7,10 @@ import { type Language, type Text, text } from '../../protocol/text.ts';
 
 export interface LineNote {
   readonly line: SourceLine;
-  /** The process that ran the line. A later process may run another version of the file. */
+  /**
+   * The ID of the process that executed the line. Line numbers are tracked per process, because the file may be edited
+   * between launches.
+   */
   readonly pid: number | undefined;
   readonly waiting: boolean;
   readonly text: Text;

@@ -27,7 +27,7 @@ const titles = {
 } as const;
 /** Once this many messages are awaiting delivery, new events are buffered and merged. */
 const maxUndelivered = 2;
-/** Serializing more at once would block the extension host. */
+/** The maximum number of events per message. Serializing a larger message would block the extension host. */
 const eventsPerMessage = 4_000;
 /** If more events than this are queued, resending the history is cheaper than sending the backlog. */
 const maxBacklog = 2 * (windowLimits.changes + windowLimits.commandEvents);

@@ -1,4 +1,4 @@
-/** The source lines that a session has reported. The panel may open only these. */
+/** Tracks the source lines reported during a session. The panel is not allowed to open any other location. */
 import { isAbsolute } from 'node:path';
 import type { HistoryEvent, SourceLine } from '../../protocol/history.ts';
 import { changeOf } from '../../protocol/inspector/state.ts';

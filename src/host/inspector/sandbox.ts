@@ -43,8 +43,8 @@ export class SandboxActions {
   }
 
   /**
-   * Starts the sandbox if necessary, and returns the variables that connect a program to it.
-   * @param configured the variables that the user has set for the program; a null value unsets a variable
+   * Returns the environment variables that a program needs to connect to the sandbox. Starts the sandbox if necessary.
+   * @param configured the user's environment variables for the program. A null value unsets a variable.
    */
   async environment(configured: Readonly<Record<string, unknown>>): Promise<Record<string, string>> {
     if (!vscode.workspace.isTrusted) throw untrusted();
@@ -71,7 +71,7 @@ export class SandboxActions {
         iconPath: new vscode.ThemeIcon('database'),
         message: localize(message),
         env,
-        // VS Code would otherwise store the passwords and restore the terminal without its sandbox.
+        // Prevent VS Code from saving the passwords and restoring this terminal after the sandbox has stopped.
         isTransient: true,
       })
       .show();
@@ -91,7 +91,7 @@ export class SandboxActions {
     );
   }
 
-  /** Copies a server's URL, or asks what to copy if no server is given. */
+  /** Copies a server's URL to the clipboard. If no server is specified, prompts the user to choose a value to copy. */
   async copyUrl(server: string | undefined, format: UrlFormat = 'url'): Promise<void> {
     const value = server === undefined ? await this.#pickUrl() : await this.url(server, format);
     if (value !== undefined) await copySecret(value);

@@ -1,4 +1,7 @@
-/** Prompts for the Inspect a Server and Forget a Server commands. Each resolves with undefined if the user cancels. */
+/**
+ * Input prompts used by the "Inspect a Server" and "Forget a Server" commands. Each prompt resolves with undefined if
+ * the user cancels.
+ */
 import * as vscode from 'vscode';
 import { reportOf } from '../../protocol/errors.ts';
 import { parseServerUrl, withoutPassword } from '../../protocol/inspector/server-url.ts';

@@ -54,7 +54,7 @@ export class InspectorSession extends EventEmitter<SessionEvents> {
         read: async (message) => (v.is(response, message) ? message : undefined),
         log,
       },
-      // The next sandbox can reuse the ports only after this one has exited.
+      // Wait for the process to exit completely, so that the next sandbox can reuse its ports.
       { ...defaultLimits, dispose: defaultLimits.exit },
     );
   }
@@ -86,7 +86,9 @@ export class InspectorSession extends EventEmitter<SessionEvents> {
     return header && { header, from: this.#window.from, now: this.now(), events: this.#window.events() };
   }
 
-  /** Starts the process with its first request and resolves with that request's result. Calls must not overlap. */
+  /**
+   * Starts the process, sends the initial request and returns the result. This method must not be called concurrently.
+   */
   async start(request: SessionRequest, options: RequestOptions = {}): Promise<unknown> {
     await this.#stopping;
     this.#setStatus({ phase: 'starting' });

@@ -14,7 +14,7 @@ export class LabStarter {
   readonly #process: LabProcess;
   readonly #workspace: WorkspaceLabs;
   readonly #listener: vscode.Disposable;
-  /** The server settings with which a lab last started. */
+  /** The server settings that were in effect the last time a lab started. */
   #applied: string | undefined;
   #current: { readonly lab: string; readonly done: Promise<void> } | undefined;
 
@@ -22,8 +22,8 @@ export class LabStarter {
     this.#session = session;
     this.#process = process;
     this.#workspace = workspace;
-    // A running search must stop if its servers are removed from the settings. Invalid settings are reported at the
-    // next start.
+    // Forward setting changes immediately, because a running search must stop if the user removes its servers. Ignore
+    // invalid settings here. They are reported the next time a lab starts.
     this.#listener = vscode.workspace.onDidChangeConfiguration((event) => {
       if (process.running && event.affectsConfiguration(section)) this.configure().catch(() => {});
     });

@@ -13,7 +13,7 @@ export class SavedResults {
   readonly #file: string;
   readonly #enqueue = serialQueue();
 
-  /** @param workspace any string that identifies the workspace */
+  /** @param workspace a unique identifier for the workspace */
   constructor(folder: string, workspace: string) {
     this.#file = join(folder, `results-${createHash('sha256').update(workspace).digest('hex').slice(0, 16)}.json`);
   }

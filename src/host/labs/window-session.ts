@@ -1,4 +1,7 @@
-/** This window's lab state: the selection, the lab process's view without run events, and each lab's results. */
+/**
+ * Stores the lab state for this window, including the current selection and each lab's results. It mirrors the state of
+ * the lab process but does not keep run events.
+ */
 
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import { codeChoices } from '../../protocol/client-choices.ts';
@@ -88,13 +91,19 @@ export class WindowSession {
     return { scene, client, mine };
   }
 
-  /** Returns a lab's selected scene and client. Each defaults to the lab's first if it is unset or no longer exists. */
+  /**
+   * Returns a lab's selected scene and client. If either selection is missing or invalid, the first available option is
+   * used.
+   */
   chosenIn(lab: LabInfo): RunSelection {
     const { scene, client, mine } = this.#state.lab?.id === lab.id ? this.#state : emptyState;
     return { scene: idOrFirst(lab.scenes, scene), client: idOrFirst(codeChoices(lab), client), mine };
   }
 
-  /** Applies a message from the lab process, and returns it with the current selection added for the panel. */
+  /**
+   * Applies a message from the lab process. Returns the message to forward to the panel, which includes the current
+   * selection.
+   */
   receive(message: ViewMessage): ViewMessage {
     return message.type === 'snapshot' ? this.#receiveSnapshot(message) : this.#receiveBatch(message);
   }
@@ -119,8 +128,8 @@ export class WindowSession {
   }
 
   /**
-   * Selects a scene or client. If no lab is open, a lab can be selected too. The panel shows that lab immediately, but
-   * its servers do not start until the next run.
+   * Selects a scene or client. The caller can also select a lab, provided that no lab is open. The panel shows the
+   * selected lab immediately, but the lab's servers do not start until the next run.
    */
   choose({ lab, ...choice }: Choice & { lab?: LabInfo }): void {
     // Servers keep running when the user switches labs. Keep their status, but discard failures from the previous lab.
@@ -140,7 +149,7 @@ export class WindowSession {
 
   #receiveSnapshot(message: Extract<ViewMessage, { type: 'snapshot' }>): ViewMessage {
     const { run, ...standing } = message.view;
-    // A newly started process has no lab yet, so keep the lab that the user is viewing.
+    // A new lab process has not opened a lab yet. Keep displaying the lab that the user is viewing.
     if (!standing.lab && this.#state.lab) return { ...message, view: { ...this.#state, run: null } };
     this.#updateState(standing);
     this.#begin(run?.header);

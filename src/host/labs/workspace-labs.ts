@@ -83,8 +83,8 @@ export class WorkspaceLabs implements vscode.Disposable {
 }
 
 /**
- * Returns whether a path is an exercise, progress file or type declaration. These are stored next to the lab folders,
- * whose names never contain a dot.
+ * Returns whether a path refers to an exercise, a progress file or a type declaration. These files share a parent
+ * directory with the lab folders. Unlike a file name, a lab folder's name never contains a dot.
  */
 function isOutsideLabFolders({ path }: vscode.Uri): boolean {
   const [name = '', ...below] = path.split(`/${folderName}/`).at(-1)?.split('/') ?? [];

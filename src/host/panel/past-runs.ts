@@ -38,9 +38,7 @@ export class PastRuns {
     if (this.#reported === wanted) this.#panel.send({ type: 'past', runs: runs.filter((run) => run !== undefined) });
   }
 
-  /**
-   * Returns the selected scene's history files for all clients. Omits the file for the run that is already displayed.
-   */
+  /** Returns every client's history files for the selected scene, excluding the run that is already displayed. */
   #files(): string[] {
     const { state, header } = this.#session;
     const own = state.results.filter(({ scene }) => scene === state.scene);

@@ -7,7 +7,7 @@ import type { WindowSession } from '../labs/window-session.ts';
 import { scheme } from '../manifest-ids.ts';
 import type { LabPanel } from './lab-panel.ts';
 
-/** Links both the learner's file and built-in lab code to the panel. */
+/** Handles navigation from source code to the timeline. It supports both the learner's file and built-in lab code. */
 export class ShowOnTimeline implements vscode.Disposable {
   readonly #session: WindowSession;
   readonly #panel: LabPanel;
@@ -56,7 +56,7 @@ export class ShowOnTimeline implements vscode.Disposable {
     if (line) this.#panel.reveal(line);
   }
 
-  /** Returns the line at the cursor in history format, or undefined if the latest run could not have used this file. */
+  /** Returns the cursor position as a `SourceLine`. Returns undefined if the file cannot be part of the latest run. */
   #lineAt({ document, selection }: vscode.TextEditor): SourceLine | undefined {
     const { header, state } = this.#session;
     const { uri } = document;

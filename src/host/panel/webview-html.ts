@@ -12,8 +12,8 @@ export interface PageSources {
 }
 
 /**
- * Returns the panel's HTML. The page may load one script, plus styles, fonts and images from its own folder, and
- * nothing else.
+ * Returns the panel's HTML. The content security policy allows only one script. Styles, fonts and images must come from
+ * the webview's folder.
  */
 export function panelHtml(sources: PageSources): string {
   const { cspSource, nonce } = sources;

@@ -9,7 +9,7 @@ import { panelHtml } from './webview-html.ts';
  * abort page loads when a network interface is added or removed. That happens whenever a container starts or stops.
  */
 const losesPages = (): boolean => vscode.env.uiKind === vscode.UIKind.Web;
-/** The page load timeout. It doubles with each attempt, because the machine may be slow. */
+/** The initial page load timeout. The timeout doubles on each retry to accommodate slow machines. */
 const loadTimeoutMs = 30_000;
 /** The maximum time that server startup waits for the page to load. */
 const headStartMs = 5_000;
@@ -59,7 +59,7 @@ export class WebviewPage {
     }
   }
 
-  /** Moves the page out of the first column, where the code would cover it. */
+  /** Moves the page out of the first editor column so that opening a source file does not hide the page. */
   moveAside(): void {
     this.#openedAlone = false;
     if (this.#moving || this.#panel?.viewColumn !== vscode.ViewColumn.One) return;
@@ -74,7 +74,8 @@ export class WebviewPage {
   }
 
   /**
-   * Whether the page opened in an empty window, where VS Code uses the first column regardless of the requested one.
+   * Whether the page was opened in a window with no other tabs. In that case, VS Code always places it in the first
+   * column.
    */
   get openedAlone(): boolean {
     return this.#openedAlone;
@@ -119,7 +120,7 @@ export class WebviewPage {
     if (this.#panel) this.#panel.title = this.#options.title();
   }
 
-  /** Resolves when the window has passed the message to the page, or the page has closed. */
+  /** Sends a message to the page. Resolves when the message has been delivered or the page has closed. */
   async post(message: unknown): Promise<void> {
     await this.#panel?.webview.postMessage(message).then(undefined, () => {});
   }
@@ -138,7 +139,10 @@ export class WebviewPage {
     this.#adopt(vscode.window.createWebviewPanel(viewType, title(), position, { retainContextWhenHidden }));
   }
 
-  /** Keeps the tab open. A moved tab becomes a preview, which the next opened file would replace. */
+  /**
+   * Keeps the tab open after a move. VS Code turns a moved tab into a preview tab, so opening another file would
+   * otherwise replace it.
+   */
   async #finishMove(): Promise<void> {
     this.#moving = false;
     await vscode.commands.executeCommand('workbench.action.keepEditor');

@@ -15,8 +15,8 @@ export interface Listeners {
   /** Called when a new process starts. It has none of the previous process's state. */
   readonly up: (process: LabProcess) => void;
   /**
-   * Called when the process exits or is disconnected. `error` is set if it crashed and no pending request reports the
-   * crash.
+   * Called when the process exits or is disconnected. After a crash, `error` is set unless the crash was already
+   * reported through a pending request.
    */
   readonly down: (error?: HumanError) => void;
 }

@@ -15,8 +15,8 @@ import { batchMessage, change, snapshotMessage, view } from '../../protocol/pane
 import type { SearchResult } from '../../protocol/search-result.ts';
 import { searchResult } from '../../protocol/search-result.ts';
 
-// The host only forwards run events, and the panel validates them. Validating 40,000 events here too would block the
-// host for 100 ms.
+// Skip validation of run events, because the panel validates them. Validating 40,000 events here would block the
+// extension host for 100 ms.
 const events = v.array(v.custom<HistoryEvent>((event) => typeof event === 'object' && event !== null));
 const [standing, run] = change.options;
 const forwarded = v.variant('type', [

@@ -19,7 +19,7 @@ export interface RequestOptions {
 export interface Limits {
   /** The timeout for ordinary requests and for canceling a long-running request. */
   readonly answer: number;
-  /** How long {@link RequestProcess.dispose} waits for the exit. */
+  /** The maximum time that {@link RequestProcess.dispose} waits for the process to exit. */
   readonly dispose: number;
   /** How long a disconnected process has to clean up before it is killed. */
   readonly exit: number;
@@ -35,7 +35,7 @@ export interface ProcessDefinition<Method, Notification, Options> {
   readonly recovery: Text;
   /** Starts the process with an IPC channel and piped output. */
   readonly fork: () => ChildProcess;
-  /** Requests without a time limit: the user sees their progress and can cancel them. */
+  /** Requests that have no timeout, because the user can monitor and cancel them. */
   readonly longRequests: readonly Method[];
   /** Validates a message. Returns undefined if it is invalid. */
   readonly read: (message: unknown) => Promise<Response | Notification | undefined>;

@@ -103,7 +103,7 @@ const signs = {
 /** Builds the hover for an injection point, with a link to replay each fault case. */
 function hoverFor({ place, process, trials, behind, ...where }: NumberedPoint): vscode.MarkdownString {
   const list = new vscode.MarkdownString('', true);
-  // Verdicts are appended as plain text, and links may run only this command.
+  // Allow links to run only the replay command. Verdicts are appended as plain text, so they cannot add links.
   list.isTrusted = { enabledCommands: [commands.watchTrial] };
   list
     .appendMarkdown('**')

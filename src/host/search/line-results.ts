@@ -43,7 +43,7 @@ function hasFailure({ trials }: PointResult): boolean {
   return trials.some(({ outcome }) => outcome === 'broke');
 }
 
-/** Describes the first failure and counts the others. */
+/** Returns a description of the first failure, followed by the number of additional failures. */
 function failureSummary(points: readonly PointResult[]): Text | undefined {
   const results = points.flatMap((point) => point.trials.map((result) => ({ ...point, ...result })));
   const [first, ...others] = results.filter(({ outcome }) => outcome === 'broke');

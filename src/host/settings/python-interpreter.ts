@@ -6,7 +6,9 @@ interface PythonApi {
   readonly environments: { getActiveEnvironmentPath(resource?: vscode.Uri): { readonly path: string } };
 }
 
-/** How long to wait for the Python extension to activate before ignoring it, in milliseconds. */
+/**
+ * The timeout for activating the Python extension, in milliseconds. If activation times out, the extension is not used.
+ */
 const activationTimeout = 15_000;
 
 /** Returns the selected interpreter and the workspace folder, which are used to locate Python. */

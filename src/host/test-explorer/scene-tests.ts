@@ -40,7 +40,10 @@ export class SceneTests {
     if (item && !item.uri) this.#controller.items.add(await this.#itemOf(lab, labs.indexOf(lab)));
   }
 
-  /** Runs the requested tests and resolves when they finish. For a continuous run, starts watching instead. */
+  /**
+   * Runs the requested tests and resolves when they finish. For a continuous run, this method only starts watching for
+   * saved files.
+   */
   async run(request: vscode.TestRunRequest, token: vscode.CancellationToken, kind: Kind): Promise<void> {
     if (this.#controller.items.size === 0) await this.resolve();
     if (request.continuous) return this.#watch(request, token);
@@ -89,7 +92,7 @@ export class SceneTests {
       item.children.size === 0 ? [item] : [...item.children].flatMap(([, child]) => scenes(child));
     const named = include ?? [...this.#controller.items].map(([, item]) => item);
     const excluded = new Set((exclude ?? []).flatMap(scenes).map(({ id }) => id));
-    // An item may have been recreated since the request was made.
+    // Look up each test item again, because it may have been replaced since the request was made.
     const fresh = (item: vscode.TestItem): vscode.TestItem =>
       this.#controller.items.get(item.parent?.id ?? item.id)?.children.get(item.id) ?? item;
     return named

@@ -18,7 +18,7 @@ export interface TestOutcome {
 const states = { holds: 'passed', violated: 'failed', unknown: 'errored', aborted: 'errored' } as const;
 
 export function testOutcome({ outcome, reason, sentence, cause, line, expected }: Verdict): TestOutcome {
-  // Some scenes demonstrate a failure that no code can prevent, so an expected failure counts as a pass.
+  // Report an expected failure as a passing test, because some scenes demonstrate failures that no code can prevent.
   const expectedFailure = outcome === 'violated' && expected;
   const state =
     outcome === 'aborted' && reason === 'cancelled' ? 'skipped' : expectedFailure ? 'passed' : states[outcome];

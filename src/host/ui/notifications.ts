@@ -1,4 +1,7 @@
-/** Shows localized notifications. Errors include the cause, the next step and buttons for relevant actions. */
+/**
+ * Shows localized notifications. An error notification explains the cause, suggests a next step and offers buttons for
+ * relevant actions.
+ */
 import * as vscode from 'vscode';
 import type { ErrorReport } from '../../protocol/errors.ts';
 import { reportOf } from '../../protocol/errors.ts';
@@ -50,7 +53,7 @@ export function showError(error: unknown, log: vscode.LogOutputChannel): void {
   });
 }
 
-/** Runs a user action and shows its error, if any, instead of rejecting. */
+/** Runs a user action. Any error is caught and shown to the user. */
 export async function showingErrors(log: vscode.LogOutputChannel, action: () => unknown): Promise<void> {
   try {
     await action();

@@ -14,8 +14,8 @@ export function addCliToTerminalPath({
   const provide = (): void => {
     variables.description = localize(text('Adds the dlab command', '添加 dlab 命令'));
     variables.replace('DISTRIBUTED_LAB_NODE', process.execPath);
-    // A login shell may reset PATH, so prepend again during shell integration. Skip that on Windows, where it would
-    // corrupt Git Bash's PATH.
+    // A login shell may reset PATH, so add the directory again when shell integration starts. This second step is
+    // skipped on Windows, because it would corrupt PATH in Git Bash.
     variables.prepend('PATH', launchers + delimiter, {
       applyAtProcessCreation: true,
       applyAtShellIntegration: isPosix,
@@ -23,8 +23,8 @@ export function addCliToTerminalPath({
     // A VSIX built on Windows has no execute permissions. Ignore errors, because the installation may be read-only.
     if (isPosix) chmod(join(launchers, 'dlab'), 0o755).catch(() => {});
   };
-  // `dlab` runs workspace code, so provide it only in a trusted workspace. Otherwise, clear the variables, because VS
-  // Code may have restored them from an earlier session in which the workspace was trusted.
+  // `dlab` runs workspace code, so make it available only in trusted workspaces. In an untrusted workspace, clear any
+  // variables that VS Code restored from an earlier, trusted session.
   if (vscode.workspace.isTrusted) provide();
   else variables.clear();
   return vscode.workspace.onDidGrantWorkspaceTrust(provide);

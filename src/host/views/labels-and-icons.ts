@@ -6,7 +6,10 @@ import type { Language, Text } from '../../protocol/text.ts';
 import { text } from '../../protocol/text.ts';
 import type { SceneResult } from '../labs/window-session.ts';
 
-/** Returns the text beside a lab's title, which lists its servers and marks workspace labs. */
+/**
+ * Returns the description shown beside a lab's title. The description lists the lab's servers and indicates whether the
+ * lab comes from the workspace.
+ */
 export function labDescription({ services, folder }: LabInfo): Text {
   const ids = services.map(({ id }) => id).join(', ');
   return folder === undefined ? text(ids, ids) : text(`${ids} · workspace`, `${ids} · 工作区`);
@@ -65,8 +68,8 @@ export function sceneLine(lab: LabInfo, scene: string, results: readonly SceneRe
 }
 
 /**
- * Returns the content of a lab's row in the course list: its servers, and its estimated duration or the user's
- * progress.
+ * Returns a lab's icon and description for the course list. The description shows the lab's servers and the user's
+ * progress. If no scene has run yet, it shows the estimated duration instead of the progress.
  */
 export function courseLine(
   lab: LabInfo,

@@ -61,14 +61,14 @@ export class LabsTree implements vscode.TreeDataProvider<LabNode> {
 
   async getChildren(node?: LabNode): Promise<LabNode[]> {
     if (!node) {
-      // Read the workspace labs before the catalog. In the opposite order, a stale catalog would go undetected.
+      // Read the workspace labs before the catalog, so that a change between the two reads still triggers a refresh.
       const found = await this.#workspace.all();
       this.#found = JSON.stringify(found);
       const all = await this.#catalogue();
       const tracks = byTrack(all).map((group) => ({ type: 'track', ...group }) as const);
       // List invalid labs first, so that their authors notice them.
       const first = found.broken.map((unread) => ({ type: 'broken', unread }) as const);
-      // The interview questions would be off screen if they came after the labs.
+      // List the interview questions before the labs so that they are visible without scrolling.
       return [...first, { type: 'questions', labs: all.filter(({ card }) => card) }, ...tracks];
     }
     if (node.type === 'track') {

@@ -43,8 +43,8 @@ export class Coverage {
   }
 
   /**
-   * Records a gap in the reported traffic. The proxy reports an ongoing gap once per second, so the gap is assumed to
-   * last until the next report is overdue.
+   * Records that the proxy has skipped some traffic. The proxy repeats this report every second while the gap
+   * continues. If no report arrives for 1.5 seconds, the gap is considered over.
    */
   gap(reason: GapReason, now: number): void {
     this.#reducedUntil = now + 1.5 * second;

@@ -13,7 +13,8 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
     this.delete(key);
     super.set(key, value);
     if (this.size <= this.#capacity) return this;
-    // Evicts in batches, because each new iterator has to skip the deleted entries.
+    // Evict entries in batches. Evicting one entry at a time is slow, because each new iterator has to skip previously
+    // deleted entries.
     for (const [oldKey, oldValue] of this) {
       if (this.size <= Math.ceil(this.#capacity * 0.9)) break;
       this.delete(oldKey);

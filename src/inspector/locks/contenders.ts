@@ -4,14 +4,14 @@ import { isSameTask } from '../../protocol/inspector/wait-graph.ts';
 import { type Actor, lockLimits, millisecond, second } from './actors.ts';
 import { BoundedMap } from './bounded-map.ts';
 
-/** Maximum time between retries. After a longer interval, an attempt is treated as an unrelated try-lock call. */
+/** The maximum interval between retries. Attempts that are further apart are treated as independent try-lock calls. */
 const maxRetryInterval = 6 * second;
 
 export interface Contender {
   readonly actor: Actor;
   /**
-   * The token that the contender sent. Some tasks use a new token for each attempt, so their attempts are counted in an
-   * entry that has no token.
+   * The token that the contender sent. Some tasks generate a new token for every attempt. Their attempts are grouped
+   * into a single entry whose token is undefined.
    */
   readonly token: string | undefined;
   readonly since: number;
@@ -22,7 +22,10 @@ export interface Contender {
   parkedUntil: number;
 }
 
-/** A Redisson token identifies its thread, even on pooled connections whose process is unknown. */
+/**
+ * Returns whether the actor is a known thread. Redisson tokens include a thread ID, so the thread can be identified
+ * even if the process behind a pooled connection is unknown.
+ */
 const isThread = ({ task }: Actor): boolean => task?.startsWith('thread:') ?? false;
 const idOf = (actor: Actor, token?: string): string =>
   `${isThread(actor) ? '' : actor.client}\0${actor.task}\0${token}`;
@@ -45,7 +48,7 @@ export class Contenders {
     const known = this.#all.get(id);
     const contender = known ?? { actor, token, since: time, attempts: 0, last: time, retryingUntil: 0, parkedUntil: 0 };
     const interval = time - contender.last;
-    // Different tokens in one burst come from concurrent tasks.
+    // Nearly simultaneous attempts with different tokens come from concurrent tasks, so do not count them as retries.
     if (known && token === undefined && interval < 2 * millisecond) return contender;
     contender.last = time;
     if (++contender.attempts >= (token === undefined ? 3 : 2))
@@ -71,7 +74,7 @@ export class Contenders {
     for (const [id, contender] of this.#all) if (unwanted(contender)) this.#all.delete(id);
   }
 
-  /** Returns the inferred waiters and removes clients that have stopped retrying. */
+  /** Returns the clients that appear to be waiting for the lock. Also removes clients that have stopped retrying. */
   waiters(now: number): Waiter[] {
     if (this.size === 0) return [];
     const isWaiting = (contender: Contender): boolean => Math.max(contender.retryingUntil, contender.parkedUntil) > now;

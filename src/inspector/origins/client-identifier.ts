@@ -7,7 +7,7 @@ import { findOwnersWithLsof, windowsOwnerFinder } from './socket-owners-macos-wi
 
 const maxProcesses = 4096;
 const maxNames = 4096;
-/** How many recent clients are searched before all other processes. */
+/** The number of recently connected processes to check first when looking for a connection's owner. */
 const recentProcesses = 16;
 const fallbackName = 'client';
 

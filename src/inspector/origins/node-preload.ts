@@ -16,8 +16,9 @@ async function preloadCode(): Promise<string> {
 }
 
 /**
- * Copies the preload into `folder` and returns its path. Node refuses to start when a preload is missing, so the copy
- * is replaced atomically and never removed: a terminal can outlive both the sandbox and this version of the extension.
+ * Copies the preload script into `folder` and returns its path. Node fails to start if the script is missing, so the
+ * file is replaced atomically. The file is never deleted, because an open terminal may still need it after the sandbox
+ * stops or the extension is upgraded.
  */
 export async function installNodePreload(folder: string): Promise<string> {
   const file = join(folder, `node-preload-${channelVersion}.cjs`);

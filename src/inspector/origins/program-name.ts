@@ -9,9 +9,9 @@ interface Launcher {
   readonly executable: RegExp;
   /** Options whose value is the next argument. */
   readonly withValue: RegExp;
-  /** Options that take no value. An argument that follows an unrecognized option might be that option's value. */
+  /** Options that are known to take no value. Any unrecognized option might take the next argument as its value. */
   readonly alone: RegExp;
-  /** Options that replace the program with inline code or standard input. */
+  /** Options that run code from the command line or standard input instead of from a file. */
   readonly inline?: RegExp;
   readonly file: RegExp;
   /** Shortens a program name, such as a fully qualified class name. File names are not shortened. */

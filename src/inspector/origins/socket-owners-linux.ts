@@ -5,8 +5,8 @@ import { type FindOwners, type OwnerSearch, type ProcessInfo, portPair } from '.
 import { programName } from './program-name.ts';
 
 /**
- * CPU time that the search may use before yielding to the event loop. The search reads /proc synchronously. Each read
- * returns only one page or link, and hundreds of asynchronous reads would take seconds on a busy machine.
+ * The amount of CPU time that the search may use before yielding to the event loop. The search needs hundreds of small
+ * reads from /proc. These reads are synchronous, because asynchronous reads would take seconds on a busy machine.
  */
 const sliceMicroseconds = 8000;
 
@@ -20,8 +20,8 @@ function ifReadable<T>(read: () => T): T | undefined {
 }
 
 /**
- * Returns the socket inode of each port pair in /proc/net/tcp or tcp6 whose peer is 127.0.0.1 or ::1. Closed sockets
- * have inode 0.
+ * Parses /proc/net/tcp or /proc/net/tcp6. Returns the port pair and inode for each socket connected to 127.0.0.1 or
+ * ::1. Closed sockets have an inode of 0.
  */
 export function parseProcNet(table: string): [pair: string, inode: number][] {
   const rows = table.matchAll(/^ *\d+: \w+:(\w{4}) \w*(?:0100007F|0{24}01000000):(\w{4})(?: +\S+){6} +(\d+)/gm);
@@ -49,7 +49,10 @@ function* pagesOf(file: string): Generator<string> {
   }
 }
 
-/** Returns a map from descriptor link targets to port pairs. */
+/**
+ * Maps socket names to port pairs. The names have the form 'socket:[inode]', matching the symbolic links in
+ * /proc/<pid>/fd.
+ */
 function* socketsOf(pairs: ReadonlySet<string>): Generator<void, Map<string, string>> {
   const sockets = new Map<string, string>();
   // Include tcp6, because Java uses IPv6 sockets even for IPv4. Read each table twice, because the kernel can skip a
@@ -90,8 +93,8 @@ function describeProcess(pid: number): ProcessInfo {
 }
 
 /**
- * Returns the parent's PID if the parent has the same socket open, or `pid` otherwise. A newly forked child shares its
- * parent's sockets until it calls exec.
+ * Returns the PID of the process that opened a socket. A forked child shares its parent's sockets until it calls exec.
+ * If both processes have the socket open, the parent is therefore the owner.
  */
 function originalOwner(pid: number, descriptor: number, socket: string): number {
   const parent = ifReadable(() => /^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]);

@@ -6,7 +6,10 @@ import { programName } from './program-name.ts';
 
 type Owners = [pair: string, pid: number][];
 
-/** Ignores the exit code: lsof reports failure when any one of its selections is empty. */
+/**
+ * Runs a program and returns its output. The exit code is ignored, because lsof exits with an error if any of its
+ * filters has no matches.
+ */
 function outputOf(file: string, args: readonly string[], signal: AbortSignal): Promise<string> {
   return new Promise((resolve) => {
     execFile(file, args, { signal, windowsHide: true, maxBuffer: 16 * 2 ** 20 }, (_error, stdout) => resolve(stdout));
@@ -66,7 +69,8 @@ export const findOwnersWithLsof: FindOwners = async (search) => {
 };
 
 /**
- * Creates a finder that caches a process's details while it has a TCP socket open, because PowerShell starts slowly.
+ * Creates a function that finds socket owners on Windows. PowerShell is slow to start, so process details are cached
+ * for as long as the process has an open TCP socket.
  */
 export function windowsOwnerFinder(): FindOwners {
   const system = join(process.env.SystemRoot ?? 'C:\\Windows', 'System32');

@@ -18,7 +18,10 @@ export class ClientFaults {
     return this.#faults.get(client) ?? none;
   }
 
-  /** Holds all traffic in both directions, as a network partition does. Healing delivers it in order. */
+  /**
+   * Simulates a network partition by blocking traffic in both directions. When the partition heals, the buffered
+   * traffic is delivered in order.
+   */
   cut(client: string, on: boolean): void {
     this.#update(client, { cut: on });
   }

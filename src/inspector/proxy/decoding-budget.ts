@@ -1,4 +1,7 @@
-/** Limits how many commands are decoded. The limits count commands, not CPU time, so a busy machine loses no detail. */
+/**
+ * Limits the rate of command decoding. The limits are based on command counts rather than CPU time, so machine load
+ * does not affect how much traffic is reported.
+ */
 
 export interface Limit {
   readonly perSecond: number;
@@ -6,7 +9,7 @@ export interface Limit {
 }
 
 export const limits = {
-  /** Each client's reserved budget. It prevents a load test from crowding out a low-traffic program. */
+  /** The budget reserved for each client, so that a load test cannot hide the traffic from a less active program. */
   client: { perSecond: 200, burst: 1000 },
   /** The budget shared by all of a server's clients. */
   server: { perSecond: 2500, burst: 2000 },
@@ -14,7 +17,7 @@ export const limits = {
   locks: { perSecond: 2500, burst: 3000 },
 } as const satisfies Record<string, Limit>;
 
-/** Length of the window over which the load is measured while a budget is exhausted, in seconds. */
+/** The interval between load measurements while a budget is exhausted, in seconds. */
 const measuringSeconds = 0.5;
 
 /**
@@ -34,7 +37,7 @@ export class Budget {
     this.#tokens = limit.burst;
   }
 
-  /** @param now in nanoseconds */
+  /** @param now the current time in nanoseconds */
   take(now: number): boolean {
     if (now - this.#lastCommandAt >= measuringSeconds * 1e9) this.#refused = 0;
     this.#lastCommandAt = now;

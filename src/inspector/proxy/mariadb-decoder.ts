@@ -20,7 +20,7 @@ interface Listener {
   undecodedCommand(): (() => void) | undefined;
 }
 
-/** Detects statements without decoding them, which is enough to drop a reply. */
+/** Detects when a statement is sent, but does not decode it. The proxy needs only this information to drop a reply. */
 export class MariaDbDecoder implements Pick<Decoder, 'fromClient' | 'fromServer'> {
   readonly #listener: Listener;
   #handshake: MessageSplitter | undefined;

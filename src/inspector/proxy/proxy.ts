@@ -14,10 +14,14 @@ export interface ProxyOptions {
   readonly kind: InspectedKind;
   /** 0 selects any free port. */
   readonly port: number;
-  /** Called for each connection, so a restarted server may use another port. */
+  /**
+   * Returns the server's address. It is called for every connection, because the port can change when the server
+   * restarts.
+   */
   target(): Address;
   /**
-   * Identifies a new connection's client. The promise must settle in bounded time, because the connection waits for it.
+   * Identifies the client that opened a connection. Implementations must enforce a timeout, because the connection is
+   * blocked until the promise settles.
    */
   identify(clientPort: number, proxyPort: number): Promise<ClientIdentity>;
   readonly faults: ClientFaults;
@@ -43,7 +47,10 @@ const maxSessions = 10_000;
 
 const readBuffer = Buffer.allocUnsafe(64 * 1024);
 
-/** Copying each reply out of one shared buffer is cheaper than Node's default of a native allocation per read. */
+/**
+ * Connects to the server using a shared read buffer. By default, Node allocates native memory for every read, which is
+ * slower than copying replies from a shared buffer.
+ */
 function connectToServer({ host, port }: Address): Socket {
   const callback = (length: number): boolean => {
     socket.emit('data', Buffer.from(readBuffer.subarray(0, length)));
@@ -144,7 +151,8 @@ export class SandboxProxy {
     this.#sockets.add(socket);
     socket.once('close', () => this.#sockets.delete(socket));
     socket.on('error', () => {
-      // Nothing to do. If the socket belongs to a link, the link resets the peer. Otherwise, there is no peer yet.
+      // No cleanup is needed here. If this socket is part of a link, the link resets the other socket. If not, the
+      // other socket does not exist yet.
     });
   }
 

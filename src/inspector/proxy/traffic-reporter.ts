@@ -1,4 +1,7 @@
-/** Decodes one proxied connection and reports it to the sink. No error escapes to the connection. */
+/**
+ * Decodes the traffic on a proxied connection and reports it to the sink. Errors are caught so that they cannot affect
+ * the connection.
+ */
 import type { DecodedCommand, Decoder, DecoderListener, OnReply } from '../../instrumentation/wire/decoder.ts';
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
 import { PostgresDecoder } from '../../servers/postgres/connector/decoder.ts';

@@ -47,8 +47,8 @@ export function applyEffect(lock: RedisLock, effect: Effect, call: Call): void {
     case 'count': {
       const hold = lock.holdOf(effect.owner.token);
       if (!hold) return;
-      // Treat a reader's last unlock as a release, even if the reply shows that the lock is still held. The remaining
-      // holder may be another reader whose acquisition has not been observed yet.
+      // A reader releases the lock when its reentrancy count reaches zero. The reply may still show the lock as held,
+      // because there can be another reader that the tracker has not seen yet.
       if (hold.owner.shared && hold.owner.count === -effect.change) return releaseByOwner(lock, hold, call);
       hold.owner = effect.owner;
       lock.setLease(effect.ttlMs, call.sent, call.time);
@@ -70,7 +70,7 @@ export function applyEffect(lock: RedisLock, effect: Effect, call: Call): void {
 function acquire(lock: RedisLock, { owner, ttlMs, wasFree }: EffectOf<'acquire'>, call: Call): void {
   const { connection, sent, time } = call;
   const actor = { ...call.actor, task: owner.task ?? call.actor.task };
-  // A sample can show the acquisition before its reply arrives.
+  // A sample may have revealed this acquisition before the server's reply arrived.
   const sampled = lock.holds.find((hold) => hold.owner.token === owner.token && !hold.connection && hold.since >= sent);
   for (const hold of lock.holds)
     if (hold !== sampled && (wasFree || hold.owner.token === owner.token)) lock.lose(hold, time);
@@ -82,8 +82,9 @@ function acquire(lock: RedisLock, { owner, ttlMs, wasFree }: EffectOf<'acquire'>
 }
 
 /**
- * Marks a contender as waiting for a notification. Redisson threads share one subscription. Each thread also retries
- * when the most recent lease that it observed expires.
+ * Marks a contender as waiting for an unlock notification. Redisson threads share a subscription, so the subscription
+ * does not show which threads are waiting. Their waits are limited by the lease instead, because each thread retries
+ * when the last lease it saw expires.
  */
 export function park(lock: RedisLock, contender: Contender): void {
   const wakesUp = lock.holds[0]?.owner.kind === 'redisson' && lock.lease;
@@ -113,7 +114,10 @@ function write(lock: RedisLock, { key, owner, ttlMs }: EffectOf<'write'>, call: 
   for (const hold of lock.holds) hold.uncertain = true;
 }
 
-/** Confirms that the key is a lock, because only locks are released or renewed after a token comparison. */
+/**
+ * Marks the key as a lock. A client compared a token before deleting or renewing the key, and that pattern is specific
+ * to locks.
+ */
 function confirm(lock: RedisLock, hold: Hold): void {
   if (lock.isLock || hold.owner.kind === 'semaphore' || classifyName(lock.name) === 'data') return;
   if (hold.owner.kind === 'hash' && (!lock.lease || lock.holds.length > 1 || hold.owner.token === '')) return;
@@ -149,8 +153,8 @@ function releaseByOwner(lock: RedisLock, hold: Hold, { actor, connection, time }
 }
 
 /**
- * Handles a release whose reply arrived after the next acquisition had already been observed. Returns the earlier
- * `Hold` that was released, or undefined if the replies arrived in order.
+ * Detects out-of-order replies, where the next holder's acquisition is observed before the previous holder's release.
+ * Returns the previous holder's `Hold`, or undefined if the replies arrived in order.
  */
 function overtaken(lock: RedisLock, { actor, connection, sent }: Call, token?: string): Hold | undefined {
   // Replies on one connection are always in order.
@@ -188,7 +192,8 @@ function miss(lock: RedisLock, tokens: readonly string[] | undefined, call: Call
   const current = lock.holds.find((hold) => isCallers(hold) && hold.since < call.sent);
   if (current && (isOver || current.forced)) {
     lock.changedAt = call.time;
-    // Prevent `lose` from inferring a warning from earlier releases. The warning reported below has better evidence.
+    // Clear `releasedBy` so that `lose()` does not raise a warning based on past releases. The code below reports the
+    // same problem with better evidence.
     lock.releasedBy = undefined;
     lock.lose(current, call.time);
   }
@@ -252,8 +257,8 @@ function deleteUnchecked(lock: RedisLock, call: Call): void {
     else if (!isNonOwner(lock, hold, lost, call)) releaseByOwner(lock, hold, call);
     else {
       if (lost) lock.reportLoss(lost, call);
-      // Warn only if there is good evidence that the key is a lock. Otherwise, it could be a cache entry, which any
-      // client may delete.
+      // Warn only if there is strong evidence that the key is a lock. Deleting another client's cache entry, for
+      // example, is not a bug.
       const isKnownLock = lost || lock.releasedBy || hasLockWord(lock.name) || !lock.looksLikeLock;
       const finding = releasedByNonOwner(lock, holderOf(hold), actor, time);
       if (isKnownLock || isLockAcquisition(lock.name, hold.owner, null)) lock.warn(finding);

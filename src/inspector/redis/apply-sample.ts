@@ -21,7 +21,7 @@ function senderOf(lock: RedisLock, token: string): Actor {
   return (token.length > 6 && new Set(senders.map(({ client }) => client)).size === 1 && senders[0]) || {};
 }
 
-/** @param isInitial the key was found by the first samples of an attached server */
+/** @param isInitial whether the key was found immediately after attaching to the server */
 export function applySample(lock: RedisLock, content: Content, { from, to }: SampleTime, isInitial: boolean): void {
   // The sampler leaves out the fields of a large key.
   if (/^(hash|zset)$/.test(content.type) && !content.fields && lock.holds.length > 0) return;

@@ -1,7 +1,7 @@
 /** Translates a Redis command and its reply into lock effects, such as acquire, renew and release. */
 import { type Owner, stringOwner, tokenOf } from './lock-detection.ts';
 
-/** A `ttlMs` of null means no expiry, and undefined means that the expiry is unchanged. */
+/** A command's effect on a lock. `ttlMs` is null if the key never expires, or undefined if the TTL is unchanged. */
 export type Effect = { readonly key: string } & (
   | {
       readonly type: 'acquire';

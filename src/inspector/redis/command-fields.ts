@@ -1,4 +1,4 @@
-/** Reads the parts of a reported Redis command. */
+/** Helpers for reading a Redis command's name, arguments and database. */
 import type { Command, Connection } from '../traffic.ts';
 
 export const argsOf = ({ args }: Command): string[] => args.map(String);

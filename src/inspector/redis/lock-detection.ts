@@ -78,8 +78,8 @@ function classifyValue(token: string): 'random' | 'owner' | 'flag' | 'number' | 
 }
 
 /**
- * Returns whether the owner is expected to release the lock explicitly. This is assumed if the value identifies the
- * owner. A program may deliberately let a plain flag expire.
+ * Returns whether the owner is expected to release the lock explicitly. A release is expected if the lock's value
+ * identifies the owner. If the value is just a flag, the program may intend to let the key expire.
  */
 export const expectsRelease = (key: string, { kind, token }: Owner): boolean =>
   kind === 'redisson' || (classifyName(key) === 'lock' && classifyValue(token) !== 'flag');

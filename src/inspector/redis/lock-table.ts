@@ -6,13 +6,16 @@ import type { TrackerContext } from '../tracker.ts';
 import { RedisLock } from './lock.ts';
 
 /**
- * Limits on the recently freed locks that are still sampled directly. In a large database, a scan would rarely reach
- * these keys while they are locked.
+ * The maximum number and age of released locks to keep sampling by name. In a large database, a scan would be unlikely
+ * to find these locks the next time they are held.
  */
 const recentlyFree = { count: 200, age: 120 * second } as const;
 
 export class LockTable {
-  /** The last time that traffic changed any evicted lock. Older samples of untracked keys may be stale. */
+  /**
+   * The time of the most recent change to any lock that has been evicted from this table. Samples taken before this
+   * time may be stale for untracked keys.
+   */
   forgottenAt = Number.NEGATIVE_INFINITY;
   /** Locks with holders or waiters. */
   readonly active = new BoundedMap<string, RedisLock>(lockLimits.locks, (lock) => this.#forget(lock));
@@ -41,7 +44,7 @@ export class LockTable {
     return [...this.#byName.values()].flat();
   }
 
-  /** The caller must pass the lock to `update` after changing it. */
+  /** Creates a lock. After modifying the lock, the caller must pass it to `update`. */
   create(database: number, key: string): RedisLock {
     const lock = new RedisLock(this.#context, this.#coverage, database, key);
     this.#byName.set(key, [...(this.#byName.get(key) ?? []), lock]);

@@ -20,7 +20,7 @@ export interface Hold {
   forced?: boolean;
   /** The most recent client, other than the holder, to read the token. */
   readBy?: string | undefined;
-  /** When the tracker learned that the hold had ended. */
+  /** The time when the tracker detected that this owner no longer held the lock. */
   endedAt?: number;
   loss?: Loss;
   reportedLoss?: boolean;
@@ -51,17 +51,26 @@ export class RedisLock {
   /** Waiters inferred in attach mode, one for each subscriber to the unlock channel. */
   subscribers: readonly Waiter[] = [];
   holds: Hold[] = [];
-  /** Past acquisitions that their owners never released, newest first. Used to recognize a late release. */
+  /**
+   * Previous holders that lost the lock without releasing it, newest first. The tracker uses this list to detect late
+   * releases.
+   */
   unreleased: Hold[] = [];
-  /** The current lease. On the server, it expires at some time between `earliest` and `until`. */
+  /**
+   * The current lease. The exact expiration time is unknown, but it falls between the `earliest` and `until`
+   * timestamps.
+   */
   lease: { readonly from: number; readonly earliest: number; readonly until: number } | undefined;
   withoutExpirySince: number | undefined;
   renewals = 0;
   /** The heuristic classification, which the user's patterns override. */
   looksLikeLock = false;
-  /** The key was used as a counter or a cache entry, so creating it with NX again does not make it a lock. */
+  /**
+   * Whether the key has been used as a counter or cache entry. If true, a later write with NX does not cause the key to
+   * be treated as a lock.
+   */
   isData = false;
-  /** When a command last changed the lock. Samples taken before this time are ignored. */
+  /** The last time a command changed the lock. Older samples are ignored. */
   changedAt = Number.NEGATIVE_INFINITY;
   usedAt = 0;
   /** Commands in flight that may release or renew the lock. */
@@ -74,7 +83,10 @@ export class RedisLock {
   mayBeLeftToExpire = false;
   /** Whether a client has acquired and released the lock on different connections. */
   pooled = false;
-  /** Recent script calls whose outcomes are unknown. Used to identify the holder when a sample reveals its token. */
+  /**
+   * Recent script calls with unknown outcomes. When a sample reveals the holder's token, the tracker searches these
+   * calls to identify the client.
+   */
   callers: { readonly actor: Actor; readonly tokens: readonly string[] }[] = [];
   /** Whether the published record lists waiters. */
   hasWaiters = false;
@@ -120,7 +132,7 @@ export class RedisLock {
     return { type: this.#kind === 'semaphore' ? 'zset' : 'hash', ttlMs, fields };
   }
 
-  /** Records a TTL that the server applied between `sent` and `time`. */
+  /** Records a new TTL. The server applied it sometime between the request (`sent`) and the reply (`time`). */
   setLease(ttlMs: number | null | undefined, sent: number, time: number): void {
     if (ttlMs === undefined) return;
     this.withoutExpirySince = ttlMs === null ? (this.withoutExpirySince ?? time) : undefined;
@@ -154,7 +166,7 @@ export class RedisLock {
     this.publish(cause, time);
   }
 
-  /** Removes a holder that was not seen releasing the lock. */
+  /** Removes a holder that no longer has the lock, even though no release was observed. */
   lose(hold: Hold, time: number, cause?: ChangeCause): void {
     const { lease } = this;
     if (hold.forced) hold.loss = { reason: 'forced', time };
@@ -165,7 +177,8 @@ export class RedisLock {
     const releases = this.releasedBy === client || (!this.mayBeLeftToExpire && expectsRelease(this.name, hold.owner));
     const releaseWasDue = this.pending === 0 && releases && this.coverage.isConnected(client);
     if (hold.forced || releaseWasDue) this.reportLoss(hold);
-    // If a command is in flight, assume that it released the lock and that another client's reply arrived first.
+    // Replies can arrive out of order. If a command is still awaiting its reply, assume that the command released the
+    // lock.
     this.remove(hold, cause ?? (hold.loss ? 'expired' : this.pending > 0 ? 'released' : 'seen'), time);
     this.unreleased = [hold, ...this.unreleased].slice(0, maxUnreleased);
   }

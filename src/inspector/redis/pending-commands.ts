@@ -1,4 +1,7 @@
-/** Counts each lock's in-flight commands, because a sample could show their effects before their replies arrive. */
+/**
+ * Counts the in-flight commands for each lock. The tracker needs this count because a sample can show a command's
+ * effect before the reply arrives.
+ */
 import { BoundedMap } from '../locks/bounded-map.ts';
 import type { Command } from '../traffic.ts';
 import { translations } from './command-effects.ts';

@@ -13,7 +13,7 @@ const writeCommand =
 interface Script {
   readonly source: string;
   readonly writes: boolean;
-  /** Parsed on first use; null if that failed. */
+  /** The syntax tree, or null if parsing failed. The script is parsed on first use. */
   tree?: Chunk | null;
 }
 

@@ -19,7 +19,7 @@ import { keysOfCall, Scripts } from './scripts.ts';
 import { Subscriptions } from './subscriptions.ts';
 import { type Transaction, Transactions } from './transactions.ts';
 
-/** Time to wait after a lease ends before removing the lock, if no sample has confirmed that it expired. */
+/** How long to wait for a sample to confirm that a lease has expired. After this delay, the lock is removed anyway. */
 const unconfirmedExpiry = 2 * second;
 /** Maximum time to ignore a lock's samples while waiting for a command's reply. */
 const maxPendingAge = 10 * second;
@@ -232,7 +232,8 @@ export class RedisTracker implements Tracker {
       const { database, key } = entry;
       let lock = this.#table.get(database, key);
       if (lock ? lock.pending > 0 || lock.changedAt >= time.from : this.#table.forgottenAt >= time.from) continue;
-      // Guessing from the value is rarely needed in the sandbox, where traffic shows whether a write was conditional.
+      // In sandbox mode, the proxy can see whether a write was conditional. It is therefore rarely necessary to detect
+      // a lock from its value.
       const looksLikeLock =
         lock?.looksLikeLock || isLockContent(key, entry, isAttached || Boolean(lock?.callers.length));
       if (!lock) {

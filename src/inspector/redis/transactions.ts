@@ -7,14 +7,17 @@ import { tokenOf } from './lock-detection.ts';
 const maxQueued = 1000;
 
 export class Transaction {
-  /** The commands that may affect a lock, by their position in the reply to EXEC. */
+  /** The queued commands that may affect a lock, keyed by their index in the EXEC reply. */
   readonly queued = new BoundedMap<number, Command>(maxQueued);
   /** Number of commands queued since MULTI, or undefined if the client has not sent MULTI yet. */
   length: number | undefined;
   /** The value that the client read from each watched key: null if it did not exist, undefined if it was not read. */
   readonly watched = new BoundedMap<string, string | null | undefined>(maxQueued);
 
-  /** The keys of the queued commands. A new lock is not tracked until EXEC. */
+  /**
+   * The keys used by the queued commands. They are recorded here because the tracker does not add new locks until EXEC
+   * runs.
+   */
   readonly #keys = new BoundedMap<string, true>(maxQueued);
 
   enqueue(command: Command, isRelevant: boolean): void {

@@ -1,4 +1,4 @@
-/** Opens a sampler on the first of a server's hosts that accepts it. */
+/** Opens a sampler, trying each of the server's hosts until a connection succeeds. */
 import type { HumanError } from '../../protocol/errors.ts';
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
 import { serverKindInfo } from '../../protocol/server-kinds.ts';
@@ -53,7 +53,10 @@ function probe({ host, port }: SecureEndpoint): Promise<'unreachable' | 'plain' 
   });
 }
 
-/** Redis and ZooKeeper do not negotiate TLS, so a mismatch shows only as a closed or silent connection. */
+/**
+ * Determines why a connection failed. Redis and ZooKeeper do not negotiate TLS, so an incorrect TLS setting just causes
+ * the connection to close or hang.
+ */
 async function diagnose(kind: InspectedKind, endpoint: SecureEndpoint, error: unknown): Promise<Failure> {
   const failure = failureOf(error);
   if (serverKindInfo[kind].database || !['closed', 'silent', 'other'].includes(failure)) return failure;

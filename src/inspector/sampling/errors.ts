@@ -17,7 +17,10 @@ export const passwordVariables: Partial<Record<InspectedKind, string>> = {
   mariadb: 'MYSQL_PWD',
 };
 
-/** Tested in order against the error's code or name, followed by its message. */
+/**
+ * Patterns for classifying errors, in priority order. Each pattern is tested against a string that starts with the
+ * error's code (or name) and ends with its message.
+ */
 const signatures = {
   unknownHost: /^(ENOTFOUND|EAI_AGAIN)/,
   refused: /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|EADDRNOTAVAIL)/,
@@ -90,7 +93,8 @@ export function explain(
   const { host, password, database = 'postgres' } = endpoint;
   const en = `${name} at ${hostAndPort(endpoint)}`;
   const zh = `${name}（${hostAndPort(endpoint)}）`;
-  // Redis echoes the beginning of an unknown command's arguments, and that command may be AUTH.
+  // Redis includes arguments in its "unknown command" error. Remove them, because the arguments to AUTH contain the
+  // password.
   const message = errorMessage(error).replace(/, with args.*/s, '');
   registerPassword(password);
   const detail = redactOutput(message)

@@ -1,4 +1,4 @@
-/** The limitations of sampling an attached server, regardless of the account's privileges. */
+/** Describes what sampling cannot detect on an attached server, even with full privileges. */
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
 import { text } from '../../protocol/text.ts';
 import type { Limitation } from '../../servers/core/sampler.ts';

@@ -1,4 +1,7 @@
-/** Completes a server URL with the password from the environment and the contents of its certificate files. */
+/**
+ * Converts a server URL to connection settings. Loads any certificate files, and reads the password from the
+ * environment if necessary.
+ */
 import { readFile, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { createSecureContext } from 'node:tls';

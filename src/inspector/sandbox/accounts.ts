@@ -10,7 +10,10 @@ import { withPostgres } from '../../servers/postgres/connection.ts';
 
 const user = 'sandbox';
 
-/** Creates the account where necessary, and returns the server's endpoint with that account. */
+/**
+ * Returns the endpoint and credentials that applications should use. For SQL servers, creates a dedicated account
+ * first.
+ */
 export async function applicationAccount(kind: InspectedKind, server: Endpoint, password: string): Promise<Endpoint> {
   registerPassword(password);
   switch (kind) {

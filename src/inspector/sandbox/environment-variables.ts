@@ -35,7 +35,8 @@ function serverVariables(kind: InspectedKind, endpoint: Endpoint): Variables {
     case 'zookeeper':
       return { ZOOKEEPER_HOSTS: `${HOST}:${PORT}`, SPRING_CLOUD_ZOOKEEPER_CONNECTSTRING: `${HOST}:${PORT}` };
     case 'postgres':
-      // The server has no TLS, which some drivers and inherited environments would otherwise require.
+      // The sandbox server does not support TLS. Disable it explicitly, because a driver default or an inherited
+      // variable may require it.
       return prefixed(['PG'], { HOST, PORT, USER, PASSWORD, DATABASE, SSLMODE: 'disable' });
     case 'mariadb':
       return {

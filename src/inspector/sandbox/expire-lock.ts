@@ -25,7 +25,7 @@ export async function expireLock(
       await redis.select(lock.database ?? 0);
       if (!(await redis.exists(lock.name))) throw lockGone();
       begin();
-      // Expire the key immediately. With any longer TTL, the holder could renew the lease in time.
+      // Expire the key immediately so that the holder has no chance to renew the lease.
       await redis.pexpire(lock.name, 0);
     });
   }

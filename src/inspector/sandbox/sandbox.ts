@@ -20,7 +20,10 @@ const host = '127.0.0.1';
 
 export interface SandboxOptions extends ServerOptions {
   readonly kinds: readonly InspectedKind[];
-  /** Absolute path of the workspace folder. Without it, ports and passwords change on every start. */
+  /**
+   * The absolute path of the workspace folder. If undefined, the sandbox gets new ports and passwords each time it
+   * starts.
+   */
   readonly workspace: string | undefined;
 }
 
@@ -30,7 +33,7 @@ export interface StartedSandbox extends Sandbox {
    * variables that enable source line reporting.
    */
   readonly variables: Readonly<Record<string, string>>;
-  /** Explains why a port or password is not the usual one for this workspace. */
+  /** Messages explaining why the workspace's saved port or password could not be used. */
   readonly notices: readonly Text[];
 }
 

@@ -1,4 +1,7 @@
-/** Keeps the ports and passwords of a workspace's sandbox stable. They are stored in the cache folder, one file per server. */
+/**
+ * Saves each workspace's sandbox ports and passwords so that they stay the same across restarts. Each server has its
+ * own file in the cache folder.
+ */
 import { createHash, randomBytes, randomUUID } from 'node:crypto';
 import { mkdir, readFile, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -21,7 +24,10 @@ export async function accessFile(workspace: string, kind: InspectedKind): Promis
   return join(cacheFolder(), 'sandboxes', `${digest}-${kind}.json`);
 }
 
-/** Returns the saved port and password, or creates and saves new ones. Nothing is saved without a workspace. */
+/**
+ * Returns a server's saved port and password, generating them if necessary. New values are saved only if a workspace is
+ * specified.
+ */
 export async function accessFor(
   workspace: string | undefined,
   kind: InspectedKind,

@@ -37,7 +37,7 @@ export async function startServers(
 ): Promise<SandboxServer[]> {
   progress({ text: text('Choosing a runtime', '正在选择运行方式') });
   await unlessAborted(signal, sweep(log));
-  // Never use the user's external servers, because a sandbox restarts its servers and discards their data.
+  // A sandbox restarts servers and deletes their data, so it must never run on the user's external servers.
   const choice = settings.runtime === 'external' ? 'auto' : settings.runtime;
   const kinds = wanted.map(({ kind }) => kind);
   // A sandbox stores no histories, so the history folder does not need to be writable.

@@ -15,7 +15,10 @@ const computedKeyLimit = 1000;
 /** A session's granted or pending request for a lock. */
 interface Claim extends SampledAdvisoryLock {
   readonly actor: Holder;
-  /** Number of acquisitions seen in traffic, by scope. Both counts are 0 if the claim was discovered by sampling. */
+  /**
+   * The number of session-level and transaction-level acquisitions that the proxy has observed. Both counts are 0 if
+   * the lock request was discovered by sampling.
+   */
   readonly counts: Record<AdvisoryCall['scope'], number>;
 }
 
@@ -27,7 +30,10 @@ const identityOf = ({ database, key, session, shared, granted }: SampledAdvisory
 export class AdvisoryLocks {
   readonly #context: TrackerContext;
   readonly #claims = new Map<string, Claim>();
-  /** The last time that a statement changed each session's locks. Older samples must not undo that change. */
+  /**
+   * The last time a statement changed each session's locks. These timestamps prevent an older sample from overwriting
+   * newer state.
+   */
   readonly #changedAt = new Map<string | undefined, number>();
   /** Maps expressions such as hashtext('job') to their numeric keys, as discovered by sampling. */
   readonly #computedKeys = new Map<string, string>();
@@ -52,7 +58,8 @@ export class AdvisoryLocks {
   }
 
   #acquire(lock: SampledAdvisoryLock, { scope }: AdvisoryCall, actor: Holder): void {
-    // The grant can reach the proxy before the reply to the previous holder's unlock.
+    // Remove any conflicting holders. The reply that grants the lock can arrive before the reply to the previous
+    // holder's unlock request.
     const conflicts = (other: Claim): boolean =>
       other.granted && isSameLock(other, lock) && other.session !== lock.session && !(other.shared && lock.shared);
     this.#drop(conflicts, 'released', actor.since);
@@ -75,7 +82,7 @@ export class AdvisoryLocks {
     this.#publish(lock, 'released', time);
   }
 
-  /** Releases all of a session's locks of one scope. */
+  /** Releases all of a session's locks in the given scope ('session' or 'transaction'). */
   release(session: string | undefined, scope: AdvisoryCall['scope'], time: number): void {
     for (const [identity, claim] of this.#claims) {
       if (claim.session !== session || claim.counts[scope] === 0) continue;

@@ -1,4 +1,7 @@
-/** Tracks one database session's transactions from its traffic. Falls back to samples if the traffic is incomplete. */
+/**
+ * Tracks a database session's transactions by observing its traffic. If the proxy skips any traffic, the tracker uses
+ * samples instead.
+ */
 import type { ChangeCause } from '../../protocol/inspector/state.ts';
 import type { SampledSession } from '../../servers/core/sample-types.ts';
 import { gapDuration, type SampleTime } from '../tracker.ts';
@@ -7,10 +10,13 @@ import type { PreparedTransactions } from './prepared.ts';
 import { gidOf, statementText, writtenTableOf } from './statements.ts';
 import { type SqlTrackerContext, type Statement, Transaction } from './transaction.ts';
 
-/** Time in nanoseconds after which a running autocommit statement is listed as a transaction. */
+/** An autocommit statement is listed as a transaction once it has been running for this many nanoseconds. */
 const slowStatement = 50e6;
 
-/** The command tags that end a transaction. ROLLBACK is also the tag of ROLLBACK TO SAVEPOINT and of a failed COMMIT. */
+/**
+ * The command tags that indicate the end of a transaction. Postgres also returns the ROLLBACK tag for ROLLBACK TO
+ * SAVEPOINT and for a failed COMMIT.
+ */
 const endings: ReadonlyMap<string, ChangeCause> = new Map([
   ['COMMIT', 'committed'],
   ['ROLLBACK', 'rolled-back'],
@@ -105,7 +111,7 @@ export class DatabaseSession {
     if (this.#isTraced) this.#context.transactions.ended(this.client, transaction, cause, time);
   }
 
-  /** Falls back to samples. */
+  /** Handles a gap in the observed traffic by switching to sample-based tracking. */
   gap(now: number): void {
     if (this.#isTraced && this.transaction)
       this.#context.transactions.ended(this.client, this.transaction, 'seen', now);
@@ -155,8 +161,9 @@ export class DatabaseSession {
   #follow(sampled: SampledSession, { from, to }: SampleTime): void {
     const { wait, statement, transactionAge, stateAge } = sampled;
     const previous = this.#previousSample;
-    // An age has been reset if it has decreased, or if it is less than the time since the previous sample. Skip the
-    // second test for whole seconds, because MariaDB rounds ages down to the second.
+    // Detect whether a new transaction or state has begun since the previous sample. Its reported age will be lower
+    // than before, or shorter than the interval between the samples. Skip the interval comparison if the age is a whole
+    // number of seconds, because MariaDB rounds ages down.
     const wasReset = (age: number | undefined, before: number | undefined): boolean =>
       previous !== undefined &&
       age !== undefined &&

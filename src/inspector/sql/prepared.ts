@@ -8,7 +8,10 @@ import { preparedId, type SqlTrackerContext } from './transaction.ts';
 export class PreparedTransactions {
   readonly #context: SqlTrackerContext;
   readonly #records = new Map<string, TransactionRecord>();
-  /** When each transaction was last prepared or resolved, by global ID. Older samples must not undo that change. */
+  /**
+   * The last time each transaction was prepared or resolved, keyed by global ID. These timestamps prevent an older
+   * sample from overwriting newer state.
+   */
   readonly #changedAt = new Map<string, number>();
 
   constructor(context: SqlTrackerContext) {

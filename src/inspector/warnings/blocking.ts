@@ -6,8 +6,8 @@ import type { Command, Reply } from '../traffic.ts';
 import { deadlock, deadlockVictim, idleBlocker, preparedInDoubt } from './blocking-messages.ts';
 
 /**
- * Time in nanoseconds that each condition must persist before it triggers a warning. All of these conditions occur
- * briefly in correct programs.
+ * How long each condition must last before it triggers a warning, in nanoseconds. Brief occurrences are normal, even in
+ * correct programs.
  */
 export const thresholds = { idle: 2e9, prepared: 5e9, observedCycle: 0.3e9, inferredCycle: 2e9 } as const;
 
@@ -23,7 +23,7 @@ export class BlockingWarnings {
     this.#warn = warn;
   }
 
-  /** @param isFinal true if this is the last check and no more evidence will arrive */
+  /** @param isFinal whether this is the last check of the inspection */
   check(snapshot: Snapshot, isFinal = false): void {
     const { time: now, clients } = snapshot;
     const isAbandoned = isFinal && clients.length > 0 && clients.every(({ connections }) => connections === 0);

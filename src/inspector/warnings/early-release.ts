@@ -47,8 +47,9 @@ class ClientActivity {
   incompleteUntil = Number.NEGATIVE_INFINITY;
 
   areUnrelated(lock: LockRecord, { sql }: Statement): boolean {
-    // A lock acquired after the last write probably belongs to another task. If that task also used transactions, the
-    // client would have run two transactions concurrently.
+    // If the lock was ever acquired after a transaction's last write, it probably belongs to an unrelated task. This
+    // inference is safe only if the client has never run concurrent transactions. Otherwise, that task could be using
+    // the lock to protect its own transaction.
     const hasOtherUse = this.acquiredAfterWrite.has(lock.id) && !this.hasRunConcurrentTransactions;
     return hasOtherUse || this.unprotected.has(shapeOf(sql));
   }
@@ -115,7 +116,8 @@ export class EarlyReleases implements TransactionListener {
     if (!transaction?.explicit || candidates.length > 1) return;
     const isOwnSession = lock.server === transaction.server && holder.session === transaction.session;
     if (lock.kind === 'advisory' && (!isOwnSession || lock.expiry === 'transaction')) return;
-    // If the lock was acquired or released while a statement was running, the lock belongs to a different task.
+    // A task cannot acquire or release a lock while it is waiting for a statement. If the two overlap, the lock belongs
+    // to a different task.
     const wasBusy = (at: number): boolean =>
       transaction.statements.some((one) => one.time < at && at < (one.finished ?? Number.POSITIVE_INFINITY));
     if (!isOwnSession && (wasBusy(holder.since) || wasBusy(time))) return;
@@ -143,7 +145,8 @@ export class EarlyReleases implements TransactionListener {
       if (activity.committed.push(lastWrite) > commitLimit) activity.committed.shift();
       return;
     }
-    // An ORM reads under the lock and may defer its write until the commit.
+    // Consider reads as well as writes. An ORM may read a row while the lock is held but defer the write until commit
+    // time.
     const guarded =
       release.statements.find(({ writtenTable }) => writtenTable !== undefined) ??
       release.statements.find(({ sql }) => writes.some(({ writtenTable = '' }) => mentionsTable(sql, writtenTable)));

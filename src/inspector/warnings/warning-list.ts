@@ -2,7 +2,7 @@
 import type { EventLog } from '../event-log.ts';
 import type { Finding } from '../tracker.ts';
 
-/** The limit is per warning name, so that one frequent problem cannot displace the others. */
+/** The maximum number of warnings of each type. Separate limits keep a frequent problem from hiding other problems. */
 const limitPerName = 25;
 
 export class WarningList {

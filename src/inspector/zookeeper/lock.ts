@@ -39,18 +39,21 @@ export class ZooKeeperLock {
   readonly name: string;
   readonly isQueue: boolean;
   readonly contenders = new Contenders();
-  /** In queue order. */
+  /** The lock's znodes, in queue order. */
   readonly nodes: LockNode[] = [];
   isPublished = false;
   /** Whether the published record lists inferred waiters. */
   hasContenders = false;
-  /** Whether sessions have competed for the node. If so, it counts as a lock even if its name is neutral. */
+  /**
+   * Whether multiple sessions have competed for the node. A contended node is treated as a lock even if its name does
+   * not indicate its purpose.
+   */
   contended = false;
   readonly #firstPath: string;
   readonly #classification: ReturnType<typeof classifyPath>;
   readonly #context: TrackerContext;
 
-  /** @param path the path of a node, which differs from `name` in a queue */
+  /** @param path the znode's path. For a lock queue, `name` is the parent's path. */
   constructor(context: TrackerContext, name: string, path: string) {
     this.#context = context;
     this.#firstPath = path;

@@ -12,7 +12,7 @@ export class NodeTable {
   readonly nodes = new Map<string, LockNode>();
   /** Locks with holders or waiters, by name. */
   readonly active = new BoundedMap<string, ZooKeeperLock>(lockLimits.locks, (lock) => this.#forget(lock));
-  /** Free locks, and nodes that may turn out to be locks. */
+  /** Locks that are not currently held, and nodes that have not been identified as locks yet. */
   readonly #others = new BoundedMap<string, ZooKeeperLock>(lockLimits.locks, (lock) => this.#forget(lock));
   readonly #changedAt = new BoundedMap<string, number>(maxNodes, (time) => {
     this.#forgottenAt = time;
@@ -32,7 +32,7 @@ export class NodeTable {
     return [...this.active.values(), ...this.#others.values()];
   }
 
-  /** Records that traffic created or deleted the path. */
+  /** Records the time when a client created or deleted the node at `path`. */
   touch(path: string, time: number): void {
     if (path.length <= lockLimits.nameLength) this.#changedAt.set(path, time);
   }

@@ -5,8 +5,8 @@ export const parentOf = (path: string): string => path.slice(0, path.lastIndexOf
 export const leafOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 /**
- * Guesses whether a node is sequential, which samples do not show. A leading zero distinguishes a sequence number from
- * most numeric IDs.
+ * Guesses from a node's name whether it is sequential, because samples do not include the creation mode. Unlike most
+ * numeric IDs, sequence numbers are padded with zeros.
  */
 export const looksSequential = (path: string): boolean =>
   /(0|lock-\d|__\d)\d{9}$/.test(path) && !/(^|\D)[1-9]\d{10,}$/.test(path);

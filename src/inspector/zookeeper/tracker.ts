@@ -32,9 +32,9 @@ export class ZooKeeperTracker implements Tracker {
    * the same path before the reply arrives.
    */
   readonly #targets = new WeakMap<Command, LockNode[]>();
-  /** Expired nodes whose holder seemed to have crashed, by client and path. */
+  /** Nodes that expired after their holders appeared to crash, keyed by client and path. */
   readonly #lost = new BoundedMap<string, { readonly node: LockNode; readonly loss: Loss }>(lockLimits.locks);
-  /** Persistent nodes that have had children are folders, even when a lock pattern matches them. */
+  /** Persistent nodes that have had children. They are treated as folders even if they match a lock pattern. */
   readonly #folders = new BoundedMap<string, true>(10_000);
   #patterns: KeyPatterns | undefined;
 

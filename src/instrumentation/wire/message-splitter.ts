@@ -17,7 +17,7 @@ export class MessageSplitter {
   readonly #framing: Framing;
   readonly #onMessage: OnMessage;
   #partialHeader: Buffer | undefined;
-  /** A message that spans chunks. */
+  /** A partially received message that continues in the next chunk. */
   #partial: { readonly kept: Buffer; readonly length: number; received: number } | undefined;
 
   constructor(framing: Framing, onMessage: OnMessage) {

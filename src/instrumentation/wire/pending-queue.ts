@@ -6,7 +6,7 @@ interface Entry<T> {
   next: Entry<T> | undefined;
 }
 
-/** Requests awaiting replies, oldest first. Unlike `Array.shift`, removal stays fast in long pipelines. */
+/** A queue of requests awaiting replies. It uses a linked list because `Array.shift` is slow for long pipelines. */
 export class PendingQueue<T> {
   #first: Entry<T> | undefined;
   #last: Entry<T> | undefined;

@@ -23,7 +23,8 @@ export interface RelayOptions {
 
 /** Starts the relay and returns the port on 127.0.0.1 that the program should connect to. */
 export async function openTracingRelay(relaying: RelayOptions): Promise<number> {
-  // Keyed by path and shared across connections, because a watch outlives the connection that set it.
+  // Watch listeners, keyed by path. All connections share this map, because a watch remains active after the client
+  // reconnects.
   const watches = new Map<string, WatchListener>();
   return listenOnLoopback(createServer((program) => new RelayConnection(program, watches, relaying)).unref());
 }
@@ -51,12 +52,11 @@ class RelayConnection {
   readonly #decoder: Decoder;
   readonly #watches: Map<string, WatchListener>;
   readonly #relaying: RelayOptions;
-  /** Complete requests waiting to be forwarded. The next field buffers an incomplete request. */
+  /** Complete requests waiting to be forwarded. An incomplete request is buffered in `#partialRequest`. */
   readonly #requests: { readonly bytes: Buffer; readonly prompt: Buffer | undefined }[] = [];
   #partialRequest = Buffer.alloc(0);
   /**
-   * Complete server messages, held until the program may receive its reply. The next field buffers an incomplete
-   * message.
+   * Complete server messages waiting to be delivered to the program. An incomplete message is buffered in `#received`.
    */
   readonly #messages: Buffer[] = [];
   #received = Buffer.alloc(0);
@@ -91,8 +91,8 @@ class RelayConnection {
       });
       socket.on('close', () => this.#end());
     }
-    // Deliver the server's last message, which explains why it closed the connection. On a reset, held messages are
-    // lost.
+    // When the server closes the connection, deliver its last message, which explains why. If the connection is reset
+    // instead, buffered messages are discarded.
     this.#server.on('end', () => this.#deliver());
     program.on('data', (bytes) => (this.#isOpen ? this.#server.write(bytes) : this.#reading(() => this.#take(bytes))));
     this.#server.on('data', (bytes) =>

@@ -18,7 +18,10 @@ export interface WireProtocol {
    * forwarded while a reply is paused.
    */
   frameReply?(bytes: Buffer): Frame | undefined;
-  /** Returns the command as labs should record it, or undefined to omit it. By default, it is recorded unchanged. */
+  /**
+   * Transforms a command before it is recorded in a lab history. Return undefined to omit the command. By default,
+   * commands are recorded unchanged.
+   */
   recorded?(command: DecodedCommand): DecodedCommand | undefined;
 }
 

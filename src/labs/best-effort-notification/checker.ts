@@ -23,7 +23,10 @@ export function checkWithRetries(events: readonly HistoryEvent[]): CheckResult {
   return allOf(checkRetries(events), checkNotifications(events));
 }
 
-/** Detects a `reconcile` that throws in a run without faults, and therefore skips all the remaining orders. */
+/**
+ * Detects a `reconcile` operation that throws even though no fault was injected. The error prevents the remaining
+ * orders from being reconciled.
+ */
 export function findFailedReconcile(events: readonly HistoryEvent[]): CheckResult | undefined {
   if (events.some(({ type }) => type === 'fault')) return undefined;
   const operations = operationsOf(events);

@@ -1,6 +1,6 @@
 /**
- * Checks that every confirmed payment and refund took effect. Otherwise, a service could pass by changing nothing and
- * sending no notifications.
+ * Checks that every confirmed payment and refund took effect. Without this check, a service could pass by reporting
+ * success and doing nothing.
  */
 
 import { blame } from '../../checkers/core/blame.ts';
@@ -26,7 +26,8 @@ export function findFalseSuccess(events: readonly HistoryEvent[]): CheckResult |
     const { process, operation, parent, op, value } = invoke;
     if (process !== sender || parent !== undefined || (operation !== 'pay' && operation !== 'refund')) continue;
     const { order } = value as { order: string };
-    // An unconfirmed request may still have taken effect, so any earlier confirmation may be out of date.
+    // A request can take effect without being confirmed. In that case, the order's state is unknown, so discard any
+    // earlier confirmation.
     if (completion?.type === 'ok') confirmed.set(order, { status: operation === 'pay' ? 'paid' : 'refunded', op });
     else confirmed.delete(order);
   }

@@ -1,4 +1,4 @@
-/** Drives payments and their notifications, and tracks their state in both databases. */
+/** Helpers for making payments and tracking the resulting notifications in both databases. */
 
 import { isCompletion, type Stage } from '../../engine/stage/stage.ts';
 import type { Unrecorded } from '../../protocol/history.ts';
@@ -10,7 +10,7 @@ import { orderIn } from './tables.ts';
 export const [sender, receiver] = ['account-service', 'order-service'] as const;
 /** The link that carries notifications. */
 export const link = `${sender}>${receiver}`;
-/** The name of the operation that sends a notification. */
+/** The operation name that identifies notification attempts in a history. */
 export const notifyCall = 'call notify';
 
 export class NotificationHarness extends ServiceHarness {

@@ -9,7 +9,9 @@ import { link, NotificationHarness, receiver, sender } from './harness.ts';
 import { notificationSearch } from './search.ts';
 import { payment, services, watch } from './tables.ts';
 
-/** An attempt count that a correct sender never reaches, given two notifications and at most ten attempts for each. */
+/**
+ * More attempts than a correct sender can make. There are two notifications, and each is allowed at most ten attempts.
+ */
 const manyTries = 30;
 
 const processes = [

@@ -9,13 +9,14 @@ import { notifyCall, receiver, sender } from './harness.ts';
 import type { Notice } from './naive.ts';
 import { statusLabel } from './tables.ts';
 
-/** A sender that makes more attempts than this is considered to retry forever. */
+/** The maximum number of attempts per notification. Exceeding this limit is reported as retrying forever. */
 const maxAttempts = 10;
 /** The minimum number of attempts needed to detect backoff. */
 const minAttempts = 5;
 /**
- * Minimum growth factor that qualifies as backoff. The checker compares the later half of the retry intervals with the
- * earlier half. A sender that doubles each interval has a factor of 4, or less on a busy machine.
+ * The minimum growth in retry intervals that qualifies as backoff. Growth is measured by comparing the second half of
+ * the intervals with the first half. Doubling the interval after each attempt gives a ratio of 4, although a busy
+ * machine can reduce that ratio.
  */
 const growth = 1.25;
 

@@ -25,11 +25,13 @@ import { link, NotificationHarness, notifyCall, receiver, sender } from './harne
 import type { Payment } from './naive.ts';
 import { payment } from './tables.ts';
 
-/** Approximate number of injection points in the sender or the receiver during three notifications. */
+/** The approximate number of injection points that each service reaches while handling three notifications. */
 const boundaries = 30;
 /** The maximum fault duration in milliseconds. */
 const most = 400;
-/** The maximum number of attempts for each workload step. It exceeds the number of faults in a schedule. */
+/**
+ * The maximum number of attempts for each workload step. It must be greater than the number of faults in a schedule.
+ */
 const maxAttempts = 5;
 
 const from = [{ when: 'crash-point', upTo: boundaries }] as const;
@@ -49,7 +51,10 @@ const faults: readonly FaultRange[] = [
  */
 const notificationOutage: FaultCase = { id: 'cut:discard', targets: [link], until: outage };
 
-/** Builds a scenario in which the last notification fails, so no later notification can hide the failure. */
+/**
+ * Builds a scenario where the receiver fails to process the last notification. Using the last notification ensures that
+ * a later update cannot hide the failure.
+ */
 const lastNoticeFails = (id: string, description: Text, where: CrashPointFilter): Scenario => ({
   id,
   description,
@@ -107,14 +112,15 @@ const senderDies: Scenario = {
 };
 
 /**
- * Number of attempts after which a scenario stops waiting for the sender to give up. The retry limit itself is checked
- * by one of the lab's scenes.
+ * Scenarios stop waiting for the sender after this many attempts. They do not enforce the retry limit, because a
+ * separate scene tests it.
  */
 const attemptLimit = 12;
 
 /**
- * Builds a scenario in which reconciliation must continue past an unchanged order to find a missed payment.
- * @param notified the payments whose notifications arrive before the receiver goes down
+ * Builds a scenario where the receiver misses the second order's payment. Reconciliation must find that payment even
+ * though the first order is already up to date.
+ * @param notified the payments whose notifications are delivered before the receiver goes down
  */
 function missed(id: string, description: Text, notified: readonly Payment[]): Scenario {
   return {
@@ -185,8 +191,9 @@ export function notificationSearch(base: Pick<LabSearch, 'processes' | 'watch'>)
     race,
     check: checkUnderFaults,
     run(stage, _, planned) {
-      // Faults affect the first order's notification, so refunding that order tests out-of-order delivery. If the fault
-      // interrupts the receiver, refund the second order instead. Refunding the first would hide a partial update.
+      // Faults affect the first order's notification, so refunding that order tests out-of-order delivery. However, a
+      // fault that interrupts the receiver may leave the first order partially updated. In that case, refund the second
+      // order instead so that the partial update remains visible.
       const isCutShort = planned.some(
         ({ kind, from, until }) => from.process === receiver && (kind === 'kill' || (kind === 'cut' && until?.sever)),
       );
@@ -219,7 +226,10 @@ function unlessStuck(error: unknown): void {
   if (!isWaitTimeout(error)) throw error;
 }
 
-/** One run of the workload. It waits for crashed processes to restart and retries steps that a fault interrupted. */
+/**
+ * Runs the workload once. After a fault, it waits for any crashed processes to restart and then retries the interrupted
+ * step.
+ */
 class WorkloadRun {
   readonly #stage: Stage;
   readonly #harness: NotificationHarness;

@@ -16,7 +16,8 @@ import { orderIn, paymentIn, shipmentIn } from './tables.ts';
 
 export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
   const shipped = effectsOf(events, shipmentIn);
-  // Only paid orders must ship. A refunded order may also have shipped before the refund notification arrived.
+  // Every paid order must be shipped. A shipment is optional for a refunded order, because the order may have shipped
+  // before the refund notification arrived.
   const wanted = lastStates(events).flatMap((state) => {
     const payment = paymentIn(state);
     if (!payment) return [];

@@ -29,7 +29,7 @@ export const accountService = ({ database, call, pause }: ServiceTools) => {
     await database.query('UPDATE notification SET state = $3 WHERE key = $1 AND version = $2', [key, version, state]);
   }
 
-  /** Sends each due notification once. Counts the attempt first, so a crash also counts. */
+  /** Sends all due notifications. Records each attempt first, in case the process crashes. */
   async function sendDue(): Promise<void> {
     const { rows } = await database.query<Notice & { readonly tries: number }>(
       `UPDATE notification SET tries = tries + 1, next_try = now() + 50 * 2 ^ tries * interval '1 ms'

@@ -8,7 +8,7 @@ import { shop, shopDatabases } from '../../workloads/orders/shop-databases.ts';
 import { rowOf } from '../../workloads/services/table-rows.ts';
 import type { Payment } from './naive.ts';
 
-// A trigger moves the money, so each payment is a single row with a state and a version.
+// Each payment is a single row with a state and a version. A database trigger updates the account balances.
 const payments = `
 CREATE TABLE payment (
   order_id text PRIMARY KEY,
@@ -58,7 +58,10 @@ const statusLabels: Readonly<Record<Status, Text>> = {
   refunded: text('refunded', '已退款'),
 };
 
-/** Returns the label of a status for a verdict. The learner's code can use any value, which is then shown unchanged. */
+/**
+ * Returns the localized status name to use in a verdict. If the learner's code stored an unrecognized status, that
+ * value is returned unchanged.
+ */
 export function statusLabel(status: string): Text {
   return Object.hasOwn(statusLabels, status) ? statusLabels[status as Status] : text(status, status);
 }

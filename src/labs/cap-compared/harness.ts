@@ -25,8 +25,8 @@ export class RegistriesHarness extends ServiceHarness {
   }
 
   /**
-   * Isolates the last server. If the registry uses a leader, waits until that server has detected the partition and the
-   * majority has a leader.
+   * Isolates the registry's last server. For a leader-based registry, this method then waits for the isolated server to
+   * detect the partition. It also waits until the other servers have a leader.
    */
   async cut({ kind, servers, last }: System): Promise<void> {
     await this.stage.fault('cut', last);

@@ -1,4 +1,4 @@
-/** The service that clients look up. It registers with each registry the same way as in that registry's lab. */
+/** The service that clients look up. It can register with ZooKeeper, Consul or Eureka. */
 import type { ConsulsTools, EurekasTools, ZooKeepersTools } from 'distributed-lab';
 import { payments as onZooKeeper } from '../cap/payments.ts';
 import { payments as onConsul } from '../cap-consul/payments.ts';

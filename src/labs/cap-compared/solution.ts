@@ -25,7 +25,7 @@ export const onEureka = ({ eurekas, pause }: EurekasTools) => {
   async function read() {
     const [near] = await eurekas['eureka-2'].instances('payments');
     const [far] = await eurekas['eureka-1'].instances('payments');
-    // Either server may have the latest write, so trust the address only if they agree.
+    // Either server could be out of date, so return the address only if both agree.
     return near === far ? near : undefined;
   }
   return { lookup: () => within(pause, read()) };

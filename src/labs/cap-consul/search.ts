@@ -18,10 +18,16 @@ import { registrySearch } from '../../workloads/registry/registry-search.ts';
 
 /** Pause in milliseconds. It exceeds the heartbeat timeout set in `src/servers/consul/executable.ts`. */
 const longPause = 4200;
-/** Time for a server to process the messages it received before the partition. There is no event to wait for. */
+/**
+ * How long to let a server process messages that arrived before the partition. A fixed delay is needed because no event
+ * signals that processing has finished.
+ */
 const drainMs = 150;
 
-/** Returns whether the old leader had stepped down, or was about to, by the first lookup after the address change. */
+/**
+ * Returns whether the first lookup after the address change came too late. A lookup is too late if the old leader has
+ * already stepped down or is about to step down.
+ */
 function askedTooLate(events: readonly HistoryEvent[]): boolean {
   const states = events.filter((event) => event.type === 'state');
   const move = states.find(({ value }) => value === newAddress);
@@ -35,8 +41,9 @@ function askedTooLate(events: readonly HistoryEvent[]): boolean {
 }
 
 /**
- * Finds a read that relied on the leader's lease without confirmation from a quorum. If the follower's restart outlasts
- * the lease, there are never two leaders at once. The unconfirmed read is then the only evidence of the bug.
+ * Finds a read that relied on the leader's lease instead of a quorum. If the lease expires before the follower
+ * restarts, the cluster never has two leaders at once. In that case, the unconfirmed read is the only evidence of the
+ * bug.
  */
 function findUnconfirmedRead(events: readonly HistoryEvent[], registry: Registry): CheckResult | undefined {
   const faultAt = activeFaults(events);
@@ -80,7 +87,8 @@ function twoLeaders(registry: Registry): Scenario {
       const ensemble = await EnsembleHarness.begin(stage, registry);
       const { leader: old, followers } = ensemble;
       const [sleeper = '', restarted = ''] = followers;
-      // Without a restart, this follower would request votes over a dead connection from an earlier election.
+      // Restart this follower to clear stale connections from an earlier election. Otherwise, it would request votes
+      // over a dead connection.
       await stage.fault('restart', sleeper);
       // Isolate the follower so that no heartbeats from the leader are waiting when it resumes.
       await stage.fault('cut', sleeper);

@@ -8,7 +8,7 @@ type Answer = { address: string } | { unknown: string };
 export const discovery = ({ zookeeper, pause }: ZooKeeperPartTools) => {
   async function consistentRead(service: string): Promise<Answer> {
     try {
-      // A write needs a quorum. Once it returns, this server has applied all earlier writes too.
+      // A write needs a quorum. If it succeeds, this server has applied all earlier writes.
       await zookeeper.set('/services', '');
       const { data } = await zookeeper.get(`/services/${service}`);
       return { address: data };

@@ -80,8 +80,8 @@ export function checkPayments(events: readonly HistoryEvent[]): CheckResult {
 }
 
 /**
- * Finds a retry that was charged under a different ID. A call can succeed even if its response is lost, and the service
- * can detect the duplicate only by its ID.
+ * Finds a retry that was charged under a different payment ID. A call can succeed even if its response is lost, so a
+ * retry must reuse the ID. Otherwise, the service cannot detect the duplicate.
  */
 function underAnotherId(operations: Operations, calls: readonly Operation[]): Operation | undefined {
   const charges = calls.flatMap((call) => {

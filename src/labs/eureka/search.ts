@@ -1,4 +1,7 @@
-/** The fault search for the checkout client. It makes payments while one instance replaces the other. */
+/**
+ * The fault search for the checkout client. The workload makes payments while one service instance is being replaced by
+ * another.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { operationsOf } from '../../checkers/core/operations.ts';
@@ -10,7 +13,7 @@ import { faultCasesFor, maxAttempts, ProcessTracker, processFaults } from '../..
 import { checkPayments } from './checker.ts';
 import { EurekaHarness, instances, servers } from './harness.ts';
 
-/** Number of injection points during two payments. */
+/** The number of injection points that the client reaches while making two payments. */
 const boundaries = 10;
 /** Response delay of a slow instance in milliseconds, well below the call timeout. */
 const slow = 800;
@@ -100,7 +103,10 @@ export function checkoutSearch({ processes, watch }: Pick<LabSearch, 'processes'
   };
 }
 
-/** Checks the payments. If a fault was injected into checkout, only the last attempt at each payment counts. */
+/**
+ * Checks the payments. If a fault was injected into the checkout client, only the last attempt for each payment is
+ * checked.
+ */
 function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
   if (!events.some((event) => event.type === 'fault' && event.target.startsWith('checkout')))
     return checkPayments(events);

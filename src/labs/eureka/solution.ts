@@ -1,6 +1,6 @@
 import type { EurekasTools } from 'distributed-lab';
 
-/** Treats each instance list as a hint, because only a call shows whether an instance is alive. */
+/** Tries each listed instance in turn, because Eureka may still list instances that are down. */
 export const checkout = ({ eurekas, call }: EurekasTools) => {
   let known: string[] = [];
 
@@ -13,7 +13,7 @@ export const checkout = ({ eurekas, call }: EurekasTools) => {
           try {
             return await call(instance, 'charge', payment);
           } catch {
-            // Try the next instance. Keep the ID, because the failed call may have been processed.
+            // Try the next instance. Reuse the payment ID in case this call was processed.
           }
         }
       }

@@ -23,7 +23,7 @@ export const balancer = ({ call, pause }: PartTools) => {
   }
 
   return {
-    /** Returns the first final response. Retries after a missing response or a 409 (in progress). */
+    /** Sends a payment, retrying if there is no response or the status is 409 (in progress). */
     async pay(payment: Payment): Promise<Answer> {
       const first = payments++;
       for (let tries = 0; ; tries += 1) {

@@ -28,7 +28,8 @@ const processes = [
     file: 'idempotency/balancer.ts',
     operations: ['pay'],
     calls: instances,
-    // A generous timeout for slow machines. Scenes lose a response by closing the connection, not by timing out.
+    // Allow plenty of time for slow machines. Scenes do not depend on this timeout, because they simulate a lost
+    // response by closing the connection.
     callLimit: 10_000,
   }),
   ...instances.map((name) => part(name, { part: 'payments', operations: ['pay'], reaches: ['accounts', 'redis'] })),
@@ -150,7 +151,7 @@ const redisForgets: Scene = {
   expect: { naive: 'violated', 'looks-first': 'holds', redis: 'violated', reference: 'holds' },
   run: (stage) =>
     dropResponse(stage, async () => {
-      // Record Redis's state before the restart, so that the history shows that the key existed.
+      // Record the Redis state now so that the key appears in the history before the restart erases it.
       await stage.refreshState();
       const back = stage.client(two).connects('redis');
       await stage.fault('restart-empty', 'redis');

@@ -4,7 +4,10 @@ import type { Operation, Stage } from '../../engine/stage/stage.ts';
 import { waitForCommands, waitForCompletion, waitUntilBlocked } from '../../workloads/services/wait-for-events.ts';
 import { instances } from './instances.ts';
 
-/** The point just before the debit. By then, the code has taken any lock or claim that keeps duplicates out. */
+/**
+ * The crash point just before the account is debited. If the code uses a lock or claims a key to prevent duplicates,
+ * that step has already happened.
+ */
 export const beforeCharge: CrashPointFilter = { side: 'before', service: 'accounts', words: 'update account' };
 /** An instance that sends this many queries is assumed to be polling for the first request's result. */
 const pollingThreshold = 20;

@@ -20,7 +20,10 @@ import { overlapPayments } from './overlapping-payments.ts';
 import { completedRequests } from './payment-history.ts';
 
 const [faulted, other] = instances;
-/** The maximum number of final attempts for each payment. It exceeds the number of faults in a schedule. */
+/**
+ * The maximum number of times to retry each payment at the end of a run. It must be greater than the number of faults
+ * in a schedule.
+ */
 const maxAttempts = 5;
 /** Approximate number of injection points in an instance during one payment. */
 const boundaries = 12;
@@ -42,7 +45,7 @@ export function paymentSearch(
   const crowd = payments
     .map((payment) => ({ ...payment, key: `${payment.key}0`, order: `${payment.order}0`, amount: 1 }))
     .flatMap((payment) => instances.map(() => payment));
-  /** Sends the payments of each round concurrently, then retries every payment. */
+  /** Sends each round's payments concurrently. After the last round, retries every payment. */
   const run = async (stage: Stage, rounds: readonly (readonly Payment[])[]): Promise<void> => {
     const tracker = new ProcessTracker(stage);
     for (const round of rounds) await Promise.all(round.map((one) => tracker.runWhenUp(() => pay(stage, one))));

@@ -32,7 +32,7 @@ const fingerprintOf = ({ order, customer, amount }: Payment): string => JSON.str
 export const payments = ({ database }: ServiceTools & RedisTools) => ({
   async pay(payment: Payment): Promise<Answer> {
     return database.transaction(async (session) => {
-      // If an open transaction has inserted this key, this blocks until it commits or rolls back.
+      // If another transaction has inserted this key, the INSERT waits for it to finish.
       const { rowCount: first } = await session.query(
         'INSERT INTO idempotency_key (key, fingerprint) VALUES ($1, $2) ON CONFLICT (key) DO NOTHING',
         [payment.key, fingerprintOf(payment)],

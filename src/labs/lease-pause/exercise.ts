@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import type { WritingLockFactory } from 'distributed-lab';
 
-// This lock already releases correctly. Make the store reject late writes, and keep the lock for as
-// long as the work takes.
+// The `release` method is already correct. Make the store reject late writes, and hold the lock
+// until the work is finished.
 //
 //   acquire  waits until you hold the lock on `key`.
 //   write    writes `value` to the order `key`. Returns false if nothing was written.

@@ -17,7 +17,7 @@ import { lockSearch } from '../../workloads/locks/lock-search.ts';
 import { order as key, orderServer, orderTables, protectedOrder } from '../../workloads/locks/protected-store.ts';
 import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
 
-/** Lease duration in milliseconds, long enough to follow in the timeline while keeping scenes short. */
+/** The lease duration in milliseconds. One second is easy to see on the timeline and keeps scenes short. */
 const ttl = 1000;
 /** Duration of the work done while holding the lock, in milliseconds. */
 const task = 200;
@@ -64,7 +64,8 @@ async function writeSlowly(stage: Stage, cutLink?: string): Promise<void> {
   const first = a.invoke('write', key, 'picked by A');
   const entering = acquireAndWrite(b, lockOptions);
   entering.catch(() => {});
-  // Wait until A's original lease ends. By then, either B has acquired the lock or A has renewed the lease.
+  // Wait until client A's original lease ends. By then, either client B has acquired the lock or client A has renewed
+  // the lease.
   await Promise.race([first.ok(), entering, waitUntilHeldAt(stage, 'A', time + ttl * 1e6)]);
   if (cutLink) await stage.heal('cut', cutLink);
   await stage.heal('hold', 'A>postgres');

@@ -12,7 +12,7 @@ const lock: WritingLockFactory = ({ redis, postgres }) => {
       return { token, fence, validUntil, lost };
     },
 
-    // Only the store can detect a late write. A check against the client's clock would be a guess.
+    // Let the store reject late writes. Checking the client's clock is not reliable.
     async write(key, value) {
       return held !== undefined && writeFenced(postgres, key, value, held.fence);
     },

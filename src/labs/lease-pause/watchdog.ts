@@ -11,7 +11,7 @@ const lock: WritingLockFactory = ({ redis, postgres }) => {
     },
 
     async write(key, value) {
-      // Check the lease before writing. This cannot stop a write that is already in flight.
+      // Check the lease first. This check cannot stop a write that is already in flight.
       if (!held || held.lost.aborted || performance.now() >= held.validUntil) return false;
       await postgres.query('UPDATE orders SET status = $2 WHERE id = $1', [key, value]);
       return true;

@@ -12,8 +12,8 @@ import { committedOrders } from '../../workloads/messaging/stock-withdrawals.ts'
 import { checkWithdrawals } from '../../workloads/messaging/withdrawal-checker.ts';
 
 /**
- * Checks the withdrawals and explains any violation.
- * @param wanted lists the orders that must take effect
+ * Checks that stock was deducted correctly, and explains the cause of any violation.
+ * @param wanted returns the orders that require a stock deduction
  */
 export function checkDelivery(
   events: readonly HistoryEvent[],

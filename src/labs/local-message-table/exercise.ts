@@ -5,7 +5,7 @@ import type { BrokerTools, ServiceTools } from 'distributed-lab';
 //
 //   order  Writes the order and notifies the stock service.
 //   run    Consumes the stream until the process exits. Park (dead-letter) a message after five
-//          failures. Later messages with the same key wait behind it, and other keys continue.
+//          failures. A parked message must block later messages with the same key, but no others.
 //
 // Each service has its own Postgres database, and the broker is Redis. The lab provides a relay
 // that publishes each committed `outbox` row to the `messages` stream, with the fields key, number

@@ -80,7 +80,7 @@ export class OutboxHarness extends ServiceHarness {
     await this.waitUntil(() => this.isSettled(last), `${last.id} and all earlier orders are handled`);
   }
 
-  /** Returns whether the order has been committed. */
+  /** Returns whether the order has been committed to the database. */
   isOrdered({ id }: Order): boolean {
     return this.latestStates.get(`orders orders/${id}`)?.value != null;
   }
@@ -115,7 +115,10 @@ export class OutboxHarness extends ServiceHarness {
     return this.#handedOut(id).some((pending) => !pending.some((entry) => ids.includes(entry.id)));
   }
 
-  /** Returns whether this order and all earlier orders have been processed. `last` must be its key's last message. */
+  /**
+   * Returns whether this order and all earlier orders have been processed. The order must be the customer's most recent
+   * order.
+   */
   isSettled(last: Order): boolean {
     return this.isOrdered(last) && this.isWithdrawn(last) && this.isAllSent && this.isAcknowledged(last);
   }

@@ -12,12 +12,15 @@ import { messageTableSearch } from './search.ts';
 import { services, watch } from './tables.ts';
 
 /**
- * Number of failures after which a consumer is assumed to retry forever. The exercise requires the consumer to park a
- * message after half as many failures.
+ * If a message fails this many times, the consumer is assumed to be retrying forever. The exercise requires the
+ * consumer to park a message after five failures.
  */
 const maxFailures = 10;
 
-/** Each process connects to its own database and the broker. The lab provides only the relay's code. */
+/**
+ * Each process connects to its own database and to the broker. The lab provides the relay, and the selected client
+ * provides the two services.
+ */
 const processes = [
   part('order-service', { part: 'orderService', operations: ['order'], reaches: ['orders', 'broker'] }),
   part('relay', { file: 'local-message-table/relay.ts', operations: ['run'], reaches: ['orders', 'broker'] }),
@@ -86,7 +89,8 @@ const diesBeforeAcknowledging: Scene = {
     // The consumer crashes once before its COMMIT and once after, and receives the same message after each restart.
     for (const side of ['before', 'after'] as const) {
       const point = await stage.crashPoint('stock-service', { side, service: 'inventory', words: 'commit' });
-      // A message that was acknowledged too early has not been processed yet, and after a crash it never will be.
+      // An acknowledgment alone does not prove that the message was processed. If the consumer acknowledges too early
+      // and then crashes, the message is lost.
       const handled = (): boolean => harness.isAcknowledged(first) && (side === 'after' || harness.isWithdrawn(first));
       const running = harness.startService('stock-service');
       await ordering.ok();

@@ -4,7 +4,7 @@ import { type Handle, Inbox } from '../../patterns/message-inbox.ts';
 import { StreamConsumer } from '../../patterns/stream-consumer.ts';
 import * as outbox from './outbox.ts';
 
-/** The outbox client's producer is already correct. */
+/** Reuses the producer from the `outbox` client, which needs no changes. */
 export const orderService = outbox.orderService;
 
 const withdraw: Handle = async (session, { payload }) => {

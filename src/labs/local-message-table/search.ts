@@ -27,9 +27,9 @@ const faults: readonly FaultRange[] = [
 ];
 
 /**
- * Returns the committed orders, marking those after the last withdrawal as uncertain. All orders belong to one
- * customer, so their messages are processed in sequence. A skipped message is lost, but later messages may still be in
- * flight.
+ * Returns the committed orders. All orders belong to one customer, so their messages are processed in sequence. Every
+ * order up to the last stock deduction must therefore have been processed. Later orders are marked as uncertain,
+ * because their messages may still be in flight.
  */
 function wanted(events: readonly HistoryEvent[]): ExpectedEffect[] {
   const all = committedOrders(events);
@@ -38,7 +38,10 @@ function wanted(events: readonly HistoryEvent[]): ExpectedEffect[] {
   return all.map((one, i) => (i > last ? { ...one, certain: false } : one));
 }
 
-/** Time in milliseconds after which a message is assumed to be waiting for its predecessor. No event signals this. */
+/**
+ * How long to wait before assuming that a message is blocked behind an earlier message, in milliseconds. A timeout is
+ * needed because blocking produces no event.
+ */
 const timeout = 500;
 const queue = [order(1), order(2), order(3)] as const;
 
@@ -94,7 +97,7 @@ const diesInBatch: Scenario = {
     await harness.placeOrder(last).ok();
     await harness.waitUntil(() => isDone() && harness.isSettled(last), 'all messages are handled');
   },
-  // The scenario waits for every message, so none can still be in flight.
+  // Check all committed orders, because this scenario waits until every message has been processed.
   check: (events) => checkDelivery(events, committedOrders),
 };
 
@@ -173,8 +176,8 @@ async function run(stage: Stage, rounds: readonly (readonly number[])[]): Promis
   for (let i = 0; i < maxAttempts; i += 1) {
     const last = order(4 + i);
     if (!(await tracker.runWhenUp(() => harness.placeOrder(last)))) continue;
-    // Messages are processed in sequence, so it is enough to wait for the last order. That order's message may end up
-    // parked if an outage exhausted an earlier message's retries.
+    // Messages are processed in sequence, so it is enough to wait for the last order. An outage can exhaust an earlier
+    // message's retries, in which case the last order's message is parked too.
     await stage.waitForState(`${last.id} is handled`, () => harness.isSettled(last) || harness.isParked(last));
     return;
   }

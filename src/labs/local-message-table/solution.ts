@@ -34,7 +34,7 @@ export const orderService = ({ database }: ServiceTools & BrokerTools) => ({
 });
 
 export const stockService = ({ database, broker, pause }: ServiceTools & BrokerTools) => {
-  /** Processes a message unless it is a duplicate. Parks it if its key has a parked message. */
+  /** Processes a message once. Parks the message if another with the same key is parked. */
   async function handle({ query }: Session, { key, number, payload }: Message): Promise<void> {
     const { rowCount: parked } = await query('SELECT FROM inbox_trouble WHERE key = $1 AND parked LIMIT 1', [key]);
     if (parked > 0) return park(query, { key, number, payload }, 0, 'waits behind another');

@@ -9,7 +9,7 @@ import { Estimate, stringOf, Table, tableOf, unknown, type Value } from './value
 
 export interface Assumptions {
   contentOf(key: string): Content | undefined;
-  /** The first option is the most likely. */
+  /** Chooses one of several possible values. Callers must list the most likely value first. */
   choose<Option>(options: readonly [Option, ...Option[]]): Option;
   /** Arguments that may be the caller's token. */
   readonly tokens: readonly string[];
@@ -89,7 +89,7 @@ export class SimulatedKey {
     return this.fields.get(name);
   }
 
-  /** Returns 1 for a new field. */
+  /** Sets a field. Returns 1 if the field was added, or 0 if it already existed. */
   setField(type: string, name: string, value: string): number {
     const added = this.field(type, name) === undefined;
     this.fields.set(name, value);
@@ -113,7 +113,10 @@ export class Keyspace {
   readonly keys = new Map<string, SimulatedKey>();
   /** The values that the script appended to lists. */
   readonly enqueued: string[] = [];
-  /** Whether the script has read an untracked number. If it has, `Estimate` values are treated as unknown. */
+  /**
+   * Whether the script has read a number that the Inspector does not track. After such a read, `Estimate` values are
+   * treated as unknown.
+   */
   #hasPlaceholders = false;
   readonly #assumptions: Assumptions;
 

@@ -1,7 +1,7 @@
 /**
- * Determines a script's effects by simulating it, starting from the tracked state. If the simulated reply differs from
- * the server's reply, the simulation looks for the most similar starting state that produces the server's reply. This
- * makes the result independent of the order in which replies arrive.
+ * Simulates a script to determine its effects. The simulation starts from the tracked state, which may be stale if
+ * replies arrived out of order. If the simulated reply does not match the actual reply, other starting states are
+ * tried. The matching state that is closest to the tracked state is used.
  */
 import type { Chunk } from 'luaparse';
 import type { Effect } from '../command-effects.ts';
@@ -41,7 +41,7 @@ function mismatch(result: Value, reply: unknown): number {
 interface Run {
   readonly keyspace: Keyspace;
   readonly result: Value;
-  /** The number of options at each choice point in the run. */
+  /** The number of alternatives for each choice made during this simulation. */
   readonly widths: readonly number[];
   readonly guesses: number;
 }
@@ -68,7 +68,8 @@ class Simulation {
     const keyspace = new Keyspace({ contentOf, choose, tokens: [...args, ...keys.slice(1)].slice(0, 4) });
     const result = evaluate(tree, keys, args, {
       call: (values) => keyspace.call(values),
-      // After the first few guesses, invert every third guess so that loops with unknown conditions terminate.
+      // A loop with an unknown condition would never end if every guess were the same. After the first four guesses,
+      // invert every third guess.
       guess: () => choose([guessed, !guessed]) !== (++guesses > 4 && guesses % 3 === 0),
       spend: (steps) => {
         this.#steps += steps;
@@ -126,7 +127,7 @@ function changesOf(key: string, state: SimulatedKey, tokens: readonly string[]):
   return effects.length > 0 || ttlMs === undefined ? effects : [{ type: 'renew', key, token: own?.token, ttlMs }];
 }
 
-/** Returns undefined when no simulated run produces the reply. */
+/** Returns the effects of a script call, or undefined if the simulation cannot reproduce the server's reply. */
 export function simulate(
   call: ScriptCall,
   reply: unknown,
@@ -150,7 +151,8 @@ export function simulate(
     return [...actual.keys].flatMap(([key, state]): Effect[] => {
       if (state.hasUnknownTtl) return [...changesOf(key, state, tokens), { type: 'unknown', key, tokens }];
       if (state.written) return changesOf(key, state, tokens);
-      // The script did not write this key. If it would have acquired a free lock, the call was a failed acquisition.
+      // The script did not write this key. Simulate it again with the lock free. If it acquires the lock in that
+      // simulation, the real call was a failed attempt to acquire the lock.
       ifFree ??= simulation.run(() => undefined, [], true).keyspace;
       const free = ifFree.keys.get(key);
       const [intent] = free ? changesOf(key, free, tokens) : [];

@@ -15,17 +15,22 @@ import { fold as lanesFold } from './timeline/hidden-lanes.ts';
 import { fittingEnd } from './timeline/scale.ts';
 import { timeOfSourceLine } from './timeline/seek-to-source-line.ts';
 
-/** Time constant of the axis animation in milliseconds. The axis covers most of the distance in this time. */
+/** Time constant for the axis animation, in milliseconds. Most of the movement happens within this time. */
 const easing = 90;
-/** Event count above which the axis jumps, because animating it would redraw every event in every frame. */
+/**
+ * The axis is not animated if a run has more events than this limit. An animation redraws every event in every frame.
+ */
 const maxAnimatedEvents = 1_000;
 /** Interval between updates of the displayed numbers during a live run, in nanoseconds. */
 const clockInterval = 100e6;
-/** Interval between redraws of a live run in milliseconds. It leaves CPU time for the lab's processes. */
+/**
+ * Interval between redraws of a live run, in milliseconds. Limiting the frame rate leaves CPU time for the lab's
+ * processes.
+ */
 const liveGap = 30;
 /** Interval between redraws of a live run for users who prefer reduced motion, in milliseconds. */
 const reducedMotionGap = 250;
-/** Upper bound on the interval between event batches of a busy live run, in milliseconds. */
+/** Maximum time between event batches while a live run is producing events, in milliseconds. */
 const batchGap = 60;
 
 export class App {
@@ -50,7 +55,7 @@ export class App {
   #due = false;
   #awaitsFrame = false;
 
-  /** @param page the template to render into `root` */
+  /** @param page a function that returns the content to render into `root` */
   constructor(
     root: HTMLElement,
     page: (frame: Frame) => TemplateResult,
@@ -99,7 +104,7 @@ export class App {
     if (message.type === 'reveal') this.#reveal(message.line);
     else this.#store.receive(message, performance.now());
     this.#receivedAt = performance.now();
-    // Draw live events immediately. Drawing at the start of the next frame would delay that frame.
+    // Draw live events as soon as they arrive. Postponing the work until the next frame would make that frame late.
     if (this.#store.live && !this.#awaitsFrame) this.#draw(performance.now());
     else this.schedule();
     this.#awaitFrame();

@@ -32,7 +32,7 @@ export function page(frame: Frame): TemplateResult {
   const shownBy = [lab, scene, view.client, view.phase, view.results, frame.exercise, frame.language, hasRun];
   const description = guard([...shownBy, frame.folds.isOpen('scene')], () => sceneCard(frame, lab, scene, hasRun));
   const exercise = guard(shownBy, () => exerciseCard(frame, lab));
-  // After a run, the exercise moves below the timeline so that the learner sees the result first.
+  // After a run, place the exercise card below the timeline so that the learner sees the result first.
   const facts = statusLine(frame, lab, shown);
   return html`${panelHeader(frame, lab)} ${hasRun ? nothing : facts} ${description} ${hasRun ? nothing : exercise} ${failureNote(frame)}
     ${shown ? run(frame, shown, hasRun ? exercise : nothing) : html`<section class="card picture">${emptyTimeline(inCard(frame), lab, scene)}</section>`}
@@ -40,8 +40,8 @@ export function page(frame: Frame): TemplateResult {
 }
 
 /**
- * Renders a run, arranged so that the verdict and the scene's main diagram are visible without scrolling. The remaining
- * cards collapse when the run ends.
+ * Renders a run. The verdict and the scene's main diagram come first, so that they are visible without scrolling. All
+ * other cards collapse when the run ends.
  * @param between content to show directly below the timeline
  */
 export function run(frame: Frame, model: RunModel, between: unknown): TemplateResult {
@@ -61,7 +61,7 @@ export function run(frame: Frame, model: RunModel, between: unknown): TemplateRe
     ${others.map((card) => drawCard(frame, card, isLive))}`;
 }
 
-/** Returns the frame with its width reduced to the inside of a card. */
+/** Returns a copy of the frame for rendering inside a card. The width excludes the card's padding and borders. */
 function inCard(frame: Frame): Frame {
   return { ...frame, width: frame.width - 26 };
 }

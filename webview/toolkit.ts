@@ -1,4 +1,4 @@
-/** The controls of the VS Code webview toolkit that the panel uses. The toolkit is imported nowhere else. */
+/** Registers the panel's controls from the VS Code webview toolkit. No other file imports the toolkit. */
 import { provideVSCodeDesignSystem, vsCodeButton, vsCodeLink, vsCodeProgressRing } from '@vscode/webview-ui-toolkit';
 
 /** Defines `vscode-button`, `vscode-link` and `vscode-progress-ring`. */

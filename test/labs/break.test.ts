@@ -124,7 +124,7 @@ describe('dlab break', function () {
     assert.deepEqual([expected, lines.map(({ verdict }) => verdict)], [0, ['violated']]);
   });
 
-  // `e2e/break.test.ts` also searches every injection point.
+  // The default suite skips this test, because `e2e/break.test.ts` already tests every injection point.
   itInFullSuite('tests every injection point with run --places and reports the failing fault cases', async () => {
     const [code, sceneResult, searched] = await runWithSearch('one-at-a-time', 'naive');
     assert.deepEqual([code, sceneResult?.verdict, searched?.found, searched?.client], [1, 'holds', true, 'naive']);

@@ -12,7 +12,7 @@ import { itInFullSuite } from '../support/full-suite.ts';
 import { processes, type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
 
 const dlab = [process.execPath, join(import.meta.dirname, '../../src/cli/main.ts')];
-/** Runs its arguments in a pseudo-terminal, which closes when this script is killed. */
+/** A script that runs the given command in a pseudo-terminal. Killing the script closes the terminal. */
 const terminalScript = `
 import os, pty, sys
 pid, master = pty.fork()
@@ -24,7 +24,10 @@ try:
 except OSError:
     pass
 `;
-/** A lock that ignores SIGHUP and EOF. It starts one child in a new session and another with an empty environment. */
+/**
+ * A lock program that ignores SIGHUP and EOF. The program starts two child processes: one in a new session, and one
+ * with an empty environment.
+ */
 const stubbornLock = `
 import json, os, signal, subprocess, sys, time, uuid, redis
 signal.signal(signal.SIGHUP, signal.SIG_IGN)
@@ -90,7 +93,7 @@ describe('cleanup after dlab ends abruptly', function () {
   }
 
   function start(command: readonly string[]): ChildProcess {
-    // A separate cache prevents other tests from cleaning up these leftovers.
+    // Use a separate cache folder, so that other tests cannot clean up anything that this command leaves behind.
     const env = { ...process.env, DISTRIBUTED_LAB_CACHE: join(folder, 'cache'), TMPDIR: join(folder, 'tmp') };
     return spawn(command[0] ?? '', command.slice(1), { cwd: folder, env, stdio: ['ignore', 'pipe', 'ignore'] });
   }

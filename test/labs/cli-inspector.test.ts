@@ -14,7 +14,10 @@ const entry = join(import.meta.dirname, '../../bin/dlab.mjs');
 const node = process.env['DLAB_TEST_NODE'] ?? process.execPath;
 const up = ['up', 'redis', '--runtime', 'processes'];
 
-/** Holds one lock briefly, acquires another without an expiration on line 5, and exits immediately. */
+/**
+ * A program that acquires and releases one lock. On line 5, it acquires a second lock that never expires. The program
+ * then exits immediately.
+ */
 const program = `const Redis = require(${JSON.stringify(join(import.meta.dirname, '../../node_modules/ioredis'))});
 const redis = new Redis(process.env.REDIS_URL);
 (async () => {

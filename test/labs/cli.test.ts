@@ -194,7 +194,7 @@ describe('dlab', function () {
     assert.deepEqual([unfinished.code, unfinished.err], [1, '']);
     assert.match(unfinished.out, /^\? redis-lock .*\n.*killed before it finished/);
 
-    // The error for a damaged history includes the position.
+    // If a history file is corrupt, the error must include the line and column.
     const damaged = join(folder, 'damaged.jsonl');
     await writeFile(damaged, text.replace('"type":"invoke"', '"type":"invkoe"'));
     const refused = await dlab('check', damaged);

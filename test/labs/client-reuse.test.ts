@@ -1,4 +1,7 @@
-/** Background runs reuse processes that ran built-in code. A learner's processes are reused only within one search. */
+/**
+ * Tests the reuse of client processes. Background runs may reuse a process that ran built-in code. A process that ran a
+ * learner's code may be reused only within the same fault search.
+ */
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -17,8 +20,8 @@ import { treeOf } from '../support/processes.ts';
 
 const never = new AbortController().signal;
 /**
- * Maximum number of runs before a process must have been reused. Several runs may be needed, because a process can
- * still be busy when the next run starts.
+ * A process must be reused within this many runs. The test allows several runs, because a process can still be busy
+ * when the next run starts.
  */
 const runs = 8;
 
@@ -30,7 +33,10 @@ describe('a client process between runs', function () {
   let session: LabSession | undefined;
   afterEach(() => session?.close());
 
-  /** Opens a lab. The returned `run` runs its first scene and returns the client PIDs at the start of the scene. */
+  /**
+   * Opens a lab and returns it with a `run` function. That function runs the lab's first scene, and returns the PIDs of
+   * the client processes that were alive when the scene started.
+   */
   async function openLab(id: string): Promise<{ lab: Lab; run(choice: Omit<RunChoice, 'scene'>): Promise<number[]> }> {
     const lab = labs.find((known) => known.id === id);
     const first = lab?.scenes[0];
@@ -81,8 +87,8 @@ describe('a client process between runs', function () {
   });
 
   /**
-   * Searches the `redis-lock` solution, running `check` before each lock is created. Returns the average number of
-   * processes started per run.
+   * Runs the fault search on the `redis-lock` solution. The code in `check` runs before each lock is created. Returns
+   * the average number of processes started per run.
    */
   async function startsPerRun(check: string, ...faultCases: readonly PublishedCaseName[]): Promise<number> {
     const lab = onlyAt(narrowSearch(redisLock, ...faultCases), { process: 'A' });

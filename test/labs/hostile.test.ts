@@ -46,7 +46,7 @@ describe('a misbehaving client file', function () {
 
   for (const [i, { name, code, verdict, line, further, ...more }] of hostileFiles.entries()) {
     if (further && !isFullSuite) continue;
-    // Run concurrent clients when the test expects a violation. A single client is enough to produce any other verdict.
+    // A violation requires concurrent clients. All other verdicts can be tested with a single client.
     const { scene = isFullSuite || verdict === 'violated' ? 'one-at-a-time' : alone } = more;
     it(`gets the expected verdict and leaves no processes behind: ${name}`, async () => {
       const file = join(folder, `${i}.ts`);
@@ -58,7 +58,7 @@ describe('a misbehaving client file', function () {
       assert.ok([verdict].flat().includes(got ?? ''), `${got}: ${sentence.en}`);
       if (line !== undefined) assert.deepEqual(result.verdict.line, { file, line });
       await untilNone("the client's processes are still running", 2000, started);
-      // The default suite skips this check, because any leftover state would also change the verdict in the next test.
+      // The default suite skips this check. If this test left the servers unusable, the next test would fail anyway.
       if (isFullSuite) await assertServersUsable();
     });
   }

@@ -62,7 +62,10 @@ describe('the installed npm package', function () {
     return folder;
   }
 
-  /** Runs a lab in the folder, then compiles and runs code that imports the package. */
+  /**
+   * Tests the package installed in `folder` by running a lab. Then compiles and runs a program that imports the
+   * package.
+   */
   async function use(folder: string): Promise<void> {
     const wanted = ['--scene', 'one-at-a-time', '--client', 'reference', '--runtime', 'processes', '--json'];
     const result = JSON.parse(
@@ -103,7 +106,8 @@ describe('the installed npm package', function () {
     await use(await install('tarball', join(base, tarball)));
   });
 
-  // Installing from Git produces the same package, but npm takes a minute to install dependencies and rebuild it.
+  // Only the full suite installs from Git. The resulting package is the same, and npm takes a minute to install the
+  // dependencies and rebuild.
   if (!isFullSuite) return;
   it('runs a lab and can be imported when installed from a Git repository', async () => {
     await use(await install('git', `git+file://${await repository()}`));

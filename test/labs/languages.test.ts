@@ -1,4 +1,4 @@
-/** Tests the Go and Java exercises as a new user receives them, and programs that are started with --command. */
+/** Tests the Go and Java exercises from a new user's point of view. Also tests starting a program with --command. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';

@@ -1,4 +1,7 @@
-/** The store must reject a stale write even if the holder paused between acquiring the lock and its fencing token. */
+/**
+ * Tests a client that pauses after acquiring the lock but before obtaining its fencing token. The store must still
+ * reject that client's stale write.
+ */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';

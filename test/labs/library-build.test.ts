@@ -1,4 +1,7 @@
-/** Downloads, builds and runs third-party locks. Only npm libraries are built, because they need no other toolchain. */
+/**
+ * Tests downloading, building and running third-party lock libraries. These tests build only npm libraries, which need
+ * no additional toolchain.
+ */
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

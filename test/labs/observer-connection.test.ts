@@ -71,7 +71,10 @@ async function takeTurn(stage: Stage): Promise<void> {
   await client.invoke('release', order).ok();
 }
 
-/** A scene in which the client is ready to acquire the lock long before the restarted server's observer subscribes. */
+/**
+ * A scene that restarts a server and delays its observer. The client is ready to acquire the lock long before the
+ * observer has resubscribed.
+ */
 const slowObserver: Scene = {
   ...(redisFailover.scenes[0] as Scene),
   id: 'slow-observer',
@@ -106,8 +109,8 @@ function turnAfter(id: string, inject: (stage: Stage) => Promise<unknown>): Scen
 }
 
 /**
- * A scene in which a restart is refused, as it would be for an external server. The fault search continues without the
- * fault in that situation.
+ * A scene that tries to restart a server that cannot be restarted, such as an external server. When a restart is
+ * refused, the fault search skips the fault and continues.
  */
 const refusedRestart = turnAfter('refused-restart', async (stage) => {
   const { node } = observed.get('primary') ?? assert.fail();

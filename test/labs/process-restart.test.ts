@@ -47,7 +47,7 @@ const bankAgain = sceneOf(
   all,
 );
 
-/** Resolves when the `byLearner` scene below has sent its request to the bank service. */
+/** Resolves once the `byLearner` scene has sent its `wait` request to the bank. */
 let requestSent = Promise.withResolvers<void>();
 
 /** A scene that waits for the learner to kill and restart the bank. */

@@ -1,4 +1,7 @@
-/** Runs the Python exercises of a ZooKeeper lab, a database lab and a multi-service lab, before and after a fix. */
+/**
+ * Tests the Python exercises in three labs: a ZooKeeper lab, a database lab and a multi-service lab. Each exercise is
+ * run before and after its bug is fixed.
+ */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';

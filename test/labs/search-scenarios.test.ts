@@ -27,7 +27,10 @@ type Selection =
 type Case = Selection & {
   readonly id: string;
   readonly answer: string;
-  /** The accepted verdict names. There are several if the verdict depends on which injection point fails first. */
+  /**
+   * The verdict names that the test accepts. List several names if the verdict depends on the injection point where the
+   * first failure occurs.
+   */
   readonly names: readonly string[];
 };
 
@@ -594,8 +597,8 @@ describe('a targeted search', function () {
     }));
     const search = { ...lab.search, faultCases: { visited: [{ process: 'A' }], each } };
     const { places = [] } = await searchSample({ ...lab, search }, 'searched/renews-in-two-steps');
-    // Accept either outcome, because the lab's default workload may miss this bug depending on machine load. The next
-    // test requires the search to detect the bug.
+    // Accept both a pass and a failure. Depending on machine load, the lab's default workload may not trigger this bug.
+    // The next test verifies that the search can detect the bug.
     const afterGet = places.find(({ command }) => command === 'GET')?.trials[0]?.outcome;
     assert.ok(afterGet === 'broke' || afterGet === 'holds', afterGet);
   });

@@ -58,7 +58,10 @@ const workload: LabSearch = {
   },
 };
 
-/** A scene that kills the mover after its first call returns, and restarts it when the fault times out. */
+/**
+ * A scene that kills the `mover` process after its first call returns. The process restarts when the fault reaches its
+ * maximum duration.
+ */
 const crashAfterCall = {
   ...scheduledScene(workload, {
     seed: 1,
@@ -76,7 +79,7 @@ const crashAfterCall = {
 
 const start = { when: 'start', process: 'north', nth: 1 } as const;
 
-/** A scene that restarts a bank while all its database traffic, including connection attempts, is being dropped. */
+/** A scene that restarts a bank service while its database is unreachable. Even connection attempts are dropped. */
 const crashDuringOutage = {
   ...scheduledScene(
     {

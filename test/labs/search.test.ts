@@ -30,8 +30,8 @@ const searched = isFullSuite
 const exercise = join(labsFolder, redisLock.exercise.file);
 
 /**
- * Asserts that the blamed operation, if any, is in `file`. A verdict blames no operation if the history is ambiguous,
- * for example when either of two commands could have deleted the key.
+ * Asserts that the verdict either blames an operation in `file` or blames no operation. No operation is blamed if the
+ * history is ambiguous. For example, two different commands might have deleted the key.
  */
 function assertBlames({ guilty, line }: Verdict, file: string): void {
   if (guilty !== undefined) assert.equal(line?.file, file);
@@ -94,8 +94,8 @@ describe('the fault search on a lock', function () {
       assert.ok(result.found, `${result.tries} runs`);
       places = result.places ?? [];
       assert.ok(result.tries <= 40, `${result.tries} runs`);
-      // A single fault can cause the violation, but only with the right timing. The shrunk schedule may keep a second
-      // fault that makes this timing more likely.
+      // One fault is enough to cause the violation, but only if the timing is right. Shrinking may therefore keep a
+      // second fault that makes the violation easier to reproduce.
       assert.ok([1, 2].includes(result.shrunk.length), JSON.stringify(result.shrunk));
       assert.equal(result.playbacks.failed, 1, 'the replay should reproduce the failure');
       const { verdict } = result;
@@ -103,8 +103,7 @@ describe('the fault search on a lock', function () {
       assert.ok(['held-by-two', 'waited-for-itself'].includes(verdict.name ?? ''), verdict.sentence.en);
       assertBlames(verdict, 'redis-lock/naive.ts');
 
-      // The view must show only the replays of the failure, not the other runs of the search. Only one history file is
-      // saved.
+      // The view must show only the runs that replay the failure. The search must save exactly one history file.
       assert.equal(runs, result.playbacks.of);
       assert.equal(view.phase, 'ready');
       assert.equal(view.run?.header.scene, 'break');
@@ -120,7 +119,7 @@ describe('the fault search on a lock', function () {
       const { history } = await readHistory(result.file);
       assert.deepEqual(history.events.at(-1), verdict);
       assert.deepEqual(redisLock.search?.check(history.events).operations, verdict.operations);
-      // Ignore faults of type `stop`, which only pause a client at a crash point until the planned fault is injected.
+      // Ignore `stop` faults. Their only purpose is to pause a client until the planned fault has been injected.
       const injected = history.events.flatMap((e) =>
         e.type === 'fault' && e.phase === 'begin' && e.fault !== 'stop' ? [e] : [],
       );
@@ -148,7 +147,7 @@ describe('the fault search on a lock', function () {
       trials.filter(({ outcome }) => outcome === 'untried'),
       [],
     );
-    // A's lease has expired by the time it resumes, so it deletes another client's lock.
+    // Client A resumes after its lease has expired, so its DEL removes another client's lock.
     const release = reported.indexOf('A release before DEL');
     session.selectFaultCase(release, 'stands-still');
     const names: (string | undefined)[] = [];

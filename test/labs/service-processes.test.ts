@@ -1,4 +1,4 @@
-/** Tests processes that each run one part of a system and have their own database. */
+/** Tests service processes. Each process runs one service and has its own database. */
 import assert from 'node:assert/strict';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { part } from '../../src/engine/processes/process-spec.ts';

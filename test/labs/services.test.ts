@@ -3,8 +3,8 @@ import { isFullSuite } from '../support/full-suite.ts';
 import { defineLabTests } from '../support/lab-tests.ts';
 
 /**
- * Labs that run only in the full suite, because their JVMs use more resources than all other servers combined.
- * `containers/jar-servers.test.ts` tests starting, killing and restarting their servers.
+ * Labs that run only in the full suite. These labs need JVM servers that use more resources than all other servers
+ * combined. `containers/jar-servers.test.ts` tests starting, killing and restarting the JVM servers.
  */
 const expensive = new Set(['eureka', 'cap-compared']);
 

@@ -60,8 +60,8 @@ describe('clients that share a process', function () {
 
   it('do not share module state', async () => {
     const events = await run('one-at-a-time', join(labFixturesFolder, 'redis-lock/answers/wrong/memory-only.ts'));
-    // If clients A and B shared module state, this in-memory lock would prevent their critical sections from
-    // overlapping.
+    // This in-memory lock works only if clients share module state. Overlapping critical sections therefore prove that
+    // clients A and B have separate state.
     const held = (name: string, operation: string, type: string) =>
       events.findIndex((event) => {
         const own = 'operation' in event && event.process === name && event.operation === operation;

@@ -135,7 +135,8 @@ describe('lab verification', function () {
       .filter(({ id }) => id === 'wrong-release')
       .map((scene) => ({
         ...scene,
-        // The scene itself delays A until B holds the lock, so the fault makes no difference.
+        // The fault is irrelevant to the outcome, because the scene already makes client A wait until client B holds
+        // the lock.
         play: [
           { client: 'A', do: 'acquire' },
           { fault: 'freeze', target: 'C' },

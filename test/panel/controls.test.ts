@@ -103,7 +103,7 @@ describe("the panel's controls", () => {
       { type: 'fault', fault: 'freeze', target: 'A', on: false },
       { type: 'fault', fault: 'cut', target: 'B>redis', on: false },
     ]);
-    // The run's clock keeps advancing, so ignore any note that A's lease has expired.
+    // Client A's lease may expire while the test is running, so ignore any note about an expired lease.
     assert.deepEqual(await panel.page.locator('.client .note:not(.bad)').allTextContents(), ['frozen', 'link cut']);
   });
 
@@ -155,7 +155,7 @@ describe("the panel's controls", () => {
     await press('Next event');
     await panel.until(`document.querySelector('[role=slider]').getAttribute('aria-valuetext') !== '${moment}'`);
     await press('Previous event');
-    // Cycle past the slowest speed to restore the default for the next test.
+    // The speed button wraps around. Press it twice more to restore the default speed for the next test.
     await press('Playback speed: 0.25×');
     await press('Playback speed: 0.1×');
     await press('Play');

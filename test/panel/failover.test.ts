@@ -15,7 +15,7 @@ const { history } = parseHistory(readFileSync('test/fixtures/redis-failover-ackn
 describe('a failover in the panel', () => {
   const open = onePanel();
 
-  /** Shows the run up to `time` in milliseconds, either stopped there or still running. */
+  /** Shows the first `time` milliseconds of the run. `phase` determines whether the run is still in progress. */
   async function at(time: number, phase: 'ready' | 'running' = 'ready'): Promise<PanelUnderTest> {
     const panel = await open({ height: 1100 });
     const events = history.events.filter((event) => event.time <= time * ms && event.type !== 'verdict');

@@ -74,7 +74,7 @@ describe('a run in the panel', () => {
     }
     await panel.batch([{ type: 'standing', standing: { phase: 'ready' } }]);
     const picture = async (): Promise<string> => {
-      // The axis takes a moment to fit the end of the run.
+      // Wait for the axis to finish resizing to the length of the run.
       await panel.page.locator('.tick', { hasText: '2.5 s' }).waitFor();
       await panel.page.evaluate('host.still(document.querySelector(".timeline"))');
       return panel.page.locator('main').innerHTML();
@@ -177,7 +177,9 @@ function attempt(i: number, index: number): HistoryEvent[] {
   ];
 }
 
-/** Returns the run with leases for B and C that outlast any test. */
+/**
+ * Returns a copy of the run with one-hour leases for clients B and C, so that the leases cannot expire during a test.
+ */
 function withLongLeases({ header, events }: History): History {
   const long = 3600e9;
   const extended = events.map((event) =>

@@ -32,7 +32,7 @@ export function onePanel(): (options?: PanelOptions) => Promise<PanelUnderTest> 
   };
 }
 
-/** The widest and narrowest panel widths. The full suite adds one in between. */
+/** Panel widths to test. The default suite tests the two extremes, and the full suite adds an intermediate width. */
 const usualWidths = isFullSuite ? [1000, 360, 300] : [1000, 300];
 
 /** Asserts that the content fits the panel at each width in both languages, and saves a screenshot under `name`. */

@@ -11,7 +11,7 @@ describe('the Redlock votes card', () => {
   const open = onePanel();
   const run = forgottenVote();
 
-  /** Shows the run in progress at `time` in milliseconds. */
+  /** Shows the run as if it were live and had started `time` milliseconds ago. */
   async function liveAt(time: number): Promise<PanelUnderTest> {
     const panel = await open();
     const events = run.events.filter((event) => event.time <= time * ms && event.type !== 'verdict');
@@ -27,7 +27,7 @@ describe('the Redlock votes card', () => {
     const at = await liveAt(200);
     assert.equal(await dial(at), 'A has a majority with 3 of 5 votes');
     assert.deepEqual(await ailing(at), ['redis-4 down', 'redis-5 down']);
-    // The run's clock keeps advancing, so the remaining time varies.
+    // Accept any remaining time, because the countdown continues during the test.
     assert.match((await notes(at))[0] ?? '', /^majority expires in \d[\d.]* m?s$/);
     assert.equal(await at.page.locator('.master.has-voted').count(), 3);
   });

@@ -88,7 +88,7 @@ describe('a shared run page', () => {
     assert.equal(await page.locator('.verdict.violated h3').count(), 1);
     assert.equal((await page.locator('.timeline .lane').count()) > 0, true);
     assert.equal(await page.locator(guilty).innerText(), '    await redis.del(key);');
-    // The arrow keys move through the steps, and the highlighted line follows.
+    // The arrow keys must select another step and highlight that step's source line.
     const now = page.locator('.story [aria-current=step] span');
     const before = await now.innerText();
     await page.keyboard.press('ArrowDown');

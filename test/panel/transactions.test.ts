@@ -32,8 +32,8 @@ describe('a run with services in the panel', () => {
   const open = onePanel();
 
   /**
-   * Shows a run stopped at `time` in milliseconds, so that durations stay constant. `Infinity` shows the finished run
-   * with its verdict.
+   * Shows the first `time` milliseconds of a run. The clock is stopped so that the displayed durations do not change.
+   * Pass `Infinity` to show the finished run and its verdict.
    */
   async function at(name: keyof typeof runs, time: number, options: PanelOptions = {}): Promise<PanelUnderTest> {
     const { lab, file } = runs[name];
@@ -187,7 +187,7 @@ describe('a run with services in the panel', () => {
     const [tips] = await shown.page.evaluate<number[]>(
       `[[...document.querySelectorAll('.thread.call .tip')].map((tip) => (tip.getAttribute('d').match(/M/g) ?? []).length).reduce((a, b) => a + b, 0)]`,
     );
-    // One arrow each for open, reserve and charge.
+    // Expect three arrows, for the `open`, `reserve` and `charge` calls.
     assert.equal(tips, 3);
   });
 

@@ -20,7 +20,7 @@ describe('the znode queue in the panel', () => {
     return viewOf(history, { lab: await describeLab(zkSequentialLock) });
   }
 
-  /** Returns a view of the thundering herd while all 20 clients are waiting for A. */
+  /** Returns a view of the thundering herd run, at a time when 20 clients are waiting for client A's lock. */
   async function viewOfHerd(): Promise<View> {
     const { header, events } = herd();
     const waiting = { header, events: events.filter(({ time }) => time < 200e6) };

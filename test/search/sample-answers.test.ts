@@ -18,8 +18,8 @@ import { runSearch } from '../support/search-runs.ts';
 import { historyFolder } from '../support/with-labs.ts';
 
 /**
- * A search with `extent: 'brief'` finishes without a time limit. The limit here is so long that even a slow machine
- * never reaches it.
+ * A search with `extent: 'brief'` ends on its own and does not need a time limit. `seconds` is set high enough that
+ * even a slow machine never times out.
  */
 const limits = { seconds: 900, seed: 1, extent: 'brief' } as const;
 const signal = new AbortController().signal;

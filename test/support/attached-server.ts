@@ -18,7 +18,7 @@ import type { Endpoint } from '../../src/servers/core/admin.ts';
 import { servers } from '../../src/servers/registry.ts';
 import { untilSnapshot } from './sandbox.ts';
 
-/** The password of the restricted accounts, with every character that is special in a URL. */
+/** The password for the restricted accounts. It deliberately contains the characters that must be escaped in a URL. */
 export const readerPassword = `p@:/?#%&${crypto.randomUUID()}`;
 export const reader = `reader:${encodeURIComponent(readerPassword)}`;
 
@@ -52,7 +52,7 @@ async function createCertificate(folder: string): Promise<ServerFiles> {
 
 /**
  * Starts a server with a custom configuration.
- * @param configure returns the server's arguments, given the default ones
+ * @param configure a callback that receives the server's default arguments and returns the arguments to use
  */
 export async function startOwnServer(
   kind: InspectedKind,
@@ -122,7 +122,7 @@ export async function assertConnects(url: string, options: Partial<AttachOptions
   assert.match(server.version, /^\d+\.\d+/);
 }
 
-/** Asserts that attaching fails with an error that has a next step and does not reveal the password. */
+/** Asserts that the Inspector fails to attach. The error must suggest a next step and must not reveal the password. */
 export async function assertRefused(url: string, code: string, message = /./): Promise<void> {
   await assert.rejects(inspectOnce(url), (error: unknown) => {
     assert.ok(error instanceof HumanError && error.next, inspect(error));

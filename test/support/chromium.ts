@@ -5,8 +5,8 @@ import { chromium } from 'playwright-core';
 const debian = ['/usr/bin/chromium-headless-shell', '/usr/bin/chromium'];
 
 /**
- * Returns the path in `CHROMIUM` if it is set. Falls back to Debian's build, then to the one that `playwright-core
- * install chromium` downloads.
+ * Returns the path to Chromium. Tries the `CHROMIUM` environment variable first, then Debian's build, and finally the
+ * build downloaded by `playwright-core install chromium`.
  */
 export function chromiumPath(): string {
   return process.env.CHROMIUM ?? debian.find((path) => existsSync(path)) ?? chromium.executablePath();
@@ -18,7 +18,10 @@ export const chromiumFlags: readonly string[] = [
   ...['--disable-background-networking', '--disable-component-update', '--disable-sync'],
 ];
 
-/** V8 flags that disable optimizing compilers and defer garbage collection. Neither pays off in a short-lived page. */
+/**
+ * V8 flags that disable the optimizing compilers and defer garbage collection. Test pages are too short-lived to
+ * benefit from optimization or garbage collection.
+ */
 const shortLived = [
   ...['--no-turbofan', '--no-maglev', '--no-flush-bytecode', '--single-threaded-gc'],
   ...['--min-semi-space-size=64', '--max-semi-space-size=64', '--initial-old-space-size=1024'],

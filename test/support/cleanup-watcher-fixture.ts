@@ -1,6 +1,7 @@
 /**
- * A script that starts a cleanup watcher, then creates a folder and a child process that are marked for cleanup. The
- * script releases both resources when it receives any input, and exits when stdin closes.
+ * A test script for the cleanup watcher. The script starts the watcher, creates a temporary folder and spawns a child
+ * process. Any input on stdin makes the script clean up the folder and the child process. Closing stdin makes the
+ * script exit.
  */
 import { spawn } from 'node:child_process';
 import { ownerEnvironment, temporaryFolder } from '../../src/platform/processes/owned-resources.ts';

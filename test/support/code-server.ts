@@ -50,7 +50,7 @@ const quiet = {
   'editor.semanticHighlighting.enabled': false,
   'editor.stickyScroll.enabled': false,
   'workbench.settings.enableNaturalLanguageSearch': false,
-  // Tests read the terminal's text from the page.
+  // Render the terminal as DOM elements, so that tests can read its text.
   'terminal.integrated.gpuAcceleration': 'off',
   'remote.autoForwardPorts': false,
   'update.showReleaseNotes': false,
@@ -85,7 +85,7 @@ const keybindings = Object.values(chores).map(({ key, commands }) => ({
   args: { commands },
 }));
 
-/** Built-in extensions to skip, which would otherwise activate in every window. */
+/** Built-in extensions that the tests disable. By default, these extensions activate in every window. */
 const unused = [
   'GitHub.copilot-chat',
   ...['debug-auto-launch', 'emmet', 'git', 'git-base', 'github', 'github-authentication', 'merge-conflict'].map(
@@ -216,8 +216,8 @@ export class CodeServer {
     const before = this.processes();
     const own = before.filter(({ command }) => command.includes('bootstrap-fork'));
     this.#child.kill('SIGTERM');
-    // VS Code processes that are still starting do not detect the server's exit, so kill them. The extension's
-    // processes exit with them.
+    // A VS Code process that is still starting does not detect that the server has exited. Kill any such process, which
+    // also makes the extension's processes exit.
     await untilNone('VS Code processes', 5_000, () => stillRunning(own)).catch(() => {
       for (const { pid } of stillRunning(own)) process.kill(pid, 'SIGKILL');
     });

@@ -1,6 +1,6 @@
 /**
- * Pauses or crashes a simulated process at a command boundary. Each command has two boundaries: one before it is sent,
- * and one after its response arrives but before the caller receives it.
+ * Pauses or crashes a simulated process at a command boundary. Each command has two boundaries. The first is just
+ * before the command is sent. The second is just before the response is passed to the caller.
  */
 import type { Around } from './databases.ts';
 
@@ -12,7 +12,7 @@ export type Side = 'before' | 'after';
  */
 export type Boundary = number | readonly [side: Side, substring: string];
 
-/** A crash point at which one operation waits to be resumed. The process's other operations continue. */
+/** A crash point that pauses a single operation. Other operations in the same process keep running. */
 export interface Stop {
   /** Resolves when the process reaches the crash point. */
   readonly reached: Promise<void>;

@@ -1,4 +1,7 @@
-/** A service's Postgres database, with the interface that patterns expect. Sessions are opened on demand and pooled. */
+/**
+ * Wraps a service's Postgres database in the interface that src/patterns requires. Sessions are opened on demand and
+ * pooled.
+ */
 import pg from 'pg';
 
 export interface Session {
@@ -94,7 +97,7 @@ export class TestDatabase implements Session {
 
 const names = new Map<string, string>();
 
-/** Names a parameterized statement so that each session parses it only once. */
+/** Turns a parameterized query into a named prepared statement, so that Postgres parses it only once per session. */
 function prepared(text: string, values: readonly unknown[]): pg.QueryConfig {
   if (values.length === 0) return { text };
   const name = names.get(text) ?? `statement-${names.size}`;

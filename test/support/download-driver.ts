@@ -1,4 +1,7 @@
-/** Downloads one jar and prints 'ok' or the error. All host names resolve to this machine, where the test's servers listen. */
+/**
+ * Downloads one JAR file and prints either 'ok' or the error. DNS is stubbed to resolve every host name to 127.0.0.1,
+ * so that requests reach the test servers.
+ */
 import dns from 'node:dns';
 import { inspect } from 'node:util';
 import { bypassProxyForLoopback, setEditorProxy } from '../../src/platform/downloads/http-proxy.ts';

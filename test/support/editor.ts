@@ -53,8 +53,9 @@ export async function theServer(): Promise<CodeServer> {
 }
 
 /**
- * Returns the shared window with all editors closed and only `files` in `server.workspace`. The previous test's lab
- * stays open with its servers, scene and client, but its runs are cleared.
+ * Resets the shared window and returns it. Closes all editors and replaces the workspace's contents with `files`. If
+ * the previous test opened a lab, that lab's runs are cleared. The lab stays open and keeps its servers, selected scene
+ * and selected client.
  */
 export async function begin(files: Files = {}): Promise<Window> {
   const { server } = await started();

@@ -5,7 +5,7 @@ import type { Endpoint } from '../../src/servers/core/admin.ts';
 import { adminOf } from '../../src/servers/registry.ts';
 import { startOptions, uniqueId } from '../contract/support/runtimes.ts';
 
-/** Starts one server of each kind for the enclosing suite, and wipes them before each test. */
+/** Starts one server of each kind for the enclosing suite. The servers' data is deleted before each test. */
 export function externalServers(): Readonly<Record<CommonKind, Endpoint>> {
   const runtime = new ProcessRuntime();
   const endpoints = {} as Record<CommonKind, Endpoint>;

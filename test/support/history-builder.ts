@@ -66,7 +66,7 @@ export class HistoryBuilder {
     return op;
   }
 
-  /** Adds an acquire operation that polls every 50 ms, and returns its `op`. */
+  /** Adds an `acquire` operation that polls every 50 ms. Returns the operation ID. */
   acquire(process: string, requestedAt: number, acquiredAt: number | undefined, token: string, ttl: number): number {
     const won = acquiredAt === undefined ? undefined : acquiredAt + 0.4;
     const lease = acquiredAt === undefined ? {} : { token, lease: { from: acquiredAt * ms, length: ttl * ms } };
@@ -83,7 +83,8 @@ export class HistoryBuilder {
   }
 
   /**
-   * Adds a release by DEL or compare-and-delete, and returns the command's `op`.
+   * Adds a `release` operation that sends either DEL or a compare-and-delete script. Returns the command's operation
+   * ID.
    * @param reply the number of keys removed
    */
   release(process: string, at: number, command: 'redis.del' | 'redis.eval', reply: number, token: string): number {

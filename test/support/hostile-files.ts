@@ -1,14 +1,17 @@
-/** Broken or malicious files that a learner might write, with the expected verdict for each. */
+/** Examples of broken or malicious learner code, and their expected verdicts. */
 
 export interface HostileFile {
   readonly name: string;
   readonly code: string;
   readonly scene?: string;
-  /** 'holds', 'violated' or an abort reason. A list is used when timing determines which limit is reached first. */
+  /**
+   * The expected result: 'holds', 'violated' or an abort reason. List several results if the code can hit different
+   * limits depending on timing.
+   */
   readonly verdict: string | readonly string[];
   /** The line that the verdict should point to. */
   readonly line?: number;
-  /** Whether the file is tested only in the full suite, because another file triggers the same guard. */
+  /** Restricts this file to the full suite. Set this flag if another file already tests the same safeguard. */
   readonly further?: true;
 }
 
@@ -65,7 +68,7 @@ const forged = `for (let op = 0; op < 50; op++) {
   process.send({ type: 'event', client: 'B', event: { type: 'ok', time: 1, process: 'B', operation: 'acquire', op, key: 'lock:order-42' } });
 }`;
 const megabytes = 5 * 2 ** 20;
-/** A single-client scene, for files that use several seconds of CPU time per client. */
+/** A scene with only one client. Use this scene for code that takes several seconds of CPU time per client. */
 export const alone = 'lost-reply';
 
 export const hostileFiles: readonly HostileFile[] = [

@@ -20,7 +20,7 @@ export function importsOf(file: string): Import[] {
   const code = readFileSync(join(root, file), 'utf8');
   const resolve = (specifier: string, eager: boolean): Import[] => {
     if (!specifier.startsWith('.')) return [{ file, target: specifier, isPackage: true, eager }];
-    // A template string imports every file that it can match.
+    // If the specifier is a template literal, treat every matching file as imported.
     const path = posix.join(posix.dirname(file), specifier.replaceAll(/\$\{.*?\}/g, '*'));
     return (path.includes('*') ? findFiles(path) : [path]).map((target) => ({ file, target, isPackage: false, eager }));
   };
@@ -32,7 +32,9 @@ export function importsOf(file: string): Import[] {
   ];
 }
 
-/** Returns at least one cycle, such as 'a → b → a', for each group of nodes that import each other. */
+/**
+ * Finds import cycles and formats them like 'a → b → a'. Reports at least one cycle per strongly connected component.
+ */
 export function findCycles(edges: readonly Pick<Import, 'file' | 'target'>[]): string[] {
   const outgoing = Map.groupBy(edges, ({ file }) => file);
   const visited = new Set<string>();

@@ -1,4 +1,7 @@
-/** The retry rule for scripts and tests: only infrastructure failures are retried, never an unexpected verdict. */
+/**
+ * The retry policy for scripts and tests. A run is retried after an infrastructure failure, but never because its
+ * verdict was unexpected.
+ */
 import type { Verdict } from '../../src/protocol/history.ts';
 
 type Outcome = Pick<Verdict, 'outcome' | 'reason'>;

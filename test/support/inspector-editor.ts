@@ -35,7 +35,7 @@ export class InspectorEditor {
     await this.#window.inspector('sandbox', 'stopped');
   }
 
-  /** Copies the sandbox's environment variables and reads them from the clipboard. */
+  /** Returns the sandbox's environment variables by running the copy command and parsing the clipboard. */
   async variables(): Promise<Record<string, string | undefined>> {
     const window = this.#window;
     await window.clearClipboard();

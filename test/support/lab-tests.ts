@@ -63,7 +63,10 @@ export function defineLabTests(labs: readonly Lab[]): void {
   }
 }
 
-/** Retries infrastructure failures, which are likely while other test files load the machine. */
+/**
+ * Wraps a session so that runs are retried after infrastructure failures. Such failures are common when parallel tests
+ * overload the machine.
+ */
 function withRetries(session: LabSession): Parameters<typeof verifyLab>[2] {
   return {
     open: (...all) => session.open(...all),
@@ -95,9 +98,9 @@ function faultsOf({ id, services }: Lab, { scene, client }: RunChoice): string[]
 
 /**
  * Selects a representative subset of a lab's runs:
- * - Each run that injects a fault not yet covered in this lab or an earlier lab.
- * - One failing run, unless a failing run has already been selected.
- * - A run of the most robust client in the same scene as the failing run.
+ * - Every run that injects a new kind of fault. A fault is new if no earlier run in any lab injects it.
+ * - At least one failing run.
+ * - A run of the failing scene with the lab's most robust client.
  * Recordings and the full suite cover the remaining combinations of scenes and clients.
  */
 function representativeRuns(lab: Lab): RunChoice[] {
@@ -120,7 +123,8 @@ function representativeRuns(lab: Lab): RunChoice[] {
 export async function assertExpected(session: LabSession, lab: Lab, choices: readonly RunChoice[]): Promise<void> {
   await session.open(lab.id, never, () => {});
   const unexpected: string[] = [];
-  // Run sequentially. Other tests are running in parallel, so extra servers would cost more time than they save.
+  // Run the scenes sequentially. Other tests are already running in parallel, so starting more servers would only slow
+  // this test down.
   for (const choice of choices) {
     const { verdict, file } = await retryInfrastructureFailures(() => session.runInBackground(choice, never));
     const { expected, outcome, sentence, cause } = verdict;

@@ -1,4 +1,7 @@
-/** Runs a third-party library in a lab's scenes and fault search, and compares the results with the published ones. */
+/**
+ * Tests a third-party library with a lab's scenes and fault search. Compares the outcome with the library's published
+ * results.
+ */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { extraScenesOf } from '../../scripts/libraries/long-lease-scene.ts';
@@ -71,8 +74,8 @@ export function unexpectedResults({ id }: Library, { scenes, search }: LibraryRu
   const { trials, unreached, unknown } = countOutcomes(places);
   if (trials === unreached || unknown > 0)
     unexpected.push(`search: ${unknown} of ${trials - unreached} injected faults were inconclusive.`);
-  // Accept a subset of the published failures. A fault case that only affected a NOSCRIPT reply has to be repeated, but
-  // the search ends without repeating it if a scenario finds the failure first.
+  // The search does not have to find every published failure. If a fault only hits a NOSCRIPT reply, the search needs
+  // to repeat that fault case. However, a scenario may find the failure and end the search before the repetition.
   const allPublished = failed.every((one) => published.failedFaultCases.some((known) => isDeepStrictEqual(one, known)));
   const violation = search.found ? (search.verdict.name ?? search.verdict.outcome) : undefined;
   if (!allPublished || violation !== published.searchViolation) {

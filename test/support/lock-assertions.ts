@@ -1,4 +1,4 @@
-/** Waits for the locks and warnings of a running inspection. */
+/** Test helpers that wait for the Inspector to report a lock or a warning. */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import type { Session } from '../../src/inspector/session.ts';
@@ -19,7 +19,7 @@ export async function untilLock(
   return locks.find((lock) => lock.name === name) ?? assert.fail();
 }
 
-/** Waits until exactly these processes hold the lock and wait for it. */
+/** Waits until the lock's holders and waiters exactly match `holders` and `waiters`. */
 export async function untilParties(
   session: Session,
   name: string,

@@ -8,7 +8,7 @@ import { libraries } from '../../src/protocol/library-list.ts';
 
 export interface LockProgram {
   readonly pid: number | undefined;
-  /** Resolves when the program holds the lock. ZooKeeper libraries ignore `ttl`. */
+  /** Resolves once the program has acquired the lock. The `ttl` argument has no effect on ZooKeeper locks. */
   acquire(key: string, ttl?: number): Promise<void>;
   /** Releases the lock. Resolves to false if the library reports that the lock had been lost. */
   release(key: string): Promise<boolean>;

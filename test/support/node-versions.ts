@@ -1,4 +1,4 @@
-/** The Node versions that the packages support, installed from the npm package `node`. */
+/** Installs the supported Node versions for testing. The executables come from the `node` package on npm. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeFolder, npm } from '../../scripts/setup/npm-packages.ts';

@@ -111,7 +111,10 @@ function page(origin: string): string {
 /** A panel open in the browser. Its methods let a test send and receive messages in place of the extension host. */
 export class PanelUnderTest {
   readonly page: Page;
-  /** The page's console errors and warnings, exceptions and content security policy violations. */
+  /**
+   * Problems that the page reported: console errors, console warnings, uncaught exceptions and content security policy
+   * violations.
+   */
   readonly faults: string[] = [];
   readonly #context: BrowserContext;
   #site: Site | undefined;
@@ -137,7 +140,7 @@ export class PanelUnderTest {
     await this.until('host.ready()');
   }
 
-  /** Clears the panel and applies `options`, so that earlier content cannot affect the next test. */
+  /** Clears the previous test's content from the panel and applies `options`. */
   async reset(options: Omit<PanelOptions, 'connects'> = {}): Promise<void> {
     const { theme = 'dark', width = 640, height = 900, language = 'en', reducedMotion = false } = options;
     // Cards stay expanded or collapsed until the page is reloaded.
@@ -173,7 +176,7 @@ export class PanelUnderTest {
     await this.until(`document.querySelector('.playhead text')?.textContent === '${time}'`);
   }
 
-  /** Posts messages as the host and waits until the panel has rendered them. */
+  /** Simulates messages from the extension host, and waits for the panel to render the result. */
   async send(...messages: readonly ToPanel[]): Promise<void> {
     await this.sendRaw(...messages);
   }

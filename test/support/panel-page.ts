@@ -1,4 +1,4 @@
-/** Drives the panel in a VS Code window through its labels. */
+/** A page object for the lab panel in a VS Code window. Controls are located by their labels. */
 import type { Locator } from 'playwright-core';
 import type { Language } from '../../src/protocol/text.ts';
 import type { Window } from './vscode.ts';

@@ -32,8 +32,8 @@ function exchange(...rounds: Round[]): (config: pg.ClientConfig) => Promise<void
   return async (config) => {
     const client = new pg.Client(config);
     await client.connect();
-    // Use the driver only to authenticate and to parse messages. The requests below bypass the driver, so remove its
-    // listeners to keep it from handling the responses.
+    // The driver is needed only for authentication and message parsing. The requests below are written directly to the
+    // socket. Remove the driver's listeners so that the driver does not try to handle the responses.
     const connection = client.connection.removeAllListeners();
     try {
       for (const [messages, until = 'readyForQuery'] of rounds) {
@@ -64,8 +64,8 @@ const others = {
 const selectOthers = `SELECT 'infinity'::date AS a, ${Object.entries(others).map(([type, value]) => `'${value}'::${type}`)}`;
 
 /**
- * Test cases for prepared statements. In each case, `history` lists the events that both the lab relay and the sandbox
- * proxy must record.
+ * Test cases for prepared statements. The `history` field lists the expected events, which are the same for the lab
+ * relay and the sandbox proxy.
  */
 export const preparationCases = [
   {

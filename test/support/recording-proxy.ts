@@ -55,8 +55,8 @@ export interface Proxied {
 }
 
 /**
- * Returns a function that opens proxies, which are closed after each test. Call inside `describe`. By default, every
- * client is named 'app'.
+ * Returns a function that opens a proxy. All proxies are closed after each test. By default, every client is named
+ * 'app'. Call `useProxies` inside a `describe` block.
  */
 export function useProxies(): (
   kind: InspectedKind,

@@ -52,7 +52,10 @@ export function recordingsOf(lab: Lab): string {
   return join(labFixturesFolder, lab.id, 'recorded');
 }
 
-/** Returns the runs for `code`. For an incorrect sample solution, the list ends at the first run that does not pass. */
+/**
+ * Returns one run of `code` per scene. If `code` is an incorrect sample solution, the list stops after the first run
+ * that does not pass.
+ */
 export function runsOf(lab: Lab, code: Code): Run[] {
   const runs = code.scenes.map((scene) => runOf(lab, code, scene));
   const last = code.kind === 'wrong' ? runs.findIndex(({ judgement }) => judgement?.outcome !== 'holds') : -1;
@@ -74,7 +77,7 @@ function runOf(lab: Lab, code: Code, scene: Scene): Run {
   return { code, scene, file, isCurrent: digest === digestOf(lab, code, scene), judgement: result };
 }
 
-/** Returns whether an outcome is expected. An incorrect sample solution may pass one scene if it fails another. */
+/** Returns whether an outcome is expected. An incorrect sample solution does not have to fail every scene. */
 export function isAsClaimed({ code, scene }: Run, outcome: Verdict['outcome'] | undefined): boolean {
   if (code.kind === 'client') return outcome === scene.expect[code.id];
   return outcome === 'holds' || (code.kind === 'wrong' && (outcome === 'violated' || outcome === 'aborted'));
@@ -105,8 +108,8 @@ function digestOf(lab: Lab, { file }: Code, { processes }: Scene): string {
 }
 
 /**
- * Returns a file and the lab, workload and pattern files that it imports. Excludes checkers and searches, which do not
- * affect a run.
+ * Returns `file` and its transitive imports from src/labs, src/workloads and src/patterns. Checkers and fault search
+ * definitions are excluded, because they do not affect a run.
  */
 function withImports(lab: Lab, file: string, found = new Set<string>()): ReadonlySet<string> {
   found.add(file);

@@ -11,8 +11,8 @@ const tokens = {
 };
 
 /**
- * Builds a run in which client A is frozen until after its lease expires. Client B acquires the lock, and then A calls
- * release. With the naive client, that call deletes B's key, so C acquires the lock while B still holds it.
+ * Builds a run in which client A's lease expires while A is frozen. Client B acquires the lock, and then client A calls
+ * `release`. The naive implementation deletes B's key, which lets client C acquire the lock while B still holds it.
  */
 export function wrongRelease(client: 'naive' | 'reference'): History {
   const builder = new HistoryBuilder('wrong-release', client, ['A', 'B', 'C']);
@@ -71,7 +71,7 @@ export function wrongRelease(client: 'naive' | 'reference'): History {
   });
 }
 
-/** Builds a run in which three clients hold the lock in turn. */
+/** Builds a run in which three clients acquire and release the lock one after another. */
 export function oneAtATime(): History {
   const builder = new HistoryBuilder('one-at-a-time', 'naive', ['A', 'B', 'C']);
   let at = 82;

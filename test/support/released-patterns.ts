@@ -11,13 +11,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
-/** The commits of the releases whose stored data must stay readable, oldest first. */
+/**
+ * Commit hashes of earlier releases, oldest first. The current code must be able to read the data that these releases
+ * stored.
+ */
 export const releases = ['70e1d91', 'a46d6ca0'] as const;
 export type Release = (typeof releases)[number];
 
 const folders = new Map<Release, string>();
 
-/** Returns the folder with a release's patterns. It is extracted on first use and removed when the process exits. */
+/**
+ * Returns the folder that contains a release's copy of src/patterns. The folder is extracted on first use and removed
+ * when the process exits.
+ */
 export function releasedPatternsFolder(release: Release): string {
   let folder = folders.get(release);
   if (!folder) {

@@ -1,4 +1,4 @@
-/** A separate ioredis and pg process that runs commands on request, so that the Inspector sees it as its own client. */
+/** Runs ioredis and pg commands in a child process, which the Inspector identifies as a separate client. */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { Redis } from 'ioredis';

@@ -1,4 +1,4 @@
-/** A sandbox for tests, and a way to wait for the Inspector's state. */
+/** Test helpers that start a sandbox and wait for the Inspector to reach a given state. */
 import { type StartedSandbox, startSandbox } from '../../src/inspector/sandbox/sandbox.ts';
 import type { Session } from '../../src/inspector/session.ts';
 import type { InspectedKind, Snapshot } from '../../src/protocol/inspector/records.ts';

@@ -4,11 +4,14 @@ import { dirname, join } from 'node:path';
 
 export interface ScratchFolder {
   path(name: string): string;
-  /** Writes a file and returns its path. `size` extends it with zeros, which take no disk space. */
+  /**
+   * Writes a file and returns its path. If `size` is given, the file is padded with zeros to that size. The padding
+   * takes no disk space.
+   */
   write(name: string, content: string | Buffer, size?: number): Promise<string>;
 }
 
-/** Gives each test of the enclosing `describe` an empty folder. */
+/** Creates an empty folder for each test in the enclosing `describe` block. */
 export function scratchFolder(): ScratchFolder {
   let folder = '';
   beforeEach(async () => {

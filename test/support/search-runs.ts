@@ -22,7 +22,9 @@ interface SearchReport {
   readonly result: SearchResult;
   /** The verdicts of runs that neither passed nor failed. */
   readonly inconclusive: readonly Verdict[];
-  /** The report's lines: a summary, followed by the history file paths for failed and inconclusive runs. */
+  /**
+   * The lines to print. A summary comes first, followed by the history file path for each failed or inconclusive run.
+   */
   readonly lines: readonly string[];
 }
 

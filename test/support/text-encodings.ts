@@ -1,4 +1,4 @@
-/** Returns `text` in the encodings and line endings that other programs may save it with. */
+/** Returns copies of `text` with various encodings and line endings, to simulate files saved by other programs. */
 export function encodedVariants(text: string): [how: string, bytes: Buffer][] {
   const windows = text.replaceAll('\n', '\r\n');
   const little = Buffer.from(`\ufeff${windows}`, 'utf16le');

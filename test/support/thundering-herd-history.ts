@@ -7,8 +7,12 @@ const ms = 1e6;
 export const herdProcesses = [...'ABCDEFGHIJKLMNOPQRSTU'];
 
 /**
- * Builds the history. All waiters are watching by 100 ms. A's node is deleted at about 300 ms, B's is created at 320
- * ms, the others are watching again by 340 ms, and the run ends at 500 ms.
+ * Builds a history with this timeline:
+ * - By 100 ms, all waiters have set their watches.
+ * - At about 300 ms, client A's node is deleted.
+ * - At 320 ms, client B's node is created.
+ * - By 340 ms, the remaining waiters have set new watches.
+ * - At 500 ms, the run ends.
  */
 export function herd(): History {
   const events: Unrecorded[] = [];

@@ -39,8 +39,8 @@ export class TrackerHarness {
   }
 
   /**
-   * Returns a named connection, opening it if needed. 'a' and 'a/2' are two connections from client 'a'. ZooKeeper
-   * clients and those named 'unknown…' have no PID.
+   * Returns the named connection, opening it if needed. For example, the names 'a' and 'a/2' identify two connections
+   * from client 'a'. A client has no PID if it uses ZooKeeper or if its name starts with 'unknown'.
    */
   connection(name: string): Connection {
     const known = this.#connections.get(name);

@@ -142,7 +142,7 @@ export class Window {
     for (let tries = 6; await any.isVisible(); tries--) {
       assert.ok(tries > 0, 'could not clear the window');
       await this.page.keyboard.press(chores.clear.key);
-      // A key press is lost if it goes to a page that is closing.
+      // Retry after a timeout, because a page that is closing can swallow the key press.
       await any.waitFor({ state: 'detached', timeout: 8_000 }).catch(() => {});
     }
   }
@@ -219,7 +219,10 @@ export class Window {
     return this.until(`navigator.clipboard.readText().then((text) => text.includes(${JSON.stringify(part)}) && text)`);
   }
 
-  /** Waits until an expression in the page is truthy. Unlike `waitForFunction`, it awaits a promise before testing it. */
+  /**
+   * Waits until an expression in the page is truthy. Unlike `waitForFunction`, this method tests the resolved value if
+   * the expression returns a promise.
+   */
   async until<Value>(expression: string): Promise<Value> {
     for (const deadline = Date.now() + waitLimit; Date.now() < deadline; await this.page.waitForTimeout(100)) {
       const value = await this.page.evaluate<Value>(expression);
@@ -234,8 +237,8 @@ export class Window {
   }
 
   /**
-   * Clicks a code lens until `expected` is visible. VS Code rerenders lenses whenever an extension updates them, and a
-   * click is lost if that happens between mouse down and mouse up.
+   * Clicks a code lens repeatedly until `expected` is visible. VS Code rerenders the lenses whenever an extension
+   * updates them. A click has no effect if the lens is rerendered while the mouse button is down.
    */
   async lens(title: string, expected: Locator): Promise<void> {
     await this.insist(() => this.page.locator('.codelens-decoration').getByText(title).click(), expected);
@@ -265,7 +268,7 @@ export class Window {
   /** Pastes `text` over an open editor's content without saving it. */
   async replaceText(name: string, text: string): Promise<void> {
     await this.tab(name).click();
-    // Key presses go elsewhere until the editor has the focus.
+    // Wait for the editor to get the focus. Otherwise, another element would receive the key presses.
     await this.page.locator('.monaco-editor.focused').waitFor();
     await this.page.keyboard.press('Control+a');
     await this.page.evaluate(`navigator.clipboard.writeText(${JSON.stringify(text)})`);
@@ -274,8 +277,8 @@ export class Window {
   }
 
   /**
-   * Requests completions in the first editor group until `label` appears. The language server is slow to start, and
-   * another view can steal the focus in the meantime.
+   * Repeatedly requests completions in the first editor group until `label` is suggested. Retries are needed because
+   * the language server starts slowly and other views can steal the focus.
    */
   async suggestion(label: string): Promise<void> {
     const row = this.page.locator('.suggest-widget .monaco-list-row').filter({ hasText: label });
@@ -310,7 +313,7 @@ export class Window {
   async openView(): Promise<void> {
     const view = this.page.locator('.part.sidebar .pane-header').filter({ hasText: /^(Labs|实验)/ });
     const flask = this.page.locator('.activitybar [aria-label^="Distributed Lab"]').first();
-    // Retry because the click closes the view if it was already opening.
+    // If the view was already opening, the click closes it again. Retry until the view is visible.
     await this.insist(async () => void ((await view.isVisible()) || (await flask.click())), view, 3_000);
   }
 
@@ -375,7 +378,7 @@ export class Window {
     const limit = Date.now() + waitLimit;
     for (;;) {
       const inner = this.page.frames().filter((frame) => frame.parentFrame() !== null);
-      // A frame can detach while it is being queried.
+      // Ignore errors, because a frame can be detached during the query.
       const fitting = await Promise.all(inner.map((frame) => fits(frame).catch(() => false)));
       const found = inner[fitting.indexOf(true)];
       if (found) return found;

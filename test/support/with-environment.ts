@@ -1,4 +1,4 @@
-/** Runs `work` with these environment variables, then restores the previous values. */
+/** Sets the given environment variables, runs `work`, and then restores the previous environment. */
 export async function withEnvironment<T>(
   variables: Readonly<Record<string, string>>,
   work: () => T,

@@ -123,7 +123,7 @@ describe('architecture', () => {
   });
 
   it('defines the published fault case names in only one file', () => {
-    // Skip single-word names such as 'outage', because they also appear in unrelated code.
+    // Skip single-word names such as 'outage', which would match unrelated code.
     const names = publishedCaseNames.filter((name) => name.includes('-') && !faultKinds.some((kind) => kind === name));
     const pattern = new RegExp(`'(${names.join('|')})'`);
     const users = files.filter((file) => !file.endsWith('/lab.ts') && pattern.test(codeOf(file)));

@@ -8,7 +8,7 @@ import { text } from '../../src/protocol/text.ts';
 
 type Outcome = PointResult['trials'][number]['outcome'];
 
-/** Returns one injection point whose fault cases have the given outcomes. */
+/** Builds the search results for a single injection point, with one fault case per outcome. */
 function pointWith(...outcomes: Outcome[]): PointResult[] {
   const trials = outcomes.map((outcome, i) => ({ name: publishedCaseNames[i] ?? 'dies', outcome }));
   return [{ process: 'A', during: 'release', side: 'after', command: 'GET', trials }];

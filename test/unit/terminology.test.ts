@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { labs } from '../../src/labs/index.ts';
 
-/** Each preferred term, with a pattern for the alternatives to avoid. */
+/** Pairs each preferred term with a regular expression that matches its disallowed synonyms. */
 const names: readonly (readonly [preferred: string, avoided: RegExp])[] = [
   ['开始实验', /启动实验/],
   ['环境诊断', /环境检查|检查本机/],
@@ -21,7 +21,7 @@ const names: readonly (readonly [preferred: string, avoided: RegExp])[] = [
 const json = (file: string): Record<string, string> => JSON.parse(readFileSync(file, 'utf8')) as Record<string, string>;
 const titles = { en: json('package.nls.json'), 'zh-cn': json('package.nls.zh-cn.json') };
 
-/** Files with user-facing text. Verdicts are covered by each lab's `verdicts.txt` instead. */
+/** Files that contain user-facing text. Verdict text is checked separately, using each lab's `verdicts.txt`. */
 const files = globSync([
   'README*.md',
   'docs/labs*.md',

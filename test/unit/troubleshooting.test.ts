@@ -1,6 +1,6 @@
 /**
- * Keeps the troubleshooting pages in sync with the product's messages. Each error has a level 3 heading and quotes the
- * beginning of one or more messages, with … in place of each placeholder.
+ * Checks that the troubleshooting pages match the product's error messages. Each error is documented in a section with
+ * a level 3 heading. The section quotes the beginning of one or more messages, using an ellipsis for each placeholder.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -22,7 +22,9 @@ function documentedErrors(language: Language): Section[] {
   return parseMarkdown(read(pages[language])).sections.filter(({ level }) => level === 3);
 }
 
-/** Returns the string literals in the code, with each run of placeholders replaced by …. */
+/**
+ * Returns the string literals in `code`. Placeholders become ellipses, and adjacent placeholders share one ellipsis.
+ */
 function stringLiterals(code: string): string[] {
   return (code.match(jsTokens.default) ?? [])
     .filter((token) => /^['"`]/.test(token))

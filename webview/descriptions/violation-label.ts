@@ -1,4 +1,4 @@
-/** The label of a violation's interval on the timeline, and the processes involved in it. */
+/** Builds the timeline label for a violation, and determines which processes are involved. */
 import { formatDuration } from '../../src/protocol/duration.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Strings } from '../strings/strings.ts';
@@ -16,14 +16,14 @@ export function isInViolation({ operations, verdict }: RunModel, process: string
 export function violationText({ operations, verdict }: RunModel, t: Strings): string {
   const { from, to } = verdict?.interval ?? { from: 0, to: 0 };
   const found = t.findings[verdict?.name ?? ''] ?? t.violation;
-  // Omit the duration if the violation is instantaneous.
+  // Omit the duration if it is zero.
   if (from === to) return found;
   const length = formatDuration(to - from);
   const proof = (verdict?.operations ?? []).flatMap((op) => operations.get(op) ?? []);
   const all = (name: string): boolean => proof.every((operation) => operation.name === name);
   if (proof.length === 2 && all('write')) return `${t.store.stale} · ${length}`;
   const isPair = new Set(proof.map(({ process }) => process)).size === 2 && all('acquire');
-  // One of the two clients may have been skipped in the queue and still be waiting.
+  // Check that both clients acquired the lock. If one client jumped the queue, the other client may still be waiting.
   const bothHad = isPair && proof.every((acquire) => acquire.to !== undefined && acquire.to <= to);
   return bothHad ? t.bothHold(length) : `${found} · ${length}`;
 }

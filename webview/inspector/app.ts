@@ -1,4 +1,4 @@
-/** Holds the Inspector's state and redraws it at a bounded rate. An idle view sets no timer. */
+/** Stores the Inspector's state and redraws the view at a limited rate. No timer runs while the view is idle. */
 import { render } from 'lit';
 import type { InspectorStatus, ReceivedMessage } from '../../src/protocol/inspector/panel-messages.ts';
 import type { Inspection } from '../../src/protocol/inspector/state.ts';
@@ -17,7 +17,7 @@ import { SteadyLayout, settleTime } from './steady-layout.ts';
  * - quiet: when only the displayed times are changing
  */
 const intervals = { busy: 12, recent: 200, quiet: 1000 } as const;
-/** Durations below this many milliseconds are shown to a tenth of a second. */
+/** Durations shorter than this many milliseconds are displayed with a precision of 0.1 s. */
 const recentTime = 10_000;
 /** Combined horizontal padding and border width of the page and a card, in pixels. */
 const insets = 50;
@@ -55,7 +55,7 @@ export class InspectorApp {
     if (message.type === 'events') {
       this.#clock = { now: message.now, receivedAt: performance.now() };
       this.#playback?.source.add(message.events);
-      // While the view is paused, only a change in server status requires a redraw.
+      // While the view is paused, redraw only if a server's status has changed.
       const changesServer = message.events.some((event) => event.type === 'state' && event.key.startsWith('server/'));
       if (!this.#playback?.isPaused || changesServer) this.#schedule();
       return;
@@ -69,7 +69,7 @@ export class InspectorApp {
 
   #load(inspection: Inspection): void {
     this.#clock = { now: inspection.now, receivedAt: performance.now() };
-    // The host sends the same session again after the panel was hidden.
+    // The extension host resends the current session when a hidden panel becomes visible again.
     if (this.#playback?.source.header.startedAt === inspection.header.startedAt) {
       this.#playback.source = new Recording(inspection, this.#playback.source.colours);
       this.#playback.advance(inspection.now);

@@ -17,7 +17,7 @@ export interface View {
 export interface SessionView extends View {
   readonly playback: Playback;
   readonly preferences: Preferences;
-  /** The records at the playhead. */
+  /** A snapshot of the inspected state at the playhead time. */
   readonly moment: Moment;
   /** Whether the session is running and the view is not paused. */
   readonly isLive: boolean;
@@ -27,6 +27,6 @@ export interface SessionView extends View {
   readonly width: number;
   /** Applies a change that the user asked for, and redraws. */
   change(apply: () => void): void;
-  /** Assigns items to rows in the named list. Pass the most important items first. */
+  /** Assigns each item to a row in `list`. The items must be sorted from most to least important. */
   rows<T extends { readonly id: string }>(list: string, items: readonly T[]): readonly (Row<T> | undefined)[];
 }

@@ -25,8 +25,8 @@ export class SteadyLayout {
       const row = this.#pointed?.closest('[data-row]');
       this.#pointed = (target as Element).closest(`${controls}, [data-row], section`) ?? undefined;
       if (row && !row.contains(target as Element)) redraw();
-      // Stop tracking an idle pointer unless it is over a control. Otherwise, keeping the hovered element in place
-      // could scroll new warnings out of view.
+      // Keeping the hovered element in place can scroll new warnings out of view. Release the element once the pointer
+      // stops moving, unless the element is a control.
       clearTimeout(resting);
       if (!this.#pointed?.matches(controls)) resting = setTimeout(release, settleTime);
     };
@@ -37,7 +37,7 @@ export class SteadyLayout {
     root.addEventListener('focusout', redraw);
   }
 
-  /** Returns the IDs of the rows under the pointer or with the keyboard focus. */
+  /** Returns the IDs of the hovered row and the focused row. */
   rowsInUse(): Set<string> {
     const elements = [this.#pointed, this.#root.querySelector(':focus-visible')];
     return new Set(elements.flatMap((element) => element?.closest('[data-row]')?.getAttribute('data-row') ?? []));

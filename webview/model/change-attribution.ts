@@ -8,7 +8,7 @@ import type { Change, Operation } from './run-types.ts';
 const reportDelay = 250e6;
 /** Maximum difference between two processes' timestamps for simultaneous events, in nanoseconds. */
 const stampSlack = 1e6;
-/** Number of unmatched changes, and of unmatched commands, kept per key. */
+/** Maximum number of unmatched changes to keep for each key. The same limit applies to unmatched commands. */
 const reach = 32;
 
 const reads = /\.(get|mget|exists|children|ttl|pttl|time|ping|info|watch|sync|getchildren|getdata|select)$/i;
@@ -60,6 +60,6 @@ function fits(change: Change, command: Operation): boolean {
   if (change.left !== undefined) return /\.delete$/i.test(command.name);
   const args = Array.isArray(command.args) ? command.args : [];
   if (change.value !== null) return args.includes(change.value);
-  // A change without a value is a removal, which a set or create cannot cause.
+  // A null value means that the key was removed, which rules out `set` and `create` commands.
   return !/\.(set|create)$/i.test(command.name);
 }

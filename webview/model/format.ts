@@ -17,8 +17,9 @@ export function initials(process: string): string {
 }
 
 /**
- * Summarizes a row's non-key fields on one line, such as 'quantity 9' for `stock/book`, or 'paid · amount 30'. A long
- * value that is not a row is shortened in the middle.
+ * Summarizes a row on one line, omitting its key columns. For example, the row `stock/book` might become 'quantity 9',
+ * and an order might become 'paid · amount 30'. If the value is not a row, returns the value itself, abbreviated if
+ * necessary.
  */
 export function rowText(key: string, value: string): string {
   try {
@@ -30,7 +31,7 @@ export function rowText(key: string, value: string): string {
     // Status fields come first.
     const states = shown.filter(([name]) => stateNames.includes(name));
     const others = shown.filter(([name]) => !stateNames.includes(name));
-    // A status is clear without its column name, and space is tight.
+    // Omit the column name for a status to save space. A value such as 'paid' is self-explanatory.
     const isWord = (name: string, field: unknown): boolean => stateNames.includes(name) && typeof field === 'string';
     return [...states, ...others]
       .map(([name, field]) =>
@@ -56,7 +57,10 @@ function isShown(field: unknown): boolean {
   return field !== null && !(Array.isArray(field) && field.length === 0);
 }
 
-/** Lists the number of unacknowledged messages per consumer group, or returns undefined for any other field. */
+/**
+ * Formats the number of unacknowledged messages in each consumer group. Returns undefined if `field` is not a list of
+ * consumer groups.
+ */
 function groupsText(field: unknown): string | undefined {
   if (!Array.isArray(field)) return undefined;
   const groups = field.flatMap(({ name, pending }: { readonly name?: unknown; readonly pending?: unknown }) =>
@@ -65,10 +69,13 @@ function groupsText(field: unknown): string | undefined {
   return groups.length === field.length ? groups.join(', ') : undefined;
 }
 
-/** Formats a row's field, or returns '' if it is missing. Shortens JSON and long text, and drops a timestamp's date. */
+/**
+ * Formats a field for display. JSON values and long strings are abbreviated, and timestamps show only the time of day.
+ * Returns '' for a missing field.
+ */
 export function fieldText(field: unknown): string {
   if (field === undefined || field === null) return '';
-  // A JSON document would crowd out the other fields.
+  // Use a placeholder for a JSON value, to leave room for the other fields.
   if (typeof field === 'object') return Array.isArray(field) ? '[…]' : '{…}';
   const text = String(field);
   const time = timestamp.exec(text)?.[1];
@@ -90,7 +97,7 @@ export function shorten(token: string, most = 12): string {
 
 /** Returns a command's display name, such as 'SET' for 'redis.set'. */
 export function commandName(operation: string): string {
-  // Calls between services keep the name that the code gave them.
+  // A name without a dot is a call between services. Display such names unchanged.
   if (!operation.includes('.')) return operation;
   return operation.slice(operation.lastIndexOf('.') + 1).toUpperCase();
 }
@@ -141,7 +148,10 @@ export function markText(operation: Operation): string {
   return operation.outcome === 'ok' && operation.reply === 0 ? `${name} → 0` : name;
 }
 
-/** Formats a response as a client would print it, or returns its `state` field. Returns undefined if there is none. */
+/**
+ * Formats an operation's response for display. If the response has a `state` field, only that field is shown. Returns
+ * undefined if there is no response.
+ */
 export function replyText(operation: Operation): string | undefined {
   if (operation.error !== undefined) return operation.error;
   if (operation.outcome === 'pending' || operation.reply === undefined) return undefined;

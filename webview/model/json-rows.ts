@@ -1,4 +1,7 @@
-/** Database rows and hashes as the history records them: JSON values under keys that start with the table name. */
+/**
+ * Helpers for reading database rows and hashes from a history. Each row is stored as JSON, under a key that starts with
+ * the table name.
+ */
 
 export type Row = Readonly<Record<string, unknown>>;
 

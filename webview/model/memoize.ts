@@ -1,7 +1,7 @@
 /** Caches data derived from a run's events, which diagrams read at every playhead position. */
 import type { RunModel } from './run-model.ts';
 
-/** Wraps `compute`, which scans all events of a run, so that it runs again only after new events arrive. */
+/** Caches the result of `compute` for each run. The result is recomputed only when the run has new events. */
 export function memoizeByRun<T>(compute: (model: RunModel) => T): (model: RunModel) => T {
   const known = new WeakMap<RunModel, { readonly size: number; readonly result: T }>();
   return (model) => {

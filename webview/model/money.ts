@@ -1,4 +1,7 @@
-/** Formats amounts that a lab stores in cents, such as '75.00', in rows and messages. SQL statements are unchanged. */
+/**
+ * Formats amounts of money in rows and messages. Labs store amounts in cents, so 7500 is displayed as '75.00'. Amounts
+ * in SQL statements are left unchanged.
+ */
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { formatMoney } from '../../src/protocol/money.ts';
 import { parseRow, tableOf } from './json-rows.ts';

@@ -4,7 +4,10 @@ import { replyState } from './format.ts';
 import type { RunModel } from './run-model.ts';
 import type { Operation } from './run-types.ts';
 
-/** Each run's event at the point of divergence, or undefined if the process did nothing more in that run. */
+/**
+ * The first pair of events that differ between two runs. An event is undefined if the process had no further events in
+ * that run.
+ */
 export interface Difference {
   readonly here: HistoryEvent | undefined;
   readonly there: HistoryEvent | undefined;

@@ -19,7 +19,10 @@ import { ChangeAttribution } from './change-attribution.ts';
 import type { Change, ClientLane, FaultSpan, Operation, ServiceLane, Span } from './run-types.ts';
 import { insertSorted } from './sorted-lists.ts';
 
-/** A reported lease counts as a renewal if it differs from the predicted one by more than this many nanoseconds. */
+/**
+ * Tolerance for detecting a lease renewal, in nanoseconds. A lease is considered renewed if its reported remaining time
+ * differs from the expected time by more than this amount.
+ */
 const leaseSlack = 5e6;
 
 export class RunModel {
@@ -28,7 +31,9 @@ export class RunModel {
   readonly services: readonly ServiceLane[];
   readonly operations = new Map<number, Operation>();
   readonly faults: FaultSpan[] = [];
-  /** All events except the verdict, sorted by time. The playhead steps through this list. */
+  /**
+   * All events except the verdict, sorted by time. This list is used to move the playhead from one event to the next.
+   */
   readonly events: HistoryEvent[] = [];
   verdict: Verdict | undefined;
   /** Time of the last event in nanoseconds. */
@@ -67,7 +72,10 @@ export class RunModel {
     return this.services.find((lane) => lane.service === id);
   }
 
-  /** Returns whether a server's keys are displayed by content, like rows, rather than by owner, like locks. */
+  /**
+   * Returns whether a server stores rows rather than locks. Rows are labeled with their content, while locks are
+   * labeled with their owner.
+   */
   holdsRows(service: string): boolean {
     return this.header.parts !== undefined || isDatabase(this.service(service)?.kind);
   }
@@ -189,7 +197,7 @@ export class RunModel {
       for (const hold of lane.holds) hold.until ??= time;
       for (const stretch of lane.frozen) stretch.to ??= time;
     }
-    // An injected freeze is drawn from its fault event. Without such an event, the client paused on its own.
+    // Record a pause only if it was not injected. An injected freeze has already been recorded from its fault event.
     if (phase === 'paused' && !lane.frozen.some((s) => s.kind === 'freeze' && s.to === undefined)) {
       lane.frozen.push({ id: -1, kind: 'pause', target: of, by: undefined, from: time, to: undefined });
     }
@@ -212,8 +220,8 @@ export class RunModel {
 
   #state(event: ServerState): void {
     const lane = this.service(event.service);
-    // Znodes in a queue do not get their own lanes. The whole queue is drawn as one key, owned by the first client in
-    // the queue. Cluster roles do not get lanes either, because a separate diagram shows them.
+    // Skip the individual znodes in a queue. The timeline draws the whole queue as a single key, with the first client
+    // as its owner. Also skip cluster roles, which are shown in a separate diagram.
     if (!lane || event.queue !== undefined || event.key === 'replication' || event.key === 'standing') return;
     let row = lane.keys.find((k) => k.key === event.key);
     if (!row) {

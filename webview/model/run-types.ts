@@ -1,4 +1,4 @@
-/** Data types of a run. The run model builds them, and the timeline reads them. */
+/** Types for the data that the run model provides to the timeline. */
 
 import type { FaultKind } from '../../src/protocol/faults.ts';
 import type { CommandBoundary, Completion, Fault, SourceLine } from '../../src/protocol/history.ts';
@@ -37,7 +37,10 @@ export interface Hold {
   /** Whether the lock was lost because the session ended. */
   sessionEnded: boolean;
   readonly acquire: Operation;
-  /** When the client started the release or exited. Undefined while it still believes that it holds the lock. */
+  /**
+   * The time when the client called `release` or exited. Undefined while the client still believes that it holds the
+   * lock.
+   */
   until: number | undefined;
   release: Operation | undefined;
 }
@@ -77,7 +80,10 @@ export interface Span {
   to: number | undefined;
   readonly begin: Change;
   end: Change | undefined;
-  /** One entry each time the lease was set: at time `from`, it had `left` nanoseconds remaining. */
+  /**
+   * The initial lease and its renewals. `from` is the time when the lease was set, and `left` is its remaining duration
+   * at that time, in nanoseconds.
+   */
   readonly leases: { readonly from: number; readonly left: number }[];
 }
 
@@ -88,7 +94,10 @@ export interface ClientLane {
   /** When the client became ready or invoked its first operation. */
   ready: number | undefined;
   exit: { readonly time: number; readonly reason: string | undefined; readonly killed: boolean } | undefined;
-  /** Crashes that were followed by a restart: when the client was killed, and when it was ready again. */
+  /**
+   * Crashes that were followed by a restart. `time` is when the client was killed, and `back` is when it became ready
+   * again.
+   */
   readonly deaths: { readonly time: number; readonly back: number }[];
   readonly acquires: Operation[];
   readonly holds: Hold[];

@@ -1,6 +1,9 @@
-/** Lists sorted by time. Items arrive almost in order, so insertion searches backward from the end. */
+/**
+ * Helpers for lists that are sorted by time. New items usually belong near the end, so `insertSorted` searches
+ * backward.
+ */
 
-/** Inserts `item` after all items with the same or an earlier time. */
+/** Inserts `item` in chronological order. Items with equal times stay in insertion order. */
 export function insertSorted<T>(list: T[], item: T, time: (item: T) => number): void {
   const at = time(item);
   let index = list.length;

@@ -38,7 +38,7 @@ export interface KeyState {
   readonly value: string;
   readonly owner: string | null;
   readonly since: number;
-  /** Remaining and total lease duration in nanoseconds, or undefined if the key has no lease. */
+  /** The lease's remaining time and total duration, in nanoseconds. Undefined if the key has no lease. */
   readonly lease: { readonly left: number; readonly length: number } | undefined;
 }
 
@@ -93,7 +93,10 @@ function attemptsBetween({ commands }: ClientLane, since: number, t: number): nu
   return sent.filter(({ outcome, reply }) => outcome !== 'ok' || reply === null || reply === 0).length;
 }
 
-/** Finds another client that owns the lock according to the server, or to a majority if there are several servers. */
+/**
+ * Returns the lock's actual owner if the server reports a different client than `hold.process`. If there are several
+ * servers, a majority must agree on the owner.
+ */
 function otherOwner(model: RunModel, hold: Hold, t: number): ClientState['contradicted'] {
   for (const [kind, alike] of Map.groupBy(model.services, (lane) => lane.kind)) {
     const rows = alike.flatMap(({ keys }) => keys.filter(({ key }) => key === hold.key));

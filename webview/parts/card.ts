@@ -13,14 +13,14 @@ export interface Card {
   /** Content shown next to the title instead of the time. */
   readonly aside?: unknown;
   /**
-   * Marks the card as the scene's main diagram, which appears above the timeline and stays expanded after the run. If
-   * the scene lists lanes to watch, the card becomes an ordinary card when the run ends.
+   * Marks this card as the scene's main diagram. The main diagram appears above the timeline and stays expanded after
+   * the run. However, if the scene has a `look` list, the timeline takes priority once the run ends.
    */
   readonly isAsked?: true;
   readonly body: () => unknown;
 }
 
-/** @param isAsked whether the card is open by default */
+/** @param isAsked whether the card is expanded by default */
 export function drawCard(frame: Frame, { id, title, now, aside, body }: Card, isAsked: boolean): TemplateResult {
   const isOpen = frame.folds.isOpen(id) ?? isAsked;
   const beside = aside ?? html`<span class="dim time">${formatTime(frame.clock)}</span>`;

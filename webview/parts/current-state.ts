@@ -28,7 +28,7 @@ export function currentStateCard(frame: Frame, model: RunModel): Card {
   return { id: 'now', title: t.thisMoment, now, body };
 }
 
-/** Returns the label for a client state. Service processes count as ready from the start of the run. */
+/** Returns the label for a client's state. A service process that has not started yet is labeled as if it were idle. */
 function stateLabel({ t }: Frame, { header }: RunModel, belief: Belief): string {
   return t.beliefs[header.parts && belief === 'absent' ? 'idle' : belief];
 }
@@ -61,7 +61,7 @@ function clientLine(frame: Frame, model: RunModel, now: ClientState): TemplateRe
   </li>`;
 }
 
-/** Returns a suffix that names the affected links, or '' if the run has only one server. */
+/** Returns a suffix for a fault label that lists the affected servers. Returns '' if the run has only one server. */
 function linksOf({ services }: RunModel, links: readonly FaultSpan[]): string {
   if (services.length < 2) return '';
   return ` · ${links.map(({ target }) => target.slice(target.indexOf('>') + 1)).join(', ')}`;

@@ -9,7 +9,7 @@ import { icons, outcomeIcons } from './icons.ts';
 import { richText } from './markdown.ts';
 
 type Action = Extract<FromPanel, { type: 'exercise' }>['action'];
-/** A scene's status for the learner's code: the latest outcome or, if there is none, the saved progress. */
+/** The learner's result for a scene. It comes from the latest run, or from saved progress if there is no run. */
 type State = 'holds' | 'violated' | 'unknown' | 'aborted' | 'passed' | 'marked' | 'none';
 
 const signs = { ...outcomeIcons, passed: icons.check, marked: icons.check, none: icons.dash };

@@ -52,7 +52,7 @@ export function serverFaults(frame: Frame, { service, down, grouped }: ServiceLa
   </span>`;
 }
 
-/** Renders a toggle for each client's link to a server, which cuts or heals that link. */
+/** Renders one toggle button per client. Each button cuts or heals the link from that client to the given server. */
 export function linkFaults(frame: Frame, model: RunModel, { service }: ServiceLane): TemplateResult {
   const { t, live } = frame;
   return html`<span class="links">${model.clients.map(({ process, links, exit }) => {

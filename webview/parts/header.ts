@@ -78,7 +78,7 @@ function servicesLine({ view, t }: Frame, lab: LabInfo): TemplateResult {
     ${where.map((fact) => ` · ${fact}`)}</span>`;
 }
 
-/** Renders all servers of one kind as a single entry with the worst of their states. */
+/** Renders a single entry for all servers of one kind. The entry shows the state of the least healthy server. */
 function kindOfService(t: Strings, alike: readonly LabServerStatus[]): TemplateResult {
   const state =
     (['failed', 'starting', 'stopped'] as const).find((bad) => alike.some((one) => one.state === bad)) ?? 'ready';

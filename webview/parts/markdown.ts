@@ -3,7 +3,7 @@ import { html, type TemplateResult } from 'lit';
 
 /** Renders Markdown without interpreting any of it as HTML. */
 export function richText(markdown: string): TemplateResult[] {
-  // Every second part is the content of a code block.
+  // After the split, the code blocks are at the odd indexes.
   return markdown.split(/^```[^\n]*\n([\s\S]*?)^```[ \t]*$/m).flatMap((part, i) => {
     return i % 2 === 1 ? [html`<pre tabindex="0"><code>${part.trimEnd()}</code></pre>`] : paragraphs(part);
   });
@@ -24,7 +24,7 @@ function oneLine(paragraph: string): string {
     .replace(/\s*\n\s*/g, ' ');
 }
 
-/** Renders `code`, **bold** and **bold with `code` in it** within a line. */
+/** Renders inline Markdown. Supports code spans and bold text, including code spans inside bold text. */
 export function inline(text: string): (string | TemplateResult)[] {
   return text.split(/(\*\*.+?\*\*|`[^`]+`)/).flatMap((part) => {
     if (/^\*\*.+\*\*$/.test(part)) return html`<strong>${inline(part.slice(2, -2))}</strong>`;

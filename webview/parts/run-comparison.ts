@@ -1,4 +1,7 @@
-/** The Side by side card. It draws another run of the scene on the same axis and marks the first difference. */
+/**
+ * Renders the "Side by side" card, which compares two runs of a scene. The runs share a time axis, and their first
+ * difference is marked.
+ */
 import { html, nothing, type TemplateResult } from 'lit';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { eventText } from '../descriptions/event-text.ts';
@@ -15,12 +18,12 @@ import type { Card } from './card.ts';
 export const comparisonFold = 'beside';
 const foldOf = ({ header }: RunModel): string => `${comparisonFold} ${header.client}`;
 
-/** Returns the run selected for comparison, or undefined if the card is collapsed. */
+/** Returns the run selected for comparison. Returns undefined if the comparison card is collapsed. */
 export function comparedRun(others: readonly RunModel[], { isOpen }: Frame['folds']): RunModel | undefined {
   return isOpen(comparisonFold) ? (others.find((other) => isOpen(foldOf(other))) ?? others[0]) : undefined;
 }
 
-/** @param inCard the frame with the width of a card's content */
+/** @param inCard a copy of `frame` that is narrow enough to fit inside a card */
 export function comparisonCard(frame: Frame, inCard: Frame, model: RunModel): Card[] {
   const { others, t, act } = frame;
   if (others.length === 0) return [];

@@ -68,7 +68,10 @@ function runButton({ t, act, view }: Frame): TemplateResult {
     <span slot="start">${icons.play}</span>${t.run}</vscode-button>`;
 }
 
-/** Renders the client choices as radio buttons, because comparing naive with reference is the point of a lab. */
+/**
+ * Renders the client selector. Radio buttons make it easy to compare the naive and reference clients, which is the main
+ * purpose of a lab.
+ */
 function clientChoice(frame: Frame, lab: LabInfo): TemplateResult {
   const { view, t, act } = frame;
   const busy = view.phase === 'running' || view.phase === 'stopping';

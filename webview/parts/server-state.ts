@@ -1,4 +1,7 @@
-/** Server state at the playhead. Each server gets a card, or a line in a shared card if there are many servers. */
+/**
+ * Renders the servers' state at the playhead time. Normally, each server has its own card. If there are many servers,
+ * they share a card with one line per server.
+ */
 import { html, nothing, svg, type TemplateResult } from 'lit';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import { serverName } from '../../src/protocol/server-kinds.ts';
@@ -10,7 +13,7 @@ import type { Frame } from '../state/frame.ts';
 import { colourClass } from '../timeline/drawing-context.ts';
 import { linkFaults, serverFaults } from './fault-button.ts';
 
-/** Maximum number of servers of one kind that get separate cards. */
+/** Servers of the same kind share a card if their number exceeds this limit. */
 const mostCards = 2;
 /** Maximum number of keys shown per server. */
 const mostKeys = 4;
@@ -78,7 +81,7 @@ function keyLines(frame: Frame, model: RunModel, lane: KeyLane, { kind }: Servic
   const without = kind === 'zookeeper' ? t.withSession : t.noLease;
   const now = keyAt(lane, frame.at);
   const lease = now?.lease;
-  // Use the throttled clock so that the numbers stay readable even if the lease is constantly renewed.
+  // Use the throttled clock for the lease text. Otherwise, frequent renewals would change the numbers too fast to read.
   const written = keyAt(lane, frame.clock)?.lease ?? lease;
   return html`<div class="key ${colourClass(model, now?.owner)}">
     <div class="key-line"><span class="mono key-name">${lane.key}</span>${
@@ -91,7 +94,10 @@ function keyLines(frame: Frame, model: RunModel, lane: KeyLane, { kind }: Servic
   </div>`;
 }
 
-/** Returns a value for display. For a queue, this is the first znode's name without the queue's path. */
+/**
+ * Formats a key's value for display. A queue's value is the path of its first znode, which is shortened to the znode's
+ * name.
+ */
 function shownValue({ key }: KeyLane, value: string): string {
   return value.startsWith(`${key}/`) ? value.slice(key.length + 1) : value;
 }

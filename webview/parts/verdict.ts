@@ -36,7 +36,7 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
 function links(frame: Frame, { line, interval }: Verdict): TemplateResult[] {
   const { t, act, model } = frame;
   const made = line ? [sourceLink(frame, line)] : [];
-  // If the run has steps, they already link to the relevant times.
+  // Omit the timeline link if the run has a list of steps, because each step already links to the timeline.
   const hasSteps = model !== undefined && storyOf(model).length > 0;
   if (interval && !hasSteps) made.push(link(t.stepToIt, t.stepToIt, () => act.seek(interval.to)));
   return made;

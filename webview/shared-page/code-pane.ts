@@ -1,4 +1,7 @@
-/** A shared run's source code. It marks the blamed line, the line at the playhead, and lines that sent commands. */
+/**
+ * Displays the source code on a shared run's page. The pane highlights the line blamed by the verdict, the line at the
+ * playhead, and all lines that sent commands.
+ */
 import { html, nothing, type TemplateResult } from 'lit';
 import { ref } from 'lit/directives/ref.js';
 import type { SourceLine } from '../../src/protocol/history.ts';
@@ -17,13 +20,13 @@ export class CodePane {
   readonly #files: readonly SharedFile[];
   readonly #reveal: (line: SourceLine) => void;
   /**
-   * The displayed line, and the playhead time at which the line was selected. When the playhead moves, the pane resumes
-   * following it. `at` is undefined until a newly requested line has been rendered.
+   * The selected source line. The selection lasts until the playhead moves away from time `at`. For a newly selected
+   * line, `at` is undefined until the next render.
    */
   #shown: { readonly line: SourceLine; readonly at: number | undefined } | undefined;
   #scrolledTo = '';
 
-  /** @param reveal moves the playhead to a line's operation */
+  /** @param reveal a callback that moves the playhead to an operation issued by the given line */
   constructor(files: readonly SharedFile[], reveal: (line: SourceLine) => void) {
     this.#files = files;
     this.#reveal = reveal;

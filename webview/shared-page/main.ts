@@ -52,7 +52,7 @@ const post = (message: FromPanel): void => {
   code.show(message.line);
   app.schedule();
 };
-// The page stores no state, so it always opens as it was shared.
+// Do not persist any state, so that the page looks the same every time it is opened.
 const folds = new Folds({ getState: () => undefined, setState: () => {} });
 const setLanguage = (language: View['scene']): void => app.receive({ type: 'hello', language: languageOf(language) });
 const app = new App(root, (frame) => sharedPage(frame, code, setLanguage), post, folds);

@@ -10,7 +10,10 @@ import type { CodePane } from './code-pane.ts';
 import { strings } from './strings.ts';
 import { languageChoice } from './theme-and-language.ts';
 
-/** Minimum page width for two columns, and the code column's width including the gap, in pixels. See shared.css. */
+/**
+ * Dimensions of the two-column layout in pixels. `from` is the minimum page width. `code` is the width of the code
+ * column, including the gap. See shared.css.
+ */
 const beside = { from: 980, code: 500 } as const;
 
 export function sharedPage(whole: Frame, code: CodePane, setLanguage: (language: Language) => void): TemplateResult {

@@ -15,7 +15,7 @@ let last: { readonly code: string; readonly lines: readonly TemplateResult[][] }
  * @param file the file name, which determines the language
  */
 export function highlight(file: string, code: string): readonly TemplateResult[][] {
-  // Cache the result, because the page is redrawn at every step and the file rarely changes.
+  // Cache the result. The page is redrawn whenever the playhead moves, but usually shows the same file.
   if (last?.code !== code) {
     const whole = code.trimEnd();
     const isScript = /\.[cm]?[jt]s$/i.test(file);

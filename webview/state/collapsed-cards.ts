@@ -1,4 +1,7 @@
-/** Persists which cards the user has expanded or collapsed in each lab. VS Code discards a hidden panel's page. */
+/**
+ * Saves each card's expanded or collapsed state, separately for each lab. The state must be saved because VS Code
+ * unloads the webview when the panel is hidden.
+ */
 import * as v from 'valibot';
 
 /** VS Code's webview state, which lasts until the panel is closed. */

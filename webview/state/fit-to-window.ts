@@ -1,4 +1,4 @@
-/** Hides lanes of a finished run until its steps and timeline fit in the window together. */
+/** Hides timeline lanes after a run, so that both the list of steps and the timeline fit in the window. */
 import type { RunModel } from '../model/run-model.ts';
 
 /**
@@ -17,7 +17,7 @@ export class Fit {
   #fittedFor: string | undefined;
   #model: RunModel | undefined;
 
-  /** Resets to the fullest layout when the run or the available space changes. */
+  /** Returns to the largest layout if the run or the available space has changed. */
   begin(model: RunModel | undefined, layoutKey: string): void {
     if (model === this.#model && layoutKey === this.#fittedFor) return;
     this.#model = model;
@@ -26,7 +26,7 @@ export class Fit {
   }
 
   /**
-   * Switches to the next smaller layout if the timeline does not fit.
+   * Switches to a more compact layout if the timeline does not fit in the window.
    * @param bottom the timeline's bottom edge, in pixels from the top of the page
    * @returns whether the panel must be redrawn
    */

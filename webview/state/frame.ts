@@ -23,7 +23,7 @@ export interface Actions {
   post(message: FromPanel): void;
   /** Moves the playhead to `time` nanoseconds. */
   seek(time: number): void;
-  /** Moves to the previous (-1) or next (1) event. With `far`, stops only at major events. */
+  /** Moves the playhead to the previous (-1) or next (1) event. If `far` is true, minor events are skipped. */
   step(direction: -1 | 1, far?: boolean): void;
   togglePlay(): void;
   nextSpeed(): void;
@@ -49,7 +49,10 @@ export interface Frame {
   readonly now: number;
   /** The playhead time in nanoseconds. */
   readonly at: number;
-  /** The playhead time for displayed numbers. In a live run it changes only 10 times per second, to stay readable. */
+  /**
+   * A throttled copy of the playhead time. During a live run, this value changes only 10 times per second so that the
+   * displayed numbers are readable.
+   */
   readonly clock: number;
   readonly playing: boolean;
   readonly speed: Speed;
@@ -64,7 +67,7 @@ export interface Frame {
   readonly act: Actions;
 }
 
-/** Returns a text in the panel's language. */
+/** Returns the translation of `text` for the panel's current language. */
 export function say(frame: Frame, text: Text): string {
   return text[frame.language];
 }

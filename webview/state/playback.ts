@@ -14,7 +14,7 @@ export class Playback {
   playing = false;
   speed: Speed = 1;
 
-  /** Moves back to the end. Called for each new run or snapshot. */
+  /** Makes the playhead follow the end of the run again. This method is called for each new run or snapshot. */
   follow(): void {
     this.#at = undefined;
     this.playing = false;
@@ -92,7 +92,10 @@ export function stepFrom(model: RunModel, at: number, direction: -1 | 1, far: bo
   return direction > 0 ? model.end : 0;
 }
 
-/** Returns the event to describe below the timeline: the last event up to time `at` that satisfies {@link isStep}. */
+/**
+ * Returns the most recent event at time `at`, for display below the timeline. Only events that satisfy {@link isStep}
+ * are considered.
+ */
 export function eventAt(model: RunModel, at: number): HistoryEvent | undefined {
   for (let i = lastIndex(model.events, at, time); i >= 0; i--) {
     const event = model.events[i] as HistoryEvent;

@@ -1,4 +1,7 @@
-/** The panel's state: a copy of the lab process's view, updated by numbered batches, and the models of its runs. */
+/**
+ * Stores the panel's state. The store mirrors the lab process's view by applying numbered batches of changes. It also
+ * keeps a model of each run.
+ */
 import type { HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
 import type { ExerciseProgress, ToPanel } from '../../src/protocol/panel-messages.ts';
 import { applyChange, type Change, emptyView, type View, type ViewMessage } from '../../src/protocol/panel-state.ts';
@@ -30,7 +33,7 @@ export class Store {
     this.#requestSnapshot = requestSnapshot;
   }
 
-  /** @param here the message's arrival time from `performance.now()`, in milliseconds */
+  /** @param here the value of `performance.now()` when the message arrived */
   receive(message: Exclude<ToPanel, { type: 'reveal' }>, here: number): void {
     if (message.type === 'hello') {
       this.language = message.language;
@@ -125,7 +128,8 @@ export class Store {
   }
 
   /**
-   * Runs to compare with a finished run: the scene's latest run for each other client, and this client's previous run.
+   * The runs that can be compared with the displayed run once it has finished. The list contains each other client's
+   * latest run of the same scene, followed by the current client's previous run.
    */
   get others(): readonly RunModel[] {
     const { model } = this;

@@ -1,4 +1,4 @@
-/** Steps for half messages: the producer's decisions and the broker's actions. See `docs/history.md`. */
+/** Builds the steps that describe how the producer and the broker handled half messages. See `docs/history.md`. */
 import { serverName } from '../../src/protocol/server-kinds.ts';
 import { taskText } from '../model/format.ts';
 import { parseRow } from '../model/json-rows.ts';

@@ -1,4 +1,4 @@
-/** Steps for the faults injected into a run's processes, links and servers. */
+/** Builds the steps that describe faults injected into processes, links and servers. */
 
 import { verbOf } from '../../src/protocol/command-classification.ts';
 import { faultBehavior } from '../../src/protocol/faults.ts';
@@ -44,7 +44,7 @@ function rejoinBeats({ faults, operations }: RunModel): StoryEvent[] {
   });
 }
 
-/** Maximum time between killing a leader and promoting its successor, in nanoseconds. */
+/** A kill and a promotion are treated as one failover if the promotion follows within this many nanoseconds. */
 const succession = 5e9;
 
 /**
@@ -65,17 +65,17 @@ function isPrelude({ kind, target, from, to }: FaultSpan, faults: readonly Fault
   );
 }
 
-/** How long a process can wait at a crash point before the wait is considered a pause, in nanoseconds. */
+/** A process is considered paused if it waits at a crash point for more than this many nanoseconds. */
 const briefStop = 100e6;
 
-/** Returns whether a process was stopped at a crash point just long enough to inject a fault into its link. */
+/** Returns whether a process was paused only so that the engine could inject a link fault. */
 function isLinkFaultSetup({ kind, target, from, to }: FaultSpan, faults: readonly FaultSpan[]): boolean {
   if (kind !== 'stop' || to === undefined || to - from > briefStop) return false;
   const isItsLink = (link: string): boolean => link !== target && link.split('>').includes(target);
   return faults.some((other) => isItsLink(other.target) && other.from >= from && other.from <= to);
 }
 
-/** Returns whether a fault breaks a connection that was already broken during the same link outage. */
+/** Returns whether a fault is a repeated disconnection during a single link outage. */
 function isRepeat({ kind, target, from }: FaultSpan, faults: readonly FaultSpan[]): boolean {
   if (kind !== 'sever') return false;
   const before = faults.filter((other) => other.target === target && other.from < from);
@@ -90,7 +90,7 @@ function isAlike(model: RunModel, a: FaultSpan, b: FaultSpan): boolean {
   return a.kind === b.kind && a.target !== b.target && b.from - a.from < mergeWindow && alike;
 }
 
-/** Maximum delay before polling a database reveals a prepared transaction, in nanoseconds. */
+/** Maximum time that the database observer needs to detect a prepared transaction, in nanoseconds. */
 const pollDelay = 100e6;
 
 /**
@@ -121,7 +121,7 @@ function beatOf(model: RunModel, group: readonly FaultSpan[]): StoryEvent {
   const { describe, mild } = faultBehavior(kind === 'pause' ? 'freeze' : kind, targetKind);
   const { deaths = [], exit } = (kind === 'kill' && model.client(target)) || {};
   const death = deaths.find(({ time }) => time >= from) ?? exit;
-  // Client faults rank higher, because a freeze or crash explains why the client was late.
+  // Give client faults a higher weight than other faults, because a freeze or crash explains a client's delay.
   const weight = mild ? weights.next : targetKind === 'client' ? weights.fault + 0.5 : weights.fault;
   return {
     time: from,

@@ -1,11 +1,11 @@
-/** Steps for lock runs: acquisitions, releases, expirations, and work done in the critical section. */
+/** Builds the steps that describe lock acquisitions, releases, expirations and work in the critical section. */
 import { isDatabase } from '../../src/protocol/server-kinds.ts';
 import { commandName } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { ClientLane, Hold, Operation, Span } from '../model/run-types.ts';
 import { issuedBy, type StoryEvent, weights } from './story-event.ts';
 
-/** Server reports or watch notifications within this many nanoseconds belong to the same change. */
+/** Time window for attributing server reports and watch notifications to the same change, in nanoseconds. */
 const mergeWindow = 300e6;
 
 export function lockEvents(model: RunModel): StoryEvent[] {
@@ -92,7 +92,7 @@ function holdBeat(model: RunModel, hold: Hold): StoryEvent {
   );
   const beside = others.map((other) => other.process).join(', ');
   const tries = guilty === op ? triesOf(model, op) : 1;
-  // If the verdict cites only this acquire operation, the client wrongly believed that it had acquired the lock.
+  // If the verdict cites only this `acquire` call, the call reported success without acquiring the lock.
   const isBelief = isProof && operations.length === 1 && model.operations.get(guilty ?? -1)?.parent === op;
   return {
     ...{ time: from, seen: grantReportedAt(model, hold), weight: weights.follows, who: [process], ops: [op] },
@@ -103,7 +103,10 @@ function holdBeat(model: RunModel, hold: Hold): StoryEvent {
   };
 }
 
-/** Returns when the last server reported the grant, in nanoseconds. Until then, the panel shows the previous holder. */
+/**
+ * Returns the time by which every granting server had reported the new holder, in nanoseconds. Before that time, the
+ * panel still shows the previous holder.
+ */
 function grantReportedAt(model: RunModel, { process, key, from }: Hold): number {
   const rows = model.services.flatMap(({ keys }) => keys.filter((row) => row.key === key));
   const own = rows.flatMap(({ spans }) => spans.filter(({ owner }) => owner === process));
@@ -117,7 +120,10 @@ function triesOf(model: RunModel, op: number): number {
   return Math.max(1, ...[...alike.values()].map(({ length }) => length));
 }
 
-/** Returns the step for a write in the critical section, which was accepted, rejected by the store, or never sent. */
+/**
+ * Returns the step for a write in the critical section. The step distinguishes three outcomes: the store accepted the
+ * write, the store rejected it, or the client never sent it.
+ */
 function writeBeat(model: RunModel, { op, process, to, outcome, reply }: Operation): StoryEvent[] {
   if (to === undefined || outcome !== 'ok') return [];
   const weight = reply === false ? weights.proof : weights.next;
@@ -134,8 +140,8 @@ function writeBeat(model: RunModel, { op, process, to, outcome, reply }: Operati
 }
 
 /**
- * Returns the time at which the store reported accepting the write `op`, in nanoseconds. Returns undefined unless `op`
- * is one of the two writes cited by a stale-write verdict.
+ * Returns the time when the write `op` was observed in the store, in nanoseconds. This time is known only for the two
+ * writes cited by a `stale-write` verdict. Returns undefined for any other write.
  */
 function takenAt({ verdict }: RunModel, op: number): number | undefined {
   if (verdict?.name !== 'stale-write' || !verdict.interval) return undefined;
@@ -155,7 +161,7 @@ function endBeats(model: RunModel): StoryEvent[] {
   const beats = rows.flatMap(({ spans }) => spans.flatMap((span) => endBeat(model, span)));
   const isFirst = (beat: StoryEvent, i: number): boolean =>
     !beats.some((other, j) => j < i && other.who[0] === beat.who[0] && Math.abs(other.time - beat.time) < mergeWindow);
-  // The first lost lock ranks highest, because the problem started there.
+  // Give the highest weight to the first time a client lost the lock, because that is when the problem began.
   return beats
     .filter(isFirst)
     .sort((a, b) => a.time - b.time)
@@ -182,7 +188,7 @@ function endBeat(model: RunModel, { owner, to, end }: Span): StoryEvent[] {
   return [{ ...common, time, ops: [by.op], describe: (t) => t.removes(by.process, commandName(by.name), owner) }];
 }
 
-/** Returns a step for each change that wakes several waiters. */
+/** Returns a step for each znode change that wakes up more than one waiting client. */
 function wakeBeats(model: RunModel): StoryEvent[] {
   const beats: { from: number; key: string; who: Set<string> }[] = [];
   for (const event of model.events) {

@@ -12,9 +12,12 @@ export interface LaneSelection {
   readonly servers: ReadonlySet<ServiceLane>;
 }
 
-/** If a lock run has at most this many clients, the timeline shows every client. */
+/** In a lock lab, all client lanes are shown if the number of clients does not exceed this limit. */
 const fewClients = 5;
-/** Maximum number of rows shown in total, per server, and per entry in a scene's `look` list. */
+/**
+ * Limits on the number of rows shown. `rows` is the overall limit, and `each` is the limit per server. `asked` is the
+ * limit per entry in a scene's `look` list.
+ */
 const most = { rows: 5, each: 2, asked: 4 } as const;
 /**
  * Maximum number of participants shown per step. For example, when many waiters wake up at once, showing all of their

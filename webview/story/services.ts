@@ -1,4 +1,4 @@
-/** Steps for runs with services: calls, responses and row changes. */
+/** Builds the steps that describe service calls, their responses and changes to database rows. */
 
 import { verbOf } from '../../src/protocol/command-classification.ts';
 import { fieldText, taskText } from '../model/format.ts';
@@ -9,7 +9,7 @@ import { brokerEvents } from './broker.ts';
 import { preparedBefore } from './faults.ts';
 import { fieldOf, issuedBy, requestIdOf, rootOf, type StoryEvent, weights } from './story-event.ts';
 
-/** A row that changes more often than this is treated as bookkeeping. */
+/** A row that changes more than this many times is assumed to contain a service's internal bookkeeping data. */
 const maxChanges = 2;
 
 export function serviceEvents(model: RunModel): StoryEvent[] {
@@ -38,7 +38,10 @@ function grouped(operations: readonly Operation[], by: (operation: Operation) =>
   return [...Map.groupBy(operations, (operation) => by(operation).join('\n')).values()];
 }
 
-/** Merges identical calls with the same outcome into one step at the time of the last call. */
+/**
+ * Returns a single step for a group of identical calls with the same outcome. The step uses the last call's completion
+ * time.
+ */
 function callBeat(model: RunModel, calls: readonly Operation[]): StoryEvent {
   const call = calls.at(-1) as Operation;
   const { process, service = '', to = call.from, outcome, reply } = call;
@@ -55,12 +58,13 @@ function callBeat(model: RunModel, calls: readonly Operation[]): StoryEvent {
     return { ...common, weight: weights.fault, describe: (t) => t.refuses(service, task, about, reason) };
   }
   if (isOld(reply)) return { ...common, weight: weights.follows, describe: (t) => t.ignores(service, task, about) };
-  // Whether this call is a fallback because another instance of the same service did not respond.
+  // Detect a fallback call, which is made when another instance of the same service does not respond.
   const isInstead = issuedBy(model, call.parent ?? -1).some(
     ({ service: other = '', outcome: came }) =>
       came === 'info' && other !== service && kindOf(other) === kindOf(service),
   );
-  // A scene usually aims to show that a call succeeds after a rejection or a lost response, so rank such calls higher.
+  // Give more weight to a call that succeeds after a rejection or a lost response. Such a recovery is usually what the
+  // scene is meant to demonstrate.
   const isAfterTrouble = issuedBy(model, call.parent ?? -1).some(
     (other) =>
       other.service === service && other.from < call.from && (other.outcome !== 'ok' || stateOf(other) === 'refused'),
@@ -72,7 +76,10 @@ function callBeat(model: RunModel, calls: readonly Operation[]): StoryEvent {
   };
 }
 
-/** Returns an operation's label. It includes the version, if any, to distinguish updates: '`write` #2'. */
+/**
+ * Returns an operation's label. If the request has a version number, the label includes it so that updates can be told
+ * apart, as in '`write` #2'.
+ */
 function taskOf(operation: Operation): string {
   const version = fieldOf(operation.args, 'version');
   return `\`${taskText(operation)}\`${version && ` #${version}`}`;
@@ -80,7 +87,7 @@ function taskOf(operation: Operation): string {
 
 const kindOf = (instance: string): string => instance.replace(/-\d+$/, '');
 
-/** Returns the step that lists the instances that a registry returned. */
+/** Returns the step for a registry lookup. The step lists the returned service instances. */
 function listBeat(model: RunModel, read: Operation): StoryEvent {
   const { process, service = '', to = read.from, op, reply } = read;
   const common = {
@@ -103,7 +110,10 @@ const steps: ReadonlySet<string> = new Set([
   ...['XA PREPARE', 'XA COMMIT', 'XA ROLLBACK', 'KILL'],
 ]);
 
-/** Returns a statement's verb if it prepares or helps to end a distributed transaction. */
+/**
+ * Returns the SQL command name, such as 'XA PREPARE', if the statement is part of two-phase commit or its recovery.
+ * Returns undefined for other statements.
+ */
 function stepOf(operation: Operation): string | undefined {
   const verb = verbOf(taskText(operation));
   return steps.has(verb) ? verb : undefined;
@@ -120,7 +130,7 @@ function stepBeat(model: RunModel, steps: readonly Operation[]): StoryEvent {
   return { ...common, seen, describe: (t) => t.sends(process, `\`${stepOf(first)}\``, t.join(databases)) };
 }
 
-/** Returns the steps for a top-level request and its response. */
+/** Returns up to two steps for a top-level operation: one for the request and one for the response. */
 function rootBeats(model: RunModel, root: Operation): StoryEvent[] {
   const { process, op, from, to, reply, outcome } = root;
   const about = requestIdOf(model, root);
@@ -142,7 +152,9 @@ function rootBeats(model: RunModel, root: Operation): StoryEvent[] {
   return begins;
 }
 
-/** Returns steps for row changes. The changes at the start and end of a violation count as evidence. */
+/**
+ * Returns the steps for row changes. A change is weighted as evidence if it marks the start or end of the violation.
+ */
 function changeBeats(model: RunModel): StoryEvent[] {
   const { interval } = model.verdict ?? {};
   const changes = new Map<string, number>();
@@ -152,19 +164,21 @@ function changeBeats(model: RunModel): StoryEvent[] {
   return model.events.flatMap((event): StoryEvent[] => {
     if (event.type !== 'state' || event.cause === 'seen') return [];
     const { by, key, service, time: seen, value } = event;
-    // Some checkers use the time of the change, and others use the time when it was reported.
+    // Compare both timestamps. Depending on the checker, the violation interval is based on when a change happened or
+    // on when it was observed.
     const proved = [event.since, seen].find(
       (one) => one !== undefined && (one === interval?.from || one === interval?.to),
     );
     const { since = seen } = event;
-    // Clock skew can make a write appear after its process was killed, so move such a write before the kill.
+    // Because of clock skew, a process can appear to write after it was killed. Move such a write to just before the
+    // crash.
     const death = model.faults.find(
       ({ kind, target, from, to = seen }) => kind === 'kill' && target === by && from <= seen && to >= since,
     );
     const time = death ? Math.min(since, death.from - 1) : (proved ?? since);
     const isProof = proved !== undefined;
     const order = fieldOf(parseRow(value ?? undefined), 'order_id');
-    // Rows that belong to an order are more informative than bookkeeping rows.
+    // Prefer rows with an order ID, which are more informative than a service's internal rows.
     const inserted = weights.helps - (order ? 0.4 : 0.5);
     const weight = isProof ? weights.proof : event.cause === 'insert' ? inserted : weights.fills;
     const common = { time, seen, weight, who: [by ?? service, service], about: isProof ? '' : order };
@@ -175,12 +189,14 @@ function changeBeats(model: RunModel): StoryEvent[] {
     if (by && !isProof && (changes.get(key) ?? 0) > maxChanges) return [];
     if (value === null) return by ? [{ ...common, describe: (t) => t.deletes(by, row, service) }] : [];
     if (by) return [{ ...common, describe: (t) => t.changes(by, row, service, stateIn(value)) }];
-    // A JSON document is not readable in a one-line step.
+    // Skip JSON values, which would be unreadable in a one-line description.
     return isProof && !/^[{[]/.test(value) ? [{ ...common, describe: (t) => t.knows(service, `“${value}”`, row) }] : [];
   });
 }
 
-/** Returns a step when a process starts waiting for another transaction's lock. See `docs/history.md`. */
+/**
+ * Returns the steps in which a process starts waiting for a lock held by another transaction. See `docs/history.md`.
+ */
 function waitBeats(model: RunModel): StoryEvent[] {
   const known = new Set<string>();
   return model.events.flatMap((event): StoryEvent[] => {
@@ -196,7 +212,10 @@ function waitBeats(model: RunModel): StoryEvent[] {
   });
 }
 
-/** Returns a step for a missing compensation: one service rejected the request, and another's work was never undone. */
+/**
+ * Returns a step if a compensation is missing. A compensation is missing when one service rejects a request but another
+ * service is never asked to undo its work.
+ */
 function missingBeats(model: RunModel, calls: readonly Operation[]): StoryEvent[] {
   const { name, interval, guilty = -1 } = model.verdict ?? {};
   const blamed = model.operations.get(guilty);
@@ -218,7 +237,7 @@ function stateIn(value: string): string {
   return fieldOf(row, 'status') || fieldOf(row, 'state');
 }
 
-/** Returns whether a row is no longer being retried and needs manual attention. */
+/** Returns whether a row represents a message whose retries are exhausted. Such a message needs manual attention. */
 function isGivenUp(value: string | null): boolean {
   const row = parseRow(value ?? undefined);
   return row?.['state'] === 'given up' || (row?.['parked'] === true && Number(row['tries']) > 0);

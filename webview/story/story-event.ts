@@ -1,4 +1,6 @@
-/** Candidate steps of a run, each with its participants, description and importance. */
+/**
+ * Defines the events that can appear in a run's list of steps. Each event has participants, a description and a weight.
+ */
 import type { RunModel } from '../model/run-model.ts';
 import type { Operation } from '../model/run-types.ts';
 import type { StoryStrings } from '../strings/strings.ts';
@@ -6,7 +8,10 @@ import type { StoryStrings } from '../strings/strings.ts';
 export interface StoryEvent {
   /** When the event happened, in nanoseconds. */
   readonly time: number;
-  /** When the event appears on the timeline, in nanoseconds. A server may report it late. Defaults to `time`. */
+  /**
+   * The event's position on the timeline, in nanoseconds. The position is later than `time` if the server reported the
+   * event after a delay. Defaults to `time`.
+   */
   readonly seen?: number;
   /** The event's importance. Events with higher weights are selected first. */
   readonly weight: number;
@@ -49,7 +54,7 @@ export function fieldOf(value: unknown, name: string): string {
   return typeof field === 'string' || typeof field === 'number' ? String(field) : '';
 }
 
-/** Returns an operation's top-level ancestor, which the scene invoked. */
+/** Follows an operation's parents up to the top-level operation that the scene invoked. */
 export function rootOf(model: RunModel, operation: Operation): Operation {
   let root = operation;
   for (let next: Operation | undefined = root; next; next = model.operations.get(next.parent ?? -1)) root = next;

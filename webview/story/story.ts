@@ -34,8 +34,8 @@ export interface StoryStep {
 }
 
 /**
- * Returns the step limit for an event of the given weight. The event is added only if the list is still below this
- * limit.
+ * Returns the limit on the number of steps that applies to an event with this weight. The event is dropped if the list
+ * already has that many steps.
  */
 function roomFor(weight: number): number {
   if (weight > weights.helps + 1) return 5;
@@ -89,7 +89,7 @@ export const storyOf = memoizeByRun((model: RunModel): readonly StoryStep[] => {
     });
 });
 
-/** Returns whether an event is a restart whose crash is not among the selected steps. */
+/** Returns whether an event is a restart with no preceding crash in the selected steps. */
 function isUnannounced({ fault, who, time }: StoryEvent, all: readonly StoryEvent[]): boolean {
   const isDeath = (other: StoryEvent): boolean => other.fault === `kill ${who[0]}` && other.time < time;
   return fault?.startsWith('back ') === true && !all.some(isDeath);
@@ -148,7 +148,7 @@ function ofViolation(model: RunModel, verdict: Verdict, beats: readonly StoryEve
   const blamed = guilty && blamedBeat(model, guilty, about);
   const weighed = about.map((beat): StoryEvent => {
     if (beat === blamed) return { ...beat, weight: weights.guilty };
-    // An operation's start counts as evidence only if no other event describes that operation.
+    // Treat the start of an operation as evidence only if the operation has no other events.
     const isMore =
       beat.isBeginning && about.some((other) => other !== beat && other.ops?.some((op) => beat.ops?.includes(op)));
     return isProof(beat) && !isMore ? { ...beat, weight: Math.max(beat.weight, weights.proof) } : beat;
@@ -169,7 +169,8 @@ function once(beats: readonly StoryEvent[], from: number): StoryEvent[] {
 }
 
 /**
- * Returns the cutoff time for steps: the second acquisition if two clients held a lock, or else the violation's end.
+ * Returns the latest time that the steps should cover. Normally, the steps stop at the end of the violation. If two
+ * clients held the same lock, the steps stop when the second client acquires it.
  */
 function endOf({ interval, time }: Verdict, proof: readonly Operation[]): number {
   if (!interval) return time;
@@ -177,10 +178,13 @@ function endOf({ interval, time }: Verdict, proof: readonly Operation[]): number
   return isPair ? interval.from : interval.to;
 }
 
-/** Maximum delay before a database change is reported, in nanoseconds. */
+/** Maximum time that the observer needs to report a database change, in nanoseconds. */
 const reportDelay = 100e6;
 
-/** Finds the event for the blamed command, for its effect, or for the operation that issued it. */
+/**
+ * Finds the event that describes the command blamed by the verdict. If the command has no event, falls back to the
+ * command's effect and then to its parent operation.
+ */
 function blamedBeat(
   { verdict, operations }: RunModel,
   { op, parent = -1, process, outcome }: Operation,
@@ -192,7 +196,7 @@ function blamedBeat(
     ({ seen, time, who }) =>
       who[0] === process && seen !== undefined && [time, seen].includes(verdict?.interval?.to ?? -1),
   );
-  // Blame the call if its effect appeared long after the call returned.
+  // If the effect occurred long after the service call returned, blame the call rather than the effect.
   const caller = operations.get(parent)?.parent ?? -1;
   const call = beats.find(({ ops }) => ops?.includes(caller));
   if (call && effect && effect.time > call.time + reportDelay) return call;
@@ -229,8 +233,8 @@ function ofHold({ sentence }: Verdict, all: readonly StoryEvent[]): StoryEvent[]
   if (!first) return beats;
   const begin = first.time - mergeWindow;
   const affected = beats.findLast(({ about, time }) => about && time <= first.time + mergeWindow);
-  // A passing verdict mentions request IDs only in its message, so search the message text. IDs are the same in every
-  // language.
+  // A passing verdict has no field for request IDs, so search for the IDs in its message. Any translation of the
+  // message will do, because IDs are never translated.
   const isNamed = (id: string): boolean => /\d/.test(id) && Object.values(sentence).some((one) => one.includes(id));
   const named = new Set(beats.flatMap(({ about = '', time }) => (time >= begin && isNamed(about) ? about : [])));
   // If the verdict names exactly one request, the steps follow that request.

@@ -51,7 +51,7 @@ export const en = {
   tryPlaces: 'Next, test it with faults injected between its commands.',
   breakIt: 'Break my code',
   nextLab: 'Next lab',
-  /** Placeholder of the library dropdown. */
+  /** Placeholder text for the library dropdown. */
   library: 'library',
   whichLibrary: 'Run this scene with a third-party library',
   yourCode: 'Your code',
@@ -65,7 +65,10 @@ export const en = {
   takeMarkBack: 'Mark as not done',
   startingServices: 'Starting services…',
   serviceFailed: (service: string) => `${service} did not start. Run “Distributed Lab: Doctor” to see why.`,
-  /** The button that reveals hidden lanes: a short label that fits below the lane names, and its tooltip. */
+  /**
+   * The label and tooltip for the button that shows hidden lanes. The label must be short enough to fit below the lane
+   * names.
+   */
   moreLanes: (n: number) => ({ short: `+${n}`, whole: n === 1 ? 'Show 1 more lane' : `Show ${n} more lanes` }),
   fewerLanes: 'Show only the relevant lanes',
   /** The button that expands a scene's shortened description. */
@@ -117,7 +120,7 @@ export const en = {
   /** The short form of `atBreakpoint` for the timeline. */
   breakpoint: 'at a breakpoint',
   goesOn: 'resumed',
-  /** The end of a fault. */
+  /** Describes a fault that has ended. */
   over: (fault: string) => `fault ended: ${fault}`,
   linkFaults: faultLabels('link', 'en'),
   serverFaults: faultLabels('server', 'en'),
@@ -130,7 +133,7 @@ export const en = {
   bothHold: (length: string) => `two holders · ${length}`,
   violation: 'violation',
   free: 'free',
-  /** Readable labels for the reasons that servers report for a key's removal. */
+  /** Labels that explain why a key was removed, indexed by the cause that the server reports. */
   ends: byName({ expired: 'expired', closeSession: 'session ended', seen: 'gone' }),
   comparison: {
     title: 'Latest measurements in this session',
@@ -268,7 +271,7 @@ export const en = {
   },
   answers: {
     title: 'Lookup results',
-    /** Column headings. The last column, which shows whether the response was correct, has none. */
+    /** Column headings. The last column shows whether the response was correct and has no heading. */
     columns: ['time', 'client', 'server', 'response', ''],
     /** Labels for the role that each server reports. */
     roles: byName({ leader: 'leader', follower: 'follower', undecided: 'no leader' }),
@@ -324,7 +327,7 @@ export const en = {
   leaseOf: (left: string, length: string) => `${left} of ${length}`,
   leaseOut: 'lease expired',
   noLease: 'no lease',
-  /** Shown instead of a lease for a ZooKeeper lock. */
+  /** Replaces the lease text for ZooKeeper locks, which have no lease. */
   withSession: 'held until the session ends',
   noKeys: 'no data yet',
   ownerUnknown: 'unknown owner',
@@ -346,7 +349,7 @@ export const en = {
   judging: 'Recording. The verdict will appear when the scene ends.',
   outcomes: { holds: 'Passed', violated: 'Failed', unknown: 'Inconclusive', aborted: 'Aborted' },
   expectedViolation: 'expected failure',
-  /** The remark for a scene whose failure no client code can prevent. */
+  /** The remark shown when a scene fails regardless of the client implementation. */
   beyondCode: 'no client code can prevent this',
   expectedHold: 'passed as expected',
   unexpectedViolation: 'this client should have passed',
@@ -385,7 +388,10 @@ export const en = {
   byLearner: 'you',
   releasedFalse: 'no longer the owner',
   operations: { acquire: 'acquire', release: 'release', work: 'work' },
-  /** Readout text for the start and end of a lock operation. The client's name precedes it and the key follows it. */
+  /**
+   * Verbs that describe the start and end of a lock operation. Each verb is placed between the client name and the key,
+   * as in 'A requests lock:order-42'.
+   */
   does: {
     acquire: { invoke: 'requests', ok: 'acquired' },
     release: { invoke: 'starts releasing', ok: 'finished releasing' },

@@ -1,6 +1,6 @@
 /**
- * English text for a run's steps. Each step is one clause under 110 characters that names a process or server.
- * Operation names come from the code under test, so they are only ever used as nouns.
+ * English text for a run's steps. Each step must be a single clause, must name a process or server, and must be shorter
+ * than 110 characters. Never use an operation name as a verb, because the code under test can choose any name.
  */
 import type { Text } from '../../src/protocol/text.ts';
 
@@ -51,11 +51,14 @@ export const storyEn = {
   /** The receiver already has this version or a newer one. */
   ignores: (who: string, task: string, id: string) =>
     `${who} ignores the ${task} request${about(id)} as duplicate or stale`,
-  /** Used when a lookup returns an address. */
+  /** Describes a lookup that returns an address. */
   isTold: (who: string, answer: string) => `${who}’s lookup returns ${answer}`,
-  /** Used when a lookup gets no reliable result and the client does not guess an address. */
+  /**
+   * Describes a lookup that cannot get a reliable result. The client reports the failure instead of guessing an
+   * address.
+   */
   knowsNot: (who: string) => `${who} reports that the address is unknown`,
-  /** Used when a step is never compensated. */
+  /** Describes a transaction step that is never compensated. */
   isLeft: (who: string, task: string, id: string) => `${who} is never asked to undo the ${task} step${about(id)}`,
   stopsTrying: (who: string, row: string) => `${who} stops retrying ${row}`,
   answers: (who: string, answer: string, id: string) => `${who} returns ${answer}${about(id)}`,
@@ -69,6 +72,6 @@ export const storyEn = {
   changes: (who: string, row: string, server: string, state: string) =>
     state ? `${who} sets ${row} to ${state}` : `${who} writes ${row} to ${server}`,
   deletes: (who: string, row: string, server: string) => `${who} deletes ${row} from ${server}`,
-  /** Used when another transaction has locked the row. */
+  /** Describes a process that is blocked by another transaction's row lock. */
   waits: (who: string, row: string) => `${who} waits for a lock on ${row}`,
 };

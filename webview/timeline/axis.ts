@@ -31,7 +31,7 @@ export function timeAxis(
     })}</g>`;
 }
 
-/** Returns the part of the axis that the playhead's label covers, in pixels. */
+/** Returns the position and width of the playhead label, in pixels. */
 export function playheadBox(scale: Scale, at: number, label: string): { left: number; width: number } {
   // All digits have the same width. Replacing them with zeros lets labels share a cached measurement.
   const width = textWidth(label.replace(/\d/g, '0'), pageFonts().mono) + 12;
@@ -46,7 +46,7 @@ export function playhead(
   live: boolean,
 ): SVGTemplateResult {
   const { left, width } = playheadBox(scale, at, label);
-  // A transform avoids the text layout that changing x would cause.
+  // Position the label with a transform. Changing its `x` attribute would force the browser to lay out the text again.
   return svg`<g class="playhead ${live ? 'live' : ''}">
     <path transform="translate(${scale.x(at)} 0)" d="M0 ${layout.axis + 5}V${layout.track}"></path>
     <g transform="translate(${left} 0)">

@@ -7,7 +7,10 @@ import { arrowGroup, Paths } from './svg-paths.ts';
 /** Minimum distance between arrows in pixels. Closer arrows are omitted. */
 const minGap = 5;
 
-/** Draws an arrow from each call to the start of its handler. Calls that never arrived get no arrow. */
+/**
+ * Draws an arrow from each call to the point where its handler starts. No arrow is drawn if the request never reached
+ * the service.
+ */
 export function callArrows({ model, layout, scale }: Picture): SVGTemplateResult[] {
   if (!model.header.parts) return [];
   const rows = new Map(layout.clients.map((row) => [row.lane.process, row]));
@@ -29,7 +32,10 @@ export function callArrows({ model, layout, scale }: Picture): SVGTemplateResult
   return lines.styles().map((style) => arrowGroup(`thread call ${style}`, lines.of(style), tips.of(style)));
 }
 
-/** Returns an arrow that runs vertically at the time of the call, then bends toward the handler's start time. */
+/**
+ * Returns the SVG paths for a call arrow. The arrow leaves the caller's lane vertically, then bends toward the point
+ * where the handler starts.
+ */
 function arrowPath(
   caller: ClientRow,
   called: ClientRow,

@@ -46,7 +46,7 @@ function breakpoints({ scale, frame, model }: Picture, { lane, top, bottom }: Cl
   });
 }
 
-/** Draws a line from when the client became ready until it exited. */
+/** Draws the client's lifeline, which starts when the client is ready and ends when it exits. */
 function lifeLine({ scale, frame, layout }: Picture, { lane, bar, barHeight }: ClientRow): SVGTemplateResult {
   const y = bar + barHeight / 2;
   const line = (left: number, right: number): string => horizontal(y, left, right);

@@ -1,4 +1,4 @@
-/** Draws a client's significant commands, their durations if long enough to see, and the lane's labels. */
+/** Draws the command markers and labels in a client's lane. A slow command also gets a line that shows its duration. */
 import { type SVGTemplateResult, svg } from 'lit';
 import { refs } from '../descriptions/tooltip-content.ts';
 import { markText } from '../model/format.ts';
@@ -18,13 +18,19 @@ const visible = 8;
 /** Minimum distance between readable labels in pixels. */
 const legible = 20;
 
-/** Returns whether a command gets its own mark because it may have had an effect. Queue reads do not get one. */
+/**
+ * Returns whether a command may have had an effect and therefore needs its own marker. Returns false for commands that
+ * only read a lock queue.
+ */
 export function isMajor({ name, outcome, reply }: Operation): boolean {
   if (outcome === 'fail' || name.endsWith('.exists') || name.endsWith('.children')) return false;
   return outcome !== 'ok' || reply !== null || name.endsWith('.delete');
 }
 
-/** Returns whether the server rejected a command by returning 0, which is the key event in many scenes. */
+/**
+ * Returns whether the server rejected a command by returning 0. In many scenes, this rejection is the most important
+ * event.
+ */
 function isRefused({ outcome, reply }: Operation): boolean {
   return outcome === 'ok' && reply === 0;
 }

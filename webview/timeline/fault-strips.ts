@@ -12,7 +12,7 @@ import { textWidth } from './text-width.ts';
 
 /** Faults shorter than this many nanoseconds are labeled without a duration. */
 const instant = 5e6;
-/** How much wider than its strip a crash point's label may be, in pixels. */
+/** Maximum number of pixels that a crash point label may extend beyond its fault strip. */
 const room = 80;
 
 export interface Label {
@@ -51,7 +51,7 @@ export function stripLabels({ scale, frame, font, model }: Picture, row: ClientR
     const to = stretch.to ?? frame.now;
     const length = to - stretch.from;
     const [left, right] = [scale.x(stretch.from), scale.x(to)];
-    // Crash point labels are long, so a short strip shows the full text only in its tooltip.
+    // Use a short label if the crash point's description does not fit. The tooltip still shows the full description.
     const isCrowded = stretch.at !== undefined && textWidth(words, font) > right - left + room;
     const name = isCrowded ? frame.t.paused : words;
     const text = length < instant ? name : `${name} ${formatDuration(length)}`;

@@ -4,17 +4,17 @@ import type { RunModel } from '../model/run-model.ts';
 import type { Frame } from '../state/frame.ts';
 import { type LaneSelection, sceneLanes, storyLanes } from '../story/relevant-lanes.ts';
 
-/** The key that stores whether the user has expanded all lanes. */
+/** The storage key for the user's choice to show all lanes. */
 export const fold = 'lanes';
 
-/** Returns the lanes that the run's scene lists as worth watching, if any. */
+/** Returns the scene's optional `look` list, which names the lanes that the learner should watch. */
 export function lookOf({ view }: Frame, { header }: RunModel): readonly string[] | undefined {
   return view.lab?.scenes.find(({ id }) => id === header.scene)?.look;
 }
 
 /**
- * Selects the lanes listed by the scene. Adds the lanes involved in the steps if there is room. Returns undefined if
- * all lanes should be shown.
+ * Selects the lanes to show. The lanes in the scene's `look` list are always included. Lanes mentioned in the run's
+ * steps are added if there is room. Returns undefined if all lanes should be shown.
  */
 export function shownLanes(frame: Frame, model: RunModel): LaneSelection | undefined {
   const { folds, lanes } = frame;

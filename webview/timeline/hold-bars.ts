@@ -1,4 +1,7 @@
-/** Bars for a client's locks: solid during the lease, then hatched until the client releases the lock or exits. */
+/**
+ * Draws a bar for each period when a client believes that it holds a lock. The bar is solid while the lease is valid.
+ * After the lease expires, the bar is hatched until the client releases the lock or exits.
+ */
 import { type SVGTemplateResult, svg } from 'lit';
 import type { Hold, Operation } from '../model/run-types.ts';
 import type { Picture } from './drawing-context.ts';
@@ -33,7 +36,7 @@ export function holdBars(picture: Picture, row: ClientRow): SVGTemplateResult {
     ${labels.map(({ text, style, x }) => svg`<text class=${style} x=${x} y=${y} dy=".34em">${text}</text>`)}`;
 }
 
-/** Adds a hold to the paths and returns the labels that fit. Compact lanes have no labels. */
+/** Adds the bar for `hold` to `paths`, and returns the labels that fit inside the bar. Compact lanes have no labels. */
 function drawHold(picture: Picture, row: ClientRow, hold: Hold, from: number, until: number, paths: Paths): Label[] {
   const { scale, frame, bold } = picture;
   const { bar: y, barHeight: height } = row;

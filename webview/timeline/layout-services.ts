@@ -1,4 +1,7 @@
-/** Timeline layout for runs with services. They have many processes and rows, so each gets one line beside its name. */
+/**
+ * Lays out the timeline for runs with services. These runs have many processes and database rows. To save space, each
+ * process or row is drawn on the same line as its name.
+ */
 
 import { isInViolation } from '../descriptions/violation-label.ts';
 import type { RunModel } from '../model/run-model.ts';
@@ -35,7 +38,8 @@ export function layoutOfServices(model: RunModel, width: number, selection: Lane
     const keys = service.keys.map((lane, index) => ({ lane, index }));
     const selected = keys.filter(({ lane }) => selection?.rows.has(lane) ?? true).slice(0, mostKeys);
     if (selected.length === 0 && service.down.length === 0) return [];
-    // A server's faults are drawn in its first row. Prefer a key that is also shown for the other servers.
+    // A server needs at least one row to display its faults. If no row is selected, prefer a key that is already shown
+    // for another server.
     const alike = keys.find(({ lane }) => shownKeys.has(lane.key)) ?? keys[0];
     const shown = selected.length === 0 && alike ? [alike] : selected;
     const caption = y + 12;

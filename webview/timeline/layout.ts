@@ -75,7 +75,7 @@ const heights = [
 const keyRow = { name: 17, bar: 18, labels: 17 } as const;
 /** Maximum number of keys drawn per server. */
 const mostKeys = 4;
-/** Server count above which each server gets a single line that shows its first key. */
+/** If a run has more servers than this limit, each server is drawn on a single line and shows only its first key. */
 const mostServers = 3;
 const flatRow = { height: 17, bar: 12 } as const;
 
@@ -114,7 +114,7 @@ export function layoutOfClients(model: RunModel, width: number, selection: LaneS
     const keys = service.keys.filter((lane) => selection?.rows.has(lane) ?? true).slice(0, mostKeys);
     const rows = (keys.length > 0 ? keys : [undefined]).map((lane, position): KeyRow => {
       const index = lane ? service.keys.indexOf(lane) : 0;
-      // The first key's name fits beside the server's name. Other names go above their rows.
+      // Place the first key's name beside the server name. Place every other key's name above that key's row.
       const beside = position === 0;
       const bar = y + (beside ? 6 : keyRow.name);
       const below = bar + keyRow.bar;

@@ -1,4 +1,7 @@
-/** Elements that cross lanes: arrows from commands to their effects on a server, and the violation band. */
+/**
+ * Draws the elements that span several lanes: the violation band and the command arrows. Each arrow connects a command
+ * to its effect on a server.
+ */
 import { nothing, type SVGTemplateResult, svg } from 'lit';
 import { refs } from '../descriptions/tooltip-content.ts';
 import { isInViolation, violationText } from '../descriptions/violation-label.ts';
@@ -8,7 +11,10 @@ import type { ClientRow, KeyRow } from './layout.ts';
 import { arrowGroup, arrowTip, Paths, vertical } from './svg-paths.ts';
 import { textWidth } from './text-width.ts';
 
-/** Minimum distance between arrows in pixels. Closer arrows are omitted, except for the blamed command's. */
+/**
+ * Minimum distance between arrows in pixels. An arrow that is too close to the previous arrow is omitted, unless the
+ * verdict blames its command.
+ */
 const minGap = 5;
 
 /** Draws an arrow from each command to the change that it caused. */

@@ -26,10 +26,16 @@ export function scaleOf(end: number, left: number, right: number, start = 0): Sc
   };
 }
 
-/** Axis lengths for live runs in seconds. Growing in steps keeps the timeline from constantly rescaling. */
+/**
+ * The possible axis lengths for a live run, in seconds. Using a few fixed lengths avoids constantly rescaling the
+ * timeline.
+ */
 const liveEnds = [1, 2, 4, 8, 15, 30, 60, 120, 240, 480];
 
-/** Returns the end of the axis in nanoseconds: with room to grow for a live run, otherwise just past the last event. */
+/**
+ * Returns the axis end time in nanoseconds. During a live run, the axis leaves room for new events. After the run, the
+ * axis ends just past the last event.
+ */
 export function fittingEnd(now: number, live: boolean): number {
   if (!live) return Math.max(Math.round(now * 1.015), 1e6);
   const seconds = now / 1e9;

@@ -1,4 +1,7 @@
-/** The scrubber's track, with its pointer and keyboard handling, shared by the lab and Inspector timelines. */
+/**
+ * Draws the scrubber track and handles its pointer and keyboard input. Both the lab timeline and the Inspector timeline
+ * use this module.
+ */
 import { type SVGTemplateResult, svg } from 'lit';
 import type { Scale } from './scale.ts';
 
@@ -14,7 +17,7 @@ export interface Transport {
   togglePlay(): void;
 }
 
-/** Handles a key pressed on the scrubber. Returns false if the key has no meaning there. */
+/** Handles a key press on the scrubber. Returns false if the key is not a scrubber shortcut. */
 export function transportKey({ key, shiftKey }: KeyboardEvent, transport: Transport, end: number): boolean {
   if (key === 'ArrowRight' || key === 'ArrowUp') transport.step(1, shiftKey);
   else if (key === 'ArrowLeft' || key === 'ArrowDown') transport.step(-1, shiftKey);
@@ -27,7 +30,10 @@ export function transportKey({ key, shiftKey }: KeyboardEvent, transport: Transp
   return true;
 }
 
-/** Reports the pointer's x position within the timeline immediately, then on every move until it is released. */
+/**
+ * Tracks a drag gesture. Calls `moveTo` when the drag starts and whenever the pointer moves, passing the x position
+ * relative to the timeline.
+ */
 export function drag(down: PointerEvent, moveTo: (x: number) => void): void {
   const surface = down.currentTarget as SVGSVGElement;
   const move = ({ clientX }: PointerEvent): void => moveTo(clientX - surface.getBoundingClientRect().left);

@@ -1,4 +1,7 @@
-/** Server lanes, which show the actual state. Each bar has its owner's color and tapers as the lease nears its end. */
+/**
+ * Draws the server lanes, which show the state stored on each server. A lock's bar is drawn in its owner's color and
+ * tapers as the lease approaches expiration.
+ */
 import { nothing, type SVGTemplateResult, svg } from 'lit';
 import { refs } from '../descriptions/tooltip-content.ts';
 import { commandName, rowText } from '../model/format.ts';
@@ -12,7 +15,10 @@ import { fitText, textWidth } from './text-width.ts';
 
 /** Bars less than this many pixels apart are drawn as one. */
 const minGap = 3;
-/** Segment width for repeatedly renewed leases in pixels. Only the last segment changes as the run grows. */
+/**
+ * The bar for a repeatedly renewed lease is split into segments of this width, in pixels. Only the last segment has to
+ * be redrawn as the run continues.
+ */
 const piece = 80;
 
 interface Label {
@@ -40,7 +46,10 @@ export function keyRow(picture: Picture, row: KeyRow, isFirst: boolean): SVGTemp
   </g>`;
 }
 
-/** Shortens a key's table name first, because the ID at the end is what distinguishes the rows. */
+/**
+ * Shortens a key to fit within `width`. The table name is truncated before the row ID, which is needed to tell rows
+ * apart.
+ */
 function fitKey(key: string, font: string, width: number): string {
   const [table = '', ...id] = key.split('/');
   if (id.length === 0 || textWidth(key, font) <= width) return fitText(key, font, width);
@@ -48,7 +57,10 @@ function fitKey(key: string, font: string, width: number): string {
   return fitText(`${fitText(table, font, width - textWidth(rest, font))}${rest}`, font, width);
 }
 
-/** Shortens a row by dropping column names before values: 'balance 75.00' becomes '75.00', not 'bala…'. */
+/**
+ * Shortens a row's text to fit within `width`. Column names are dropped first, so 'balance 75.00' becomes '75.00'
+ * rather than 'bala…'.
+ */
 function fitRow(text: string, font: string, width: number): string {
   const fields = text.split(' · ');
   const isFigures = fields.every((field) => /^\w+ -?[\d.]+$/.test(field));
@@ -113,7 +125,10 @@ function spanText({ frame, model }: Picture, { lane, service }: KeyRow, span: Sp
   return lane?.key.startsWith('waiting/') ? frame.t.flow.waitsFor(text) : text;
 }
 
-/** Draws a lease as an area that tapers from full height to zero at expiration. A key without a lease stays full. */
+/**
+ * Draws a lease as a shape that starts at full height and tapers to zero when the lease expires. A key without a lease
+ * is drawn as a rectangle.
+ */
 function addDrain(
   paths: Paths,
   colour: string,
@@ -189,12 +204,12 @@ function outages(
   });
 }
 
-/** Returns the key shown for servers that share a caption. */
+/** Returns the first key found on any server. This key is displayed when several servers share a caption. */
 function firstKey({ services }: RunModel): string | undefined {
   return services.flatMap(({ keys }) => keys)[0]?.key;
 }
 
-/** Draws a server's number, which replaces the icon when there are many servers. */
+/** Draws a server's number. Numbers replace the server icons when a run has many servers. */
 function shortName(service: string, y: number): SVGTemplateResult {
   return svg`<text class="server-number" x="10" y=${y} dy=".36em">${/\d+$/.exec(service)?.[0] ?? service}</text>`;
 }

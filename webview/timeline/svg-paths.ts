@@ -1,4 +1,7 @@
-/** SVG path fragments, in pixels. Shapes of one style share a path, so thousands of events need only a few elements. */
+/**
+ * Helpers that build SVG paths. All coordinates are in pixels. Shapes with the same style are combined into one path,
+ * so that a few elements can display thousands of events.
+ */
 
 import { type SVGTemplateResult, svg } from 'lit';
 
@@ -43,8 +46,8 @@ export function arrowTip(x: number, y: number): string {
 const segmentWidth = 80;
 
 /**
- * Collects one path per style and per segment of the plot. As a run grows, only the last segment changes and has to be
- * repainted.
+ * Combines shapes into SVG paths. The plot is divided into fixed-width segments, and each segment has one path per
+ * style. New events affect only the last segment, so the browser does not have to repaint the other segments.
  */
 export class Paths {
   readonly #paths = new Map<string, Map<number, string>>();
@@ -60,7 +63,10 @@ export class Paths {
     segments.set(at, (segments.get(at) ?? '') + piece);
   }
 
-  /** Adds a wide shape, split at segment boundaries so that only its last part changes as it grows. */
+  /**
+   * Adds a shape that may span several segments. The shape is split at the segment boundaries, so extending it changes
+   * only the last segment.
+   */
   addLong(style: string, from: number, to: number, piece: (from: number, to: number) => string): void {
     for (let left = from; left < to; ) {
       const right = Math.min(to, (Math.floor(left / segmentWidth) + 1) * segmentWidth);

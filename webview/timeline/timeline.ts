@@ -65,7 +65,7 @@ function pictureOf(frame: Frame, model: RunModel): Picture {
 function axis({ scale, layout, frame }: Picture): SVGTemplateResult {
   const ticks = ticksOf(scale);
   const between = scale.x(ticks[1]?.time ?? scale.end) - layout.left;
-  // The playhead's label covers this position.
+  // Find the center of the playhead label, so that nearby tick labels can be hidden.
   const taken = Math.min(Math.max(scale.x(frame.at), layout.left + 30), layout.right - 30);
   return timeAxis(scale, layout, ticks, ({ time }, x) => {
     const anchor = time === 0 ? 'start' : x > layout.right - 14 ? 'end' : 'middle';

@@ -1,4 +1,7 @@
-/** Duplicate requests, with the instance that handled each copy, its response, and whether the responses match. */
+/**
+ * Renders the card for duplicate requests. For each copy of a request, the card shows the instance that handled it and
+ * the response. The card also shows whether all responses match.
+ */
 import { html, nothing, type TemplateResult } from 'lit';
 import { formatTime, rowText } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';

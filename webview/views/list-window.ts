@@ -1,9 +1,8 @@
-/** Selects the part of a long chronological list that surrounds the playhead. */
+/** Limits a long chronological list to the items near the playhead. */
 import type { Lanes } from '../state/fit-to-window.ts';
 
 /**
- * Maximum number of items shown in each layout. Compact layouts show fewer items so that the timeline fits in the
- * window.
+ * Maximum number of list items for each layout. The compact layouts have lower limits to leave room for the timeline.
  */
 const most: Readonly<Record<Lanes, number>> = { story: 14, clients: 5, none: 5, cramped: 3 };
 

@@ -1,4 +1,7 @@
-/** Charts that compare this session's measurements across client implementations. Shown if a verdict has figures. */
+/**
+ * Renders charts that compare client implementations, using measurements from the current session. The charts appear
+ * only if a verdict includes measurements.
+ */
 import { html, nothing, svg, type TemplateResult } from 'lit';
 import { codeChoices } from '../../src/protocol/client-choices.ts';
 import { formatDuration } from '../../src/protocol/duration.ts';

@@ -1,4 +1,7 @@
-/** A dial of the Redlock masters, with their votes at the playhead, the quorum and the lock's remaining validity. */
+/**
+ * Draws the Redlock masters as a ring. The diagram shows each master's vote at the playhead time, the quorum size, and
+ * how long the lock remains valid.
+ */
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import type { RunModel } from '../model/run-model.ts';
@@ -63,7 +66,10 @@ function dial(frame: Frame, model: RunModel, moment: VoteState, written: VoteSta
   </svg>`;
 }
 
-/** Draws a master's ring segment, filled with the color of the client it voted for. The fill shrinks with the lease. */
+/**
+ * Draws the ring segment for one master. The segment's color identifies the client that has the master's vote. The
+ * colored area shrinks as the lease approaches expiration.
+ */
 function segment(
   model: RunModel,
   { ballot, down, forgot, service, unheard }: Master,
@@ -130,7 +136,7 @@ function candidate(
   </li>`;
 }
 
-/** Describes a master's faults. */
+/** Renders a list item that describes the faults affecting a master. */
 function faultNotes(frame: Frame, { service, down, forgot, unheard }: Master): TemplateResult[] {
   const { t } = frame;
   const labels = [

@@ -13,12 +13,12 @@ export function registryReadsView(frame: Frame, model: RunModel): Card[] {
   const moment = readsAt(model, frame.at);
   if (!moment) return [];
   const labels = frame.t.answers;
-  // The table covers the whole run. Entries after the playhead are dimmed.
+  // List the lookups from the whole run. Lookups that occur after the playhead time are dimmed.
   const { answers } = readsAt(model, frame.now) ?? moment;
   const members = moment.members.filter(
     ({ service }) => !isMixed(model) || answers.some((one) => one.service === service),
   );
-  // When comparing several systems in a compact layout, show only the last response from each.
+  // If the run compares several systems, compact layouts show only each system's last response.
   const shown =
     isMixed(model) && frame.lanes !== 'story'
       ? answers.slice(-new Set(answers.map(({ process }) => process)).size)

@@ -54,7 +54,10 @@ function passes({ columns }: Flow, { from, to }: Arrow): boolean {
   return column(to) - column(from) > 1;
 }
 
-/** Routes the arrows. Arrows on the same side of a box are spread out in the order of their other endpoints. */
+/**
+ * Computes the arrows' paths. Arrows that attach to the same side of a box are evenly spaced. Their order matches the
+ * vertical order of the boxes at their other ends.
+ */
 export function layoutArrows(flow: Flow, boxes: ReadonlyMap<string, Box>): DrawnArrow[] {
   const ends = flow.arrows.flatMap((arrow) => {
     const [a, b] = [boxes.get(arrow.from), boxes.get(arrow.to)];
@@ -62,7 +65,7 @@ export function layoutArrows(flow: Flow, boxes: ReadonlyMap<string, Box>): Drawn
   });
   let lane = 0;
   return ends.map(({ arrow, a, b, over }): DrawnArrow => {
-    // An arrow that skips a column attaches above the other arrows at both ends.
+    // An arrow that skips a column is routed above the boxes, so give it the topmost attachment point at each end.
     const leaving = ends.filter((one) => one.a === a).sort((p, q) => rank(p.over, p.b) - rank(q.over, q.b));
     const coming = ends.filter((one) => one.b === b).sort((p, q) => rank(p.over, p.a) - rank(q.over, q.a));
     const [y1, y2] = [port(a, leaving, arrow), port(b, coming, arrow)];
@@ -74,7 +77,8 @@ export function layoutArrows(flow: Flow, boxes: ReadonlyMap<string, Box>): Drawn
       const path = `M${x1} ${y1}C${x1 + bend} ${y1} ${x1} ${y} ${x1 + gap} ${y}H${x2 - gap}C${x2} ${y} ${x2 - bend} ${y2} ${x2} ${y2}`;
       return { arrow, path, tip, middle: [(x1 + x2) / 2, y + 3] };
     }
-    // An arrow within a column curves outward. The curve depends on its direction, so mutual calls do not overlap.
+    // An arrow between two boxes in the same column curves outward. Downward arrows curve more than upward arrows, so
+    // that calls in opposite directions do not overlap.
     const pull = b.column > a.column ? (x2 - x1) / 2 : b.y > a.y ? gap : gap / 2;
     const path = `M${x1} ${y1}C${x1 + pull} ${y1} ${x2 + (b.column > a.column ? -pull : pull)} ${y2} ${x2} ${y2}`;
     const bulge = b.column > a.column ? 0 : pull * 0.75;

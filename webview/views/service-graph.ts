@@ -117,7 +117,8 @@ function about(scene: Scene, node: FlowNode): Status {
   }
   const waiting = doubt?.waiting.find(({ process }) => process === name);
   if (waiting) return { words: t.flow.waitsFor(waiting.target), style: 'warn' };
-  // The server's own state is more informative than its last command, unless that command got no response.
+  // For a server, prefer to describe its stored data. Describe the last command instead if that command received no
+  // response.
   const kept = node.isServer && operationState !== 'unknown' ? keptAt(scene, name) : undefined;
   if (kept) return kept;
   if (!operation) return { words: node.isServer ? '' : t.beliefs.idle, style: '' };

@@ -55,7 +55,7 @@ function line(frame: Frame, { services, hasWhole }: BranchesState, one: Transact
   return html`<tr data-transaction=${one.name}><th scope="row" class="mono">${one.name}</th>${hasWhole ? cell(frame, labels.whole, one.whole) : nothing}${cells}</tr>`;
 }
 
-/** @param of the column name, which a narrow panel shows in each cell */
+/** @param of the column name. In a narrow panel, the name is displayed inside the cell. */
 function cell(frame: Frame, of: string, branch: Branch | undefined): TemplateResult {
   if (!branch) return html`<td data-of=${of} class="is-nothing">–</td>`;
   const { state, since, times } = branch;
@@ -65,7 +65,10 @@ function cell(frame: Frame, of: string, branch: Branch | undefined): TemplateRes
   return html`<td data-of=${of} class="is-${open ? 'open' : state}"><span class="sign" aria-hidden="true">${signs[state] ?? '◌'}</span> ${frame.t.branches.states[state]}${age}${often}</td>`;
 }
 
-/** Renders reservations in a separate row, because they are not stored per transaction. */
+/**
+ * Renders the reserved amounts. They need a separate table row, because the database does not track them per
+ * transaction.
+ */
 function aside({ t }: Frame, { services, hasWhole, aside: all }: BranchesState): TemplateResult | typeof nothing {
   if (all.length === 0) return nothing;
   return html`<tr class="aside"><th scope="row">${t.branches.aside}</th>${hasWhole ? html`<td class="is-nothing"></td>` : nothing}${services.map(

@@ -1,4 +1,4 @@
-/** Lab-specific diagrams. Each appears only if the history contains the data that it draws. */
+/** Lab-specific diagrams. A diagram appears only if the run's history contains relevant data. */
 
 import type { RunModel } from '../model/run-model.ts';
 import type { Card } from '../parts/card.ts';

@@ -62,7 +62,7 @@ function picture(frame: Frame, model: RunModel, queue: QueueState): TemplateResu
   </svg>`;
 }
 
-/** Positions the znodes in queue order, followed by the clients that are only watching. */
+/** Positions the znodes in queue order. Clients that have a watch but no znode are placed at the end. */
 function layoutItems({ nodes, watches }: QueueState, perRow: number): Item[] {
   const owners = new Set(nodes.map(({ owner }) => owner));
   const others = watches.filter(({ process }) => !owners.has(process)).map(({ process }) => process);
@@ -93,7 +93,10 @@ function figure(model: RunModel, { nodes, woken }: QueueState, one: Item): SVGTe
   </g>`;
 }
 
-/** Draws an arrow from a watcher to the watched znode. If a client has several znodes, it starts at the last one. */
+/**
+ * Draws an arrow from a client to the znode that it is watching. If the client owns several znodes, the arrow starts at
+ * its last znode.
+ */
 function arrow(
   model: RunModel,
   { key }: QueueState,
@@ -110,7 +113,7 @@ function arrow(
     const [a, b] = [from.x - box.width / 2 - 2, to.x + box.width / 2 + 3];
     return svg`<g class=${style}><path d="M${a} ${from.y}H${b + 3}"></path><path class="tip" d="M${b} ${from.y}l6 -3.5v7Z"></path></g>`;
   }
-  // Curve over the znodes in between.
+  // Curve the arrow so that it passes above any znodes between its endpoints.
   const [y1, y2] = [from.y - box.height / 2 - 1, to.y - box.height / 2 - 2];
   const over = Math.min(y1, y2) - (from.y === to.y ? 14 : 10);
   return svg`<g class=${style}><path d="M${from.x} ${y1}C${from.x} ${over} ${to.x + 18} ${over} ${to.x} ${y2 - 4}"></path>

@@ -13,7 +13,9 @@ const posted: FromPanel[] = [];
 /** The state that the panel saved with `setState`. */
 let savedState: unknown;
 
-/** Applies a theme as VS Code does, with its colors on the document and its kind on the body. */
+/**
+ * Applies a theme the way VS Code does. Sets the color variables on the root element and the theme kind on the body.
+ */
 function dress(theme: Theme): void {
   const { style } = document.documentElement;
   style.cssText = '';
@@ -84,7 +86,7 @@ function luminance(rgb: readonly number[]): number {
   return 0.2126 * r + 0.7152 * g + 0.0722 * b;
 }
 
-/** Returns the HTML text whose WCAG 2 contrast ratio is below `minRatio`, excluding disabled controls. */
+/** Finds HTML text with a WCAG 2 contrast ratio below `minRatio`. Disabled controls are ignored. */
 function weakWords(minRatio: number): string[] {
   const weak: string[] = [];
   const behind = (element: Element | null): readonly number[] => {
@@ -146,7 +148,8 @@ function watch(): void {
   new PerformanceObserver((list) => painted.longTasks.push(...list.getEntries().map((task) => task.duration))).observe({
     type: 'longtask',
   });
-  // A change is painted in the next frame, and a message posted during that frame arrives after the paint.
+  // The browser paints a DOM change in the next frame. To measure the paint time, post a message during that frame. The
+  // message is delivered just after the paint.
   const { port1, port2 } = new MessageChannel();
   port1.onmessage = ({ data }) => {
     painted.frames++;

@@ -1,4 +1,4 @@
-/** Writes to Redis about 33 times per second for `ttl` ms. That is 100 events per second, including state changes. */
+/** Writes to Redis every 30 ms for `ttl` ms. The writes and their state changes produce 100 events per second. */
 import type { LockFactory } from '../../../src/learner-api/api.ts';
 
 const lock: LockFactory = ({ redis, name, pause }) => ({

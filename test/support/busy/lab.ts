@@ -1,4 +1,4 @@
-/** A benchmark lab whose ten clients produce a total of 1,000 events per second. */
+/** A benchmark lab with ten clients, which together produce 1,000 events per second. */
 import type { Lab } from '../../../src/course/lab.ts';
 import { clients } from '../../../src/engine/processes/process-spec.ts';
 import type { Stage } from '../../../src/engine/stage/stage.ts';

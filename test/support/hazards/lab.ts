@@ -1,4 +1,4 @@
-/** A lab for engine tests. Its scene never ends, and three of its ten clients loop forever while three are frozen. */
+/** A lab for engine tests, with an endless ten-client scene. Three clients loop forever, and three more are frozen. */
 import type { Lab } from '../../../src/course/lab.ts';
 import { clients } from '../../../src/engine/processes/process-spec.ts';
 import type { Stage } from '../../../src/engine/stage/stage.ts';

@@ -6,7 +6,7 @@ const name = fc.string({ unit: 'binary', maxLength: 8 });
 const natural = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 const bilingual = fc.record({ en: name, 'zh-cn': name });
 const line = fc.record({ file: name, line: fc.integer({ min: 1, max: 9999 }) });
-/** A value that survives a JSON round trip, which excludes -0. */
+/** Generates values that are unchanged by a JSON round trip. For example, -0 is never generated. */
 const json = fc.json({ maxDepth: 3 }).map((text): unknown => JSON.parse(text));
 
 const header: fc.Arbitrary<RunHeader> = fc.record({

@@ -53,7 +53,8 @@ describe('writing a history', function () {
     for (const [i, event] of events.entries()) {
       writer.append(event);
       if (i === 11_000) {
-        // 12 MB in one event loop turn exceeds the buffer limit, so the writer must have flushed synchronously.
+        // The test has appended 12 MB without yielding to the event loop. That amount exceeds the buffer limit, so the
+        // writer must have flushed synchronously.
         assert.ok((await stat(path)).size > 4_000_000);
       }
     }

@@ -12,7 +12,7 @@ describe('a lab in the course list', () => {
   it('shows how many of its scenes have been run', () => {
     const [first = '', ...others] = lab.scenes.map(({ id }) => id);
     assert.deepEqual([seen().icon.id, seen().description.en], ['circle-outline', 'redis · 15 min']);
-    // A scene with two results is counted only once.
+    // A scene must be counted only once, even if it has two results.
     const begun = seen(first, first);
     assert.equal(begun.icon.id, 'circle-filled');
     assert.deepEqual(begun.description, { en: 'redis · 1/4 scenes run', 'zh-cn': 'redis · 已运行 1/4 个场景' });

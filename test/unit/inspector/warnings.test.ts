@@ -1,4 +1,7 @@
-/** Programs whose traffic is easily misread, replayed through the Inspector with a manual clock. */
+/**
+ * Tests the Inspector's warnings with traffic that is easy to misinterpret. The traffic is replayed with a manual
+ * clock.
+ */
 import assert from 'node:assert/strict';
 import { Inspector } from '../../../src/inspector/inspector.ts';
 import type { Connection, Reply } from '../../../src/inspector/traffic.ts';

@@ -1,4 +1,7 @@
-/** Client processes load lab code unbundled, and the build copies only `labs/` and `patterns/` for them. */
+/**
+ * Client processes load lab code without bundling it. The build copies only `labs/` and `patterns/`, so client code
+ * must not import from other folders.
+ */
 import assert from 'node:assert/strict';
 import { isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -13,8 +16,8 @@ const clientFiles = labs.flatMap(({ clients, exercise, scenes, search }) => {
 });
 
 /**
- * Returns the files (relative to `src/`) and packages that the given lab files load at run time, directly or
- * indirectly.
+ * Returns the transitive run-time imports of the given lab files, including packages. File paths are relative to
+ * `src/`.
  */
 async function loadedBy(files: readonly string[]): Promise<string[]> {
   const { metafile } = await build({
@@ -24,7 +27,7 @@ async function loadedBy(files: readonly string[]): Promise<string[]> {
     packages: 'external',
     platform: 'node',
     format: 'esm',
-    // Like Node's type stripping, this keeps `import { type T }` as a run-time import.
+    // This option treats `import { type T }` as a run-time import, as Node's type stripping does.
     tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
     metafile: true,
     write: false,

@@ -1,5 +1,5 @@
 /**
- * Tests how the service labs' fault searches check runs that end with work in progress. Correct code must not fail just
+ * Tests fault search verdicts for runs that end while a service is still working. Correct code must not fail just
  * because it needed more time.
  */
 

@@ -122,7 +122,8 @@ describe('a link', () => {
     });
     link.cut();
     client.resetAndDestroy();
-    // Once traffic arrives on a second connection, the link has had time to process the first connection's reset.
+    // Send data on a second connection and wait for it to reach the link. By then, the link has had time to process the
+    // reset of the first connection.
     const second = connect(link.port, '127.0.0.1');
     await once(second, 'connect');
     second.write('y');

@@ -1,4 +1,7 @@
-/** Tests the proxy for a server's outbound connections, which can reach only the targets of its links. */
+/**
+ * Tests the SOCKS proxy that handles a server's outbound connections. The proxy allows a connection only if a link to
+ * the destination exists.
+ */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';

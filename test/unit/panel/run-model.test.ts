@@ -195,7 +195,7 @@ function subject(event: History['events'][number]): string {
   return event.type;
 }
 
-/** Returns everything that the timeline draws, without the counters that depend on arrival order. */
+/** Returns the data that the timeline draws. Counters that depend on the order of event arrival are excluded. */
 function timelineOf(model: RunModel): unknown {
   return JSON.parse(
     JSON.stringify([model.clients, model.services, model.faults, model.end, model.events.map((e) => e.time)]),

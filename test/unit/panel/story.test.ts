@@ -182,7 +182,7 @@ describe('the list of steps for a run', () => {
         assert.equal(stepAt(steps, seen), i, `${name}: each step must have its own playhead position`);
       }
     }
-    // A few runs have no steps, because the verdict already says everything that the steps would say.
+    // A few runs have no steps, because their steps would only repeat the verdict.
     assert.ok(withoutSteps.length < names.length / 20, withoutSteps.join('\n'));
   });
 

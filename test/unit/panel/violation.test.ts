@@ -16,7 +16,7 @@ function labelOf(...names: readonly string[]): string {
   return labelWithEnds({ to: from + second }, ...names);
 }
 
-/** @param ends when the violation ends (`to`) and when the first operation ends (`first`), in nanoseconds */
+/** @param ends the end times of the violation (`to`) and the first operation (`first`), in nanoseconds */
 function labelWithEnds(ends: { readonly to: number; readonly first?: number }, ...names: readonly string[]): string {
   const { header } = wrongRelease('naive');
   const done = names.flatMap((operation, op): HistoryEvent[] => {

@@ -7,7 +7,7 @@ function work(ms: number): void {
   while (threadCpuTime() < end);
 }
 
-/** Returns the lags reported while `act` blocks the event loop. */
+/** Runs `act`, which blocks the event loop, and returns the lag measurements that the monitor reports. */
 async function lagsDuring(act: (monitor: LagMonitor) => void, excludedTime?: () => number): Promise<number[]> {
   const lags: number[] = [];
   const monitor = new LagMonitor((late) => lags.push(late), excludedTime);
@@ -41,7 +41,7 @@ describe('the event loop lag monitor', () => {
       monitor.reset();
       resetAt = performance.now();
     }, threadCpuTime);
-    // On a busy machine, new lag can occur after the reset, and the monitor reports that lag.
+    // Allow for lag that occurs after the reset, which is possible on a busy machine.
     const since = performance.now() - resetAt;
     assert.ok(Math.max(0, ...lags) <= since, `reported ${lags} ms of lag in the ${since} ms since the reset`);
   });

@@ -1,4 +1,7 @@
-/** A folder below a regular file is unwritable for every user, including root. */
+/**
+ * These tests simulate an unwritable folder with a path whose parent is a regular file. Not even root can write to such
+ * a path.
+ */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readdir } from 'node:fs/promises';

@@ -15,7 +15,7 @@ describe('a password that is an ordinary word', () => {
   const scratch = scratchFolder();
   const check = ({ header, events }: History): unknown => storedScene(redisLock, header.scene).check(events);
 
-  /** Shares a run in which a key, a value and the recorded verdict contain the word `sunshine`. */
+  /** Prepares a run for sharing. The word `sunshine` appears in a key, in a value and in the recorded verdict. */
   async function share(...passwords: string[]): Promise<[stored: History, page: History]> {
     const { header, events } = recorded('redis-lock/naive/wrong-release');
     const added = [

@@ -91,7 +91,7 @@ describe('a process whose start time cannot be determined', () => {
       await isDead(owner),
     ]);
     assert.deepEqual(results, [false, false]);
-    // When `ps` is available, it reports a different start time, which means that the PID belongs to another process.
+    // With `ps` available, the start times can be compared. They differ, so the PID must belong to another process.
     assert.deepEqual([await isAlive(owner), await isDead(owner)], [false, true]);
   });
 });

@@ -1,4 +1,4 @@
-/** Differences between Podman's API and Docker's, with the responses of Podman 4.3.1. */
+/** Tests the cases where Podman's API differs from Docker's. The stubbed responses come from Podman 4.3.1. */
 import assert from 'node:assert/strict';
 import { killContainer } from '../../../src/runtimes/containers/container-instance.ts';
 import { DockerApi, engineName } from '../../../src/runtimes/containers/docker-api.ts';

@@ -5,7 +5,10 @@ import { retryInfrastructureFailures } from '../../support/infrastructure-retry.
 const passed = { outcome: 'holds', expected: true } as const;
 const aborted = (reason: string) => ({ outcome: 'aborted', reason }) as const;
 
-/** Retries a stub run that returns the next of the given verdicts on each attempt. Any further attempt passes. */
+/**
+ * Applies the retry policy to a stub run. The stub returns one of `verdicts` per attempt, in order. Once the list is
+ * exhausted, the stub returns a passing verdict.
+ */
 async function attempt(...verdicts: Pick<Verdict, 'outcome' | 'reason'>[]) {
   const reports: string[] = [];
   let attempts = 0;

@@ -4,7 +4,10 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { consulAdmin } from '../../../src/servers/consul/admin.ts';
 
-/** The error that a follower returned just after a partition healed, before it had reconnected to the leader. */
+/**
+ * A real error message from a Consul follower. A partition had just healed, and the follower had not yet reconnected to
+ * the leader.
+ */
 const leaderUnreachable = "rpc error getting client: failed to get conn: rpc error: lead thread didn't get connection";
 
 /** Resets a stub server that has one key and rejects the first `refusals` deletes. Returns the remaining keys. */

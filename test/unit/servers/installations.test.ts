@@ -1,4 +1,4 @@
-/** Server installations of other platforms, reproduced as folders and command lines. */
+/** Tests support for servers installed on other platforms, by simulating their folder layouts and command lines. */
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { type SqlDialect, withoutLiterals } from '../../../src/sharing/sql-literals.ts';
 
-/** 'Z' and '7' occur only inside literals and comments. */
+/** The generated SQL uses the marker characters 'Z' and '7' only inside literals and comments. */
 const content = fc
   .array(fc.constantFrom('Z', 'Z', ' ', "'", '"', '`', '\\', '$', '$$', '--', '#', '/*', '*/', '\n', '\r', '中'))
   .map((parts) => `${parts.join('')}Z`);

@@ -12,7 +12,7 @@ describe('the lookup checker', () => {
   it('reports a stale read and names the server involved', () => {
     const { name, cause } = checkLookups(recordedEvents);
     assert.equal(name, 'stale-read');
-    // The `sync` request was handled by the old leader rather than the current leader.
+    // The read was stale because the old leader handled the `sync` request.
     assert.match(cause?.en ?? '', /zookeeper-\d/);
   });
 

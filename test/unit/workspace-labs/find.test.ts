@@ -45,7 +45,7 @@ describe('workspace lab discovery', () => {
       }
       await writeFile(join(folder, name), clean);
     }
-    // '# 锁' in GBK, as Notepad saves it in China.
+    // These bytes are '# 锁' in GBK, the encoding that Notepad uses on Chinese Windows systems.
     await writeFile(join(folder, 'guide.zh-cn.md'), Buffer.from([0x23, 0x20, 0xcb, 0xf8]));
     const [broken] = (await findLabs([workspace], [])).broken;
     assert.equal(broken?.error.code, 'not-unicode');

@@ -91,7 +91,8 @@ describe('the JSON schema of a lab file', () => {
     const seen = { taken: 0, refused: 0 };
     fc.assert(
       fc.property(fc.constantFrom(...paths), values, (path, value) => {
-        // Valibot accepts an array as a record. A later check reports the missing expected outcomes.
+        // Skip inputs where `expect` is an array, because Valibot accepts arrays as records. A later validation step
+        // rejects such a lab for having no expected outcomes.
         fc.pre(path.at(-1) !== 'expect' || !Array.isArray(value));
         const changed = replaced(lab, path, value);
         const taken = v.safeParse(labFile, changed).success;

@@ -34,7 +34,11 @@ export class CommandLog {
     for (const { invoke } of this.#commands.splice(0, limit / 10)) this.#pending.delete(invoke.op);
   }
 
-  /** Returns the matching commands nearest to `time`: at most `earlier` before it and `later` after it. */
+  /**
+   * Returns the matching commands closest to `time`.
+   * @param earlier the maximum number of commands to return from before `time`
+   * @param later the maximum number of commands to return from after `time`
+   */
   around(
     time: number,
     earlier: number,

@@ -1,4 +1,7 @@
-/** Decides which moment and time range are shown. A paused view works on a copy, which new events cannot evict. */
+/**
+ * Tracks the playhead and the visible time range. Pausing the view copies the recording, so that new events cannot
+ * evict the events on screen.
+ */
 import type { WarningRecord } from '../../../src/protocol/inspector/records.ts';
 import type { Inspection } from '../../../src/protocol/inspector/state.ts';
 import type { Filter } from './filter.ts';
@@ -44,8 +47,8 @@ export class Playback {
   }
 
   /**
-   * The timeline's end time. The timeline stops advancing when no span is open, so that the latest activity stays in
-   * view.
+   * The timeline's end time. When all spans have ended, this time stops advancing so that the latest activity does not
+   * scroll out of view.
    */
   get end(): number {
     const { lastTime, spans } = this.source;
@@ -93,7 +96,8 @@ export class Playback {
   }
 
   /**
-   * Selects a span, and moves the playhead as close to `near` as possible while the span still appears in the tables.
+   * Selects a span and moves the playhead to `near`. The time is clamped to the period when the span is listed in the
+   * tables.
    */
   select(span: Span, near: number): void {
     this.seek(clamp(near, span.seenAt, span.to - 1), span);
@@ -133,7 +137,7 @@ export class Playback {
     } else this.#length = zoomed;
   }
 
-  /** Scrolls by a length of time, and keeps the playhead in view. */
+  /** Scrolls the timeline by the given number of nanoseconds. Moves the playhead if necessary to keep it in view. */
   pan(by: number): void {
     const pause = this.pause();
     this.#scrollTo(pause.start + by);

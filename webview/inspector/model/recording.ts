@@ -1,4 +1,4 @@
-/** The retained events of an inspection, with indexes that are updated as events arrive. */
+/** Stores an inspection's recent events and indexes them as they arrive. */
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import { EventWindow } from '../../../src/protocol/inspector/event-window.ts';
 import type { Snapshot } from '../../../src/protocol/inspector/records.ts';

@@ -1,4 +1,6 @@
-/** Turns record changes into the intervals and instants that the timeline draws. */
+/**
+ * Converts changes in the Inspector's records into spans. A span is an interval or a single instant on the timeline.
+ */
 import type { Fault, HistoryEvent, ServerState, SourceLine } from '../../../src/protocol/history.ts';
 import type {
   Holder,
@@ -41,7 +43,7 @@ type Role = readonly [kind: Span['kind'], actor: Actor];
 
 export class SpanIndex {
   #spans: Span[] = [];
-  /** Open spans by record key, then by role. */
+  /** The spans that have not ended. The outer map is indexed by record key, and the inner map by role. */
   readonly #open = new Map<string, Map<string, Span>>();
 
   get all(): readonly Span[] {

@@ -12,7 +12,7 @@ export interface RowPolicy {
   readonly now: number;
   /** How long a row stays visible after its item has left the list, in milliseconds. */
   readonly linger: number;
-  /** Items under the pointer or with the focus. Their rows are never removed or reused. */
+  /** IDs of the hovered and focused items. The rows for these items are never removed or reused. */
   readonly inUse: ReadonlySet<string>;
 }
 
@@ -20,8 +20,8 @@ export class StableRows<T extends { readonly id: string }> {
   #rows: ((Row<T> & { readonly seenAt: number }) | undefined)[] = [];
 
   /**
-   * Returns the rows by position, with undefined for vacant positions.
-   * @param items most important first
+   * Returns the rows in display order. An empty position is represented by undefined.
+   * @param items the items to show, sorted from most to least important
    */
   update(items: readonly T[], { limit, now, linger, inUse }: RowPolicy): readonly (Row<T> | undefined)[] {
     const wanted = new Map(items.slice(0, limit).map((item) => [item.id, item]));

@@ -13,7 +13,7 @@ const delays = [0, 100, 500, 2000, 5000, 10_000, 30_000, maxDelayMs];
 const hasFault = ({ faults }: ClientRecord): boolean => faults.cut || faults.dropNextReply || faults.delayMs > 0;
 
 export function clientsSection(view: SessionView): TemplateResult {
-  // A disconnected client stays listed while it has a fault that the user may want to remove.
+  // Keep listing a disconnected client if it has an active fault, so that the user can remove the fault.
   const clients = view.moment.clients
     .filter((client) => (client.connections > 0 || hasFault(client)) && view.preferences.matches({ client: client.id }))
     .sort((a, b) => Number(hasFault(b)) - Number(hasFault(a)));

@@ -1,4 +1,4 @@
-/** Small elements that several sections use. */
+/** Small UI elements shared by the Inspector's sections. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { formatDuration } from '../../../src/protocol/duration.ts';
 import type { SourceLine } from '../../../src/protocol/history.ts';

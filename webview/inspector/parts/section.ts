@@ -1,4 +1,4 @@
-/** Collapsible sections and their capped lists. */
+/** Renders collapsible sections, and lists with a limited number of rows. */
 import { html, nothing, type TemplateResult } from 'lit';
 import type { Text } from '../../../src/protocol/text.ts';
 import { icons } from '../../parts/icons.ts';
@@ -12,7 +12,7 @@ interface Section {
   readonly id: string;
   readonly title: Text;
   readonly count?: number;
-  /** Shown beside the title when the count is 0. */
+  /** The text to show beside the title when `count` is 0. */
   readonly empty?: Text;
   readonly tools?: unknown;
   body(): unknown;

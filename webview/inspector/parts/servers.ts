@@ -1,4 +1,4 @@
-/** The servers, their errors, and what the Inspector cannot see on them. */
+/** Renders the server list, server errors, and notices about data that the Inspector cannot observe. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { serverStates } from '../../../src/protocol/inspector/labels.ts';
 import type { ServerRecord } from '../../../src/protocol/inspector/records.ts';
@@ -27,7 +27,8 @@ export function serverList(view: SessionView): TemplateResult {
 }
 
 /**
- * Returns whether a limitation needs the user's attention because it is not normal for the Inspector's current mode.
+ * Returns whether a limitation needs the user's attention. Limitations that are normal for the Inspector's current mode
+ * are not urgent.
  */
 const isUrgent = ({ code }: ServerRecord['limitations'][number]): boolean =>
   /overload|detail|unreadable|privilege|tls-unverified/.test(code);

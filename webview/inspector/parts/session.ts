@@ -24,7 +24,7 @@ const sections = [
   clientsSection,
 ];
 
-/** @param placeholder shown instead of the sections */
+/** @param placeholder optional content that replaces the sections */
 export function sessionBody(view: SessionView, placeholder?: TemplateResult): TemplateResult {
   return html`${toolbar(view)}${serverNotices(view)}${placeholder ?? sections.map((section) => section(view))}`;
 }

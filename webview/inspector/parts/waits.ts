@@ -1,4 +1,6 @@
-/** The wait-for trees of all servers, each with its root blocker on top. */
+/**
+ * Renders the wait-for trees for all servers. Each tree starts with the client that is blocking the rest of the tree.
+ */
 import { html, nothing, type TemplateResult } from 'lit';
 import { labels, partyText } from '../../../src/protocol/inspector/labels.ts';
 import { type Party, serverOf, stateSince, type WaitNode } from '../../../src/protocol/inspector/wait-graph.ts';

@@ -1,4 +1,4 @@
-/** Warnings with their evidence. They stay listed wherever the playhead is. */
+/** Renders the warnings and their evidence. The list does not depend on the playhead position. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { labels, warningTitles } from '../../../src/protocol/inspector/labels.ts';
 import type { Evidence, WarningRecord } from '../../../src/protocol/inspector/records.ts';

@@ -43,8 +43,8 @@ export function spanText(view: SessionView, span: Span): string {
   if (kind === 'renewal') return say(strings.renewedBy(client, name));
   if (kind === 'wait') return say(strings.waitedBy(client, name, length));
   const summary = say(kind === 'hold' ? strings.heldBy(client, name, length) : strings.transactionOf(client, length));
-  // The cause 'acquired' only means that the next client got the lock. It does not explain how this client lost the
-  // lock.
+  // Omit the cause if it is 'acquired'. That value only means that another client acquired the lock, and does not
+  // explain how the previous holder lost it.
   const isKnown = Object.hasOwn(changeCauses, cause) && cause !== 'seen' && cause !== 'acquired';
   return isKnown ? `${summary} · ${say(changeCauses[cause as ChangeCause])}` : summary;
 }

@@ -49,7 +49,7 @@ export class LaneCache {
     return this.#lanes;
   }
 
-  /** Adds spans to the cached lanes. Returns false if a span needs a lane that does not exist yet. */
+  /** Adds spans to the cached lanes. Returns false if any span belongs to a lane that is not in the cache. */
   #append(spans: readonly Span[]): boolean {
     for (const span of spans) {
       const shared = sharedLaneId(span.subject.group);
@@ -62,8 +62,8 @@ export class LaneCache {
 }
 
 /**
- * Thins out short spans. In each interval of `cell` nanoseconds, keeps only one short span for each combination of kind
- * and cause.
+ * Drops redundant short spans. Time is divided into buckets of `cell` nanoseconds. If several short spans in a bucket
+ * have the same kind and cause, only the first is kept.
  */
 function thinned(spans: readonly Span[], cell: number): Span[] {
   const cells = new Map<number, Span[]>();

@@ -1,4 +1,7 @@
-/** Draws one lane: holds or transactions as bars, waits below them, and marks on top. */
+/**
+ * Draws one timeline lane. Bars represent held locks or transactions. Waits are drawn below the bars, and markers are
+ * drawn over the bars.
+ */
 import { nothing, type SVGTemplateResult, svg } from 'lit';
 import type { Scale } from '../../timeline/scale.ts';
 import { bar, box, cross, horizontal, Paths, vertical } from '../../timeline/svg-paths.ts';
@@ -28,7 +31,8 @@ export function drawLane(view: SessionView, scale: Scale, lane: Lane, top: numbe
   const { mono, bold } = pageFonts();
   const styleOf = ({ kind, client }: Span): string => `${kind}-bar ${recording.colours.classOf(client)}`;
   const paths = new Paths();
-  // The whole lane scrolls in every frame, so splitting its paths by position would only add elements.
+  // Put every shape in a single segment. Segments would not reduce repainting here, because the whole lane scrolls in
+  // every frame.
   const add = (style: string, piece: string): void => paths.add(style, 0, piece);
   for (const { span, left, right, isDense } of merged(main)) {
     if (span.kind === 'warning') add(styleOf(span), warningMark(left, middle));
@@ -62,7 +66,10 @@ function fitName(name: string, font: string, width: number): string {
   return fitText(characters.join(''), font, width - textWidth(ending, font)) + ending;
 }
 
-/** Joins a client's adjacent short bars. They are drawn as stripes, so that they do not look like one long hold. */
+/**
+ * Merges adjacent short bars that belong to the same client. The merged bar is striped, so that it does not look as if
+ * the client held the lock continuously.
+ */
 function merged(bars: readonly Bar[]): (Bar & { isDense: boolean })[] {
   const joined: (Bar & { isDense: boolean })[] = [];
   let followsShort = false;

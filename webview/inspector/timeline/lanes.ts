@@ -1,4 +1,4 @@
-/** Assigns spans to a bounded number of lanes, and reduces each lane to at most one bar per pixel. */
+/** Assigns spans to a limited number of lanes and converts the spans to bars. A lane has at most one bar per pixel. */
 import type { Scale } from '../../timeline/scale.ts';
 import type { Group, Span } from '../model/spans.ts';
 
@@ -61,7 +61,10 @@ export function barOf(span: Span, scale: Scale, end: number): Bar {
   return { span, left, right: Math.max(Math.floor(scale.x(Math.min(span.to, end))) - 1, left + minimumWidth) };
 }
 
-/** Returns the visible pieces of overlapping spans. Short spans go on top, so a long neighbor cannot hide them. */
+/**
+ * Returns a bar for each visible part of a span. Where spans overlap, short spans are placed in front so that long
+ * spans cannot hide them.
+ */
 export function barsOf(spans: readonly Span[], scale: Scale, end: number): Bar[] {
   if (spans.length === 0) return [];
   const pixels = new Int32Array(scale.right).fill(-1);

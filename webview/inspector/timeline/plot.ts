@@ -1,4 +1,4 @@
-/** Draws the lanes, and turns pointer and keyboard input into playhead movements. */
+/** Draws the timeline lanes, and moves the playhead in response to pointer and keyboard input. */
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
 import { playhead, playheadBox, timeAxis } from '../../timeline/axis.ts';
 import { type Scale, scaleOf, type Tick, tickStep } from '../../timeline/scale.ts';
@@ -101,7 +101,10 @@ function pointerDown(event: PointerEvent, view: SessionView): void {
   );
 }
 
-/** Ctrl+wheel or a pinch zooms, and horizontal scrolling pans. Vertical scrolling is left to the page. */
+/**
+ * Zooms the timeline on Ctrl+wheel or a pinch gesture, and pans it on a horizontal scroll. Vertical scrolling moves the
+ * page as usual.
+ */
 function wheel(event: WheelEvent, view: SessionView): void {
   const { playback, change } = view;
   const sideways = event.shiftKey ? event.deltaX || event.deltaY : event.deltaX;

@@ -33,7 +33,10 @@ export interface ChangedRow {
   readonly service: string;
   readonly key: string;
   readonly change: 'inserted' | 'updated' | 'deleted';
-  /** The changed columns or, for an inserted or deleted row, all nonempty columns except the key. */
+  /**
+   * The columns to display. An updated row lists the columns that changed. An inserted or deleted row lists all
+   * nonempty columns except the key.
+   */
   readonly columns: readonly Column[];
   /** The process that last wrote the row. */
   readonly by: string | undefined;
@@ -92,7 +95,8 @@ function rowsOf(model: RunModel): RowHistory[] {
     const rowHistory = rows.get(id) ?? { service: event.service, key: event.key, versions: [] };
     rows.set(id, rowHistory);
     const last = rowHistory.versions.at(-1);
-    // A sample may reveal a change before the journal reports the change and its writer.
+    // The same change can be reported twice, first by sampling and then by the change journal. Only the journal
+    // identifies the writer.
     if (last?.text === version.text) last.by ??= version.by;
     else if (last || event.cause !== 'insert') rowHistory.versions.push(version);
     else rowHistory.versions.push({ time: -1, row: null, text: null, by: undefined }, version);

@@ -1,4 +1,4 @@
-/** Groups duplicate requests by idempotency key, with the response to each copy. */
+/** Groups duplicate requests by idempotency key, and finds the response to each request. */
 import type { DataAnnotations } from '../../../src/protocol/lab-data-annotations.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import type { Operation } from '../../model/run-types.ts';

@@ -50,7 +50,7 @@ export interface RowState {
   readonly key: string;
   /** The highest fencing token stored in the row, or 0 if there is none. */
   readonly fence: number;
-  /** The writes, sorted by the time of their outcome or, if still in flight, by their start time. */
+  /** The writes to the row, sorted by completion time. A write that is still in flight is sorted by its start time. */
   readonly writes: readonly WriteState[];
 }
 
@@ -103,7 +103,10 @@ function versionOf(value: string, time: number): Version | undefined {
   return typeof fence === 'number' ? { time, fence, values: Object.values(values).map(String) } : undefined;
 }
 
-/** Returns the writes made under the lock named after the row, such as 'order-42' for 'orders/order-42'. */
+/**
+ * Returns the writes to a row. Writes are matched to rows by lock name. For example, the lock 'order-42' protects the
+ * row 'orders/order-42'.
+ */
 function writesTo(model: RunModel, row: string, words: readonly Version[], service: string): Write[] {
   const sent = new Set<number>();
   const tokens = new Map<string, string | undefined>();

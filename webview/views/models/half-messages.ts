@@ -38,7 +38,10 @@ const pendingEntries = v.pipe(
   }),
 );
 
-/** Returns the half messages at `t` nanoseconds for each stream that has had any by then. */
+/**
+ * Returns each stream's half messages at `t` nanoseconds. Streams that have not received a half message yet are
+ * omitted.
+ */
 export function halfMessagesAt(
   { services }: RunModel,
   { halfMessages = [] }: DataAnnotations,
@@ -73,14 +76,17 @@ function halvesOf({ service, keys }: ServiceLane, meaning: Meaning, t: number): 
   return { service, stream, undecided, decided: entries.length - undecided.length };
 }
 
-/** Returns each message's highest check count up to `t`. Parked messages disappear from later stream summaries. */
+/**
+ * Returns the number of status checks for each message up to time `t`. All earlier stream summaries must be scanned,
+ * because a message disappears from the summary once it is parked.
+ */
 function checksOf(stream: KeyLane | undefined, t: number): Map<string, number> {
   const checks = new Map<string, number>();
   for (const { from, value } of stream?.spans ?? []) {
     if (from > t) break;
     const summary = v.safeParse(pendingEntries, value);
     for (const { pending } of summary.success ? summary.output.groups : []) {
-      // The first delivery is the initial receipt, not a status check.
+      // Subtract one for the message's initial delivery. Every later delivery is a status check.
       for (const { id, deliveries } of pending) checks.set(id, Math.max(checks.get(id) ?? 0, deliveries - 1));
     }
   }

@@ -1,4 +1,7 @@
-/** Reads notifications from their table. Each is retried until it is acknowledged or abandoned. */
+/**
+ * Derives the status of notifications from database rows. A notification is retried until the receiver acknowledges it
+ * or the sender gives up.
+ */
 import type { DataAnnotations } from '../../../src/protocol/lab-data-annotations.ts';
 import { fieldOf, parseRow, tableOf } from '../../model/json-rows.ts';
 import type { RunModel } from '../../model/run-model.ts';
@@ -24,7 +27,7 @@ export interface Notifications {
   readonly unanswered: readonly OpenNotification[];
 }
 
-/** Returns the notifications of each table that has any at `t` nanoseconds. */
+/** Returns the notifications at `t` nanoseconds, grouped by table. Empty tables are omitted. */
 export function notificationsAt({ services }: RunModel, { notices = [] }: DataAnnotations, t: number): Notifications[] {
   return services.flatMap((service) => notices.flatMap((meaning) => noticesOf(service, meaning, t) ?? []));
 }

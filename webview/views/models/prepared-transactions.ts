@@ -37,7 +37,7 @@ export interface Blocker {
 }
 
 export interface PreparedState {
-  /** All transactions prepared so far, with in-doubt transactions first. */
+  /** All transactions that have been prepared so far. In-doubt transactions are listed first. */
   readonly prepared: readonly (Prepared & { readonly inDoubt: boolean })[];
   readonly waiting: readonly Waiting[];
 }

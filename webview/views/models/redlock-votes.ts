@@ -4,7 +4,7 @@ import type { RunModel } from '../../model/run-model.ts';
 import type { FaultSpan, ServiceLane } from '../../model/run-types.ts';
 import { type Belief, clientAt, covers, type KeyState, keyAt } from '../../model/state-at-time.ts';
 
-/** The smallest number of masters for which a majority can survive one failure. */
+/** Minimum number of masters needed to tolerate one failure. */
 const fewest = 3;
 
 export interface Master {
@@ -23,7 +23,10 @@ export interface Candidate {
   readonly process: string;
   readonly votes: number;
   readonly belief: Belief;
-  /** The lock's remaining and total validity time in nanoseconds. Undefined if the client does not have a majority. */
+  /**
+   * The lock's validity period in nanoseconds. `left` is the remaining time, and `length` is the total. Undefined
+   * unless the client has a majority of the votes.
+   */
   readonly validity: { readonly left: number; readonly length: number } | undefined;
 }
 

@@ -16,13 +16,16 @@ export interface Member {
 export interface RegistryRead {
   readonly process: string;
   readonly service: string;
-  /** When the lookup started, in nanoseconds. For consecutive failures, this is the first lookup's time. */
+  /** The lookup's start time in nanoseconds. If several failed lookups were merged, the earliest start time is used. */
   readonly time: number;
   /** The server's reported role at that time. */
   readonly role: string | undefined;
   /** The returned address, or undefined if there was none. */
   readonly value: string | undefined;
-  /** How long a newer value had existed, in nanoseconds, or undefined if the response was up to date. */
+  /**
+   * The response's staleness in nanoseconds, measured from when a newer value appeared. Undefined if the response was
+   * up to date.
+   */
   readonly outdated: number | undefined;
   /** Number of consecutive lookups merged into this entry. */
   readonly times: number;
@@ -38,7 +41,7 @@ export function readsAt(model: RunModel, t: number): RegistryState | undefined {
   if (model.services.length < 2) return undefined;
   const roles = new Map<string, string>();
   const values = new Map<string, string>();
-  /** When each value was first reported by any server. */
+  /** Maps each value to the earliest time that any server reported it. */
   const first = new Map<string, number>();
   const answers: RegistryRead[] = [];
   const lookups = new Map<number, Pick<RegistryRead, 'service' | 'role' | 'time'>>();
@@ -74,7 +77,7 @@ export function readsAt(model: RunModel, t: number): RegistryState | undefined {
   return { members, answers };
 }
 
-/** Adds a lookup, merging a client's consecutive failures into one entry. */
+/** Adds a lookup to the list. Consecutive failed lookups from the same client are merged into one entry. */
 function add(answers: RegistryRead[], answer: RegistryRead): void {
   const last = answers.findLastIndex(({ process }) => process === answer.process);
   const before = answers[last];

@@ -16,7 +16,7 @@ export interface MemberState {
   readonly isCut: boolean;
   /** When the server was promoted, in nanoseconds, or undefined if it was not. */
   readonly promoted: number | undefined;
-  /** Lag behind the primary's latest offset in bytes. Undefined for a primary, or if no primary has reported one. */
+  /** Replication lag in bytes. Undefined if this server is a primary, or if the primary's offset is not known yet. */
   readonly behind: number | undefined;
 }
 

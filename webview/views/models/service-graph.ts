@@ -6,7 +6,14 @@ import type { FaultSpan, Operation } from '../../model/run-types.ts';
 import { latestAt } from '../../model/sorted-lists.ts';
 import { clientAt, covers } from '../../model/state-at-time.ts';
 
-/** A link's state. 'none' means unused and 'way' in flight. An 'unknown' command got no response but may have run. */
+/**
+ * The state of the last command on a link:
+ * - none: no command has been sent
+ * - way: the command is in flight
+ * - answered: the command succeeded
+ * - refused: the command failed
+ * - unknown: no response arrived, but the command may have run
+ */
 export type ArrowState = 'none' | 'way' | 'answered' | 'refused' | 'unknown';
 
 export interface Arrow {
@@ -28,7 +35,7 @@ export interface FlowNode {
   readonly state: 'ready' | 'killed' | 'done' | 'down' | 'frozen' | 'stopped';
   /** The active fault. */
   readonly fault: FaultSpan | undefined;
-  /** A process's current or last operation, or the last command sent to a server. */
+  /** The node's most recent operation. If the node is a server, this field contains the last command sent to it. */
   readonly operation: Operation | undefined;
   readonly operationState: ArrowState;
 }
@@ -76,7 +83,10 @@ export function flowAt(model: RunModel, t: number): Flow | undefined {
   return { columns: columns.map((names, column) => names.map((name) => node(name, column))), arrows };
 }
 
-/** Returns a command's state at `t` nanoseconds. It is unknown if the sender exited while the command was in flight. */
+/**
+ * Returns a command's state at `t` nanoseconds. The state is 'unknown' if the sender exited before receiving a
+ * response.
+ */
 export function stateOf(model: RunModel, command: Operation | undefined, t: number): ArrowState {
   if (!command) return 'none';
   if (command.to !== undefined && command.to <= t) {
@@ -106,10 +116,13 @@ function foldOf(model: RunModel): Known {
   };
 }
 
-/** Assigns each process to the column after its callers. Servers go last, ordered so that few arrows cross. */
+/**
+ * Arranges the nodes in columns. Each process is placed to the right of its callers. The last column contains the
+ * servers, which are sorted to reduce arrow crossings.
+ */
 function columnsOf(model: RunModel, arrows: readonly Arrow[]): string[][] {
   const depths = new Map(model.clients.map(({ process }) => [process, 0]));
-  // Limit the rounds, because a call cycle would increase the depths forever.
+  // Limit the number of iterations. If the call graph has a cycle, the depths never converge.
   for (let round = 1; round < depths.size; round++) {
     for (const { from, to } of arrows) {
       const [caller, called] = [depths.get(from), depths.get(to)];
@@ -125,7 +138,8 @@ function columnsOf(model: RunModel, arrows: readonly Arrow[]): string[][] {
   const columns: string[][] = Array.from({ length: last + 1 }, () => []);
   for (const [process, depth] of depths) columns[depth]?.push(process);
   columns[last] = model.services.map(({ service }) => service);
-  // Align each server with its clients, preferring the clients in the adjacent column.
+  // Place each server at the average height of its clients. If any clients are in the adjacent column, use only those
+  // clients.
   const place = (server: string): number => {
     const rows = arrows.flatMap(({ from, to }) => {
       if (to !== server) return [];

@@ -1,4 +1,7 @@
-/** Derives each transaction's state in each service from database rows and the lab's annotations for them. */
+/**
+ * Derives the state of each transaction branch from database rows. The lab's annotations define how to interpret the
+ * rows.
+ */
 
 import type { BranchRows, DataAnnotations, TransactionState } from '../../../src/protocol/lab-data-annotations.ts';
 import { isDatabase } from '../../../src/protocol/server-kinds.ts';
@@ -37,7 +40,7 @@ export interface BranchesState {
   readonly hasWhole: boolean;
   /** The transactions in order of first appearance. */
   readonly transactions: readonly Transaction[];
-  /** Amounts reserved by any transaction. */
+  /** The reserved amounts, combined across all transactions. */
   readonly aside: readonly Reservation[];
 }
 
@@ -57,7 +60,7 @@ export function isOpen({ state }: Branch): boolean {
 /** A change in a transaction's state, as recorded in a database row. */
 interface StateChange {
   readonly from: number;
-  /** The state, or null if the row was deleted or indicates no state. */
+  /** The new transaction state. Null if the row was deleted or does not specify a state. */
   readonly state: TransactionState | null;
 }
 
@@ -90,7 +93,7 @@ export function branchesAt(
     ({ transaction }) => transaction,
   );
   return {
-    // Every database gets a column, because a missing row for a transaction is significant too.
+    // Show a column for every database, so that the user can see which databases have no row for a transaction.
     services: model.services.filter(({ kind }) => isDatabase(kind)).map(({ service }) => service),
     hasWhole: histories.some(({ whole }) => whole),
     transactions: [...named].map(([name, rows]) => transactionAt(name, rows, t)),
@@ -121,7 +124,7 @@ function asPartOf(whole: Branch, branch: Branch): Branch {
   return { ...branch, state: 'compensating', since: Math.max(whole.since, branch.since) };
 }
 
-/** Returns a branch's state according to its most recently changed row. */
+/** Returns a branch's state. If the branch has several rows, the row that changed last determines the state. */
 function branchAt(histories: readonly RowHistory[], t: number): Branch | undefined {
   const now = histories.flatMap(({ table, isEffect, changes }) => {
     const last = latestAt(changes, t);

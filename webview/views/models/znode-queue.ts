@@ -27,7 +27,7 @@ interface Queue {
   readonly key: string;
   readonly nodes: Node[];
   readonly watches: Watch[];
-  /** The times at which the server reported a znode's deletion. */
+  /** The time when each znode deletion was observed. */
   readonly ends: number[];
 }
 
@@ -38,7 +38,7 @@ export interface QueueState {
   readonly nodes: readonly Node[];
   /** Each client's latest active watch. */
   readonly watches: readonly Watch[];
-  /** Clients whose watches fired when the last znode was deleted. */
+  /** The clients that were woken up by the most recent znode deletion. */
   readonly woken: ReadonlySet<string>;
 }
 
@@ -106,7 +106,7 @@ function addWatches(model: RunModel, queue: Queue): void {
     for (const { op, parent, key, args, reply, outcome, from } of commands) {
       if (key !== queue.key && !key?.startsWith(`${queue.key}/`)) continue;
       if (outcome !== 'ok' || reply === null || !Array.isArray(args) || !args.includes('watch')) continue;
-      // A client that has acquired the lock is no longer waiting, even if it still has a watch.
+      // Treat the watch as ended once the client acquires the lock, even if the watch never fired.
       const ends = [told.get(op), exit?.time, acquires.find((acquire) => acquire.op === parent)?.to];
       const to = Math.min(...ends.map((end) => end ?? Number.POSITIVE_INFINITY));
       const over = Number.isFinite(to) ? to : undefined;
@@ -118,13 +118,19 @@ function addWatches(model: RunModel, queue: Queue): void {
 
 export interface SessionState {
   readonly process: string;
-  /** When the client's heartbeats stopped, and the session timeout, in nanoseconds. Undefined for a healthy client. */
+  /**
+   * Present only if the client has stopped sending heartbeats. `since` is the time when the heartbeats stopped, and
+   * `timeout` is the session timeout. Both values are in nanoseconds.
+   */
   readonly silent: { readonly since: number; readonly timeout: number } | undefined;
   /** Whether the server has ended the session and deleted the client's znodes. */
   readonly ended: boolean;
 }
 
-/** Returns the sessions on `service` that are missing heartbeats or have ended at `t` nanoseconds, in client order. */
+/**
+ * Returns the unhealthy sessions on `service` at `t` nanoseconds, ordered by client. A session is unhealthy if it has
+ * ended or its heartbeats have stopped.
+ */
 export function sessionsAt(model: RunModel, service: string, t: number): SessionState[] {
   const timeout = model.header.services.find(({ id }) => id === service)?.sessionTimeout;
   if (timeout === undefined) return [];

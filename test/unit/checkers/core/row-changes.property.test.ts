@@ -49,7 +49,7 @@ function changedIn(entries: readonly Entry[]): number[] {
   });
 }
 
-/** Returns, for each row that exists at the end, the index of the entry that gave the row its final value. */
+/** Returns the index of the last change to each row. Rows that end up deleted are excluded. */
 function remainingIn(entries: readonly Entry[]): number[] {
   const since = new Set<number>();
   entries.forEach((last, i) => {
@@ -67,10 +67,7 @@ const agrees = (checker: Pick<Changes, 'changesOf' | 'lastStates'>, entries: rea
   return changed.join() === changedIn(entries).join() && remaining.join() === remainingIn(entries).join();
 };
 
-/**
- * Finds the rows whose final value is 'x', which represents unfinished work. Returns the indexes of the entries that
- * set this value.
- */
+/** Returns the index of the last change to each unfinished row. A row is unfinished if its final value is 'x'. */
 function openIn(entries: readonly Entry[]): number[] {
   return remainingIn(entries)
     .filter((i) => (entries[i] as RowState).value === 'x')

@@ -8,7 +8,7 @@ import { key, simulation } from '../support/simulated-redis.ts';
 
 const runs = { numRuns: 1_000, seed: 42 };
 
-/** Returns the change that actually took the lock away from the earlier of the two holders. */
+/** Returns the change that caused the first holder to lose the lock, according to the simulation's ground truth. */
 function trueLoss(truth: readonly Change[], { operations }: CheckResult): Change | undefined {
   const grants = operations.map((op) =>
     truth.findLastIndex((change) => change.what === 'set' && change.operation === op),
@@ -59,7 +59,7 @@ describe("the lock checkers, compared with a simulation's ground truth", () => {
   });
 });
 
-/** Counts how many times the server granted the lock during one acquire. */
+/** Counts how many times the server granted the lock during one `acquire` call. */
 function trueGrants({ truth }: Simulation, acquire: number): number {
   return truth.filter(({ what, operation }) => what === 'set' && operation === acquire).length;
 }

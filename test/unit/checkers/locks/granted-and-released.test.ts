@@ -38,7 +38,7 @@ describe('checkLock', () => {
 
   it("prefers the server's lease to the lease that the client reports", () => {
     const builder = new HistoryBuilder('one-at-a-time', 'mine', ['A', 'B']);
-    // Both clients report leases that expired immediately, but the server granted 1.5 s to each.
+    // Each client reports that its lease expired immediately, although the server granted a 1.5-second lease.
     for (const [process, at] of [
       ['A', 120],
       ['B', 320],

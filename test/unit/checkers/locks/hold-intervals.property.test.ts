@@ -13,8 +13,8 @@ const file = import.meta.resolve('../../../../src/checkers/locks/model/hold-inte
 const runs = { numRuns: 2_500, seed: 42 };
 
 /**
- * Returns whether the checker agrees with the oracle. A reported overlap must involve two different processes, and must
- * be the shortest of those that begin earliest.
+ * Returns whether the checker agrees with the oracle. The checker must report the earliest overlap between two
+ * different processes. If several overlaps start at the same time, the checker must report the shortest.
  */
 function agrees(check: Checker, events: readonly HistoryEvent[]): boolean {
   const fast: Exclusion = check(events, key);

@@ -4,8 +4,8 @@ import { HistoryBuilder, lockKey } from '../../../support/history-builder.ts';
 
 describe('checkLiveness', () => {
   /**
-   * Checks a run and returns the reported cause. Client A requests a 600 ms lease, but four seconds into the run its
-   * key still has a TTL of `left` ms.
+   * Returns the cause that the checker reports for a lock that outlives its lease. Client A requests a 600 ms lease.
+   * Four seconds into the run, the key still has a TTL of `left` milliseconds.
    */
   function causeWith(left: number): string {
     const builder = new HistoryBuilder('search', 'mine', ['A', 'B']);

@@ -78,7 +78,10 @@ describe('the quorum checker with five masters', () => {
     assert.equal(check(builder).outcome, 'violated');
   });
 
-  /** Checks a run in which a majority grants the lock, but the lease expires at 703 ms, before the acquire returns. */
+  /**
+   * Checks a run in which `acquire` returns too late. A majority grants the lock, but the lease expires before the call
+   * returns.
+   */
   function late(more: (builder: HistoryBuilder) => void = () => {}, returnsAt = 1000): CheckResult {
     const builder = new HistoryBuilder('search', 'mine', ['A']);
     votes(builder, 'A', [1, 2, 3], 105, 600);

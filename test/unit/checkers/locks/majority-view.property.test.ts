@@ -7,7 +7,7 @@ import type { HistoryEvent, ServerState } from '../../../../src/protocol/history
 const key = 'k';
 const servers = ['one', 'two', 'three', 'four', 'five'];
 
-/** Ownership changes without leases, one per millisecond. Each affects a single server. */
+/** Generates one ownership change per millisecond. Each change affects a single server. The locks have no leases. */
 const changes = fc.array(fc.record({ server: fc.constantFrom(...servers), owner: fc.constantFrom('A', 'B', null) }), {
   maxLength: 60,
 });
@@ -49,10 +49,10 @@ describe('asOneServer', () => {
         const merged = asOneServer(states, key, servers) as ServerState[];
         const third = leases.toSorted((a, b) => b - a)[quorumOf(servers.length) - 1] ?? 0;
         const left = merged.at(-1)?.left ?? 0;
-        // Allow a 20 ms tolerance, because small lease changes do not produce a new state event.
+        // Allow a 20 ms tolerance, because a small change in the remaining lease time does not produce a state event.
         assert.ok(left <= third * 1e6 && left >= third * 1e6 - 20e6, `${left} ns of ${third} ms`);
       }),
-      // In this example, each of two lease changes is within the tolerance, but their sum exceeds it.
+      // In this example, the lease changes twice. Neither change exceeds the tolerance, but the combined change does.
       { examples: [[[1, 2, 22, 22, 22]]] },
     );
   });

@@ -35,7 +35,8 @@ describe('the lock cost checker', () => {
   it('starts counting when a second process arrives', () => {
     const { acquisitions, commands, handovers, dearest } = lockCost(handedOver(9).events, key, 2);
     assert.equal(acquisitions, 2);
-    // Two acquisitions take 12 commands in total: two releases, one successful attempt and nine failed attempts.
+    // There are 12 commands: two releases, one successful attempt and nine failed attempts. The average over two
+    // acquisitions is 6.
     assert.equal(commands, 6);
     assert.deepEqual(handovers, [40e6]);
     assert.deepEqual([dearest?.acquire.invoke.process, dearest?.commands], ['B', 9]);

@@ -15,7 +15,7 @@ const times = { frozen: 300, over: 1120, second: 1150, newer: 1300, thawed: 1400
 interface Late {
   /** The fencing tokens of A and B. Absent if the lock issues no tokens. */
   readonly fences?: readonly [a: number, b: number];
-  /** The token that A's write leaves in the row. Absent if the store rejects the write. */
+  /** The fencing token stored in the row after client A's write. Omit this field to make the store reject the write. */
   readonly leaves?: { readonly fence: number };
   /** Whether A sends anything to the store. */
   readonly sends?: boolean;
@@ -98,7 +98,7 @@ describe('checkWrites', () => {
     builder.acquire('A', 100, 120, 'a', 1500);
     builder.operation('A', 'write', [200, 210], { args: 'packed by A', reply: false });
     assert.equal(verdictName(check(builder)), 'held-and-wrote-nothing');
-    // Client A releases the lock right away, which shows that it did not lose the lock before it was done.
+    // Client A releases the lock successfully right afterward, so it must have held the lock during the write.
     builder.release('A', 220, 'redis.eval', 1, 'a');
   });
 

@@ -41,7 +41,7 @@ const plan: fc.Arbitrary<Plan> = fc.record({
 interface Written {
   readonly events: readonly HistoryEvent[];
   readonly turns: readonly Turn[];
-  /** For each write, the index of the lock acquisition that the write belongs to. */
+  /** Maps each write to the index of its lock acquisition. */
   readonly ranks: readonly number[];
 }
 

@@ -1,6 +1,6 @@
 /**
- * A watch only signals that something changed, so a node can be created and deleted before the ZooKeeper observer reads
- * it.
+ * The ZooKeeper observer can miss a short-lived node. A watch only signals that something changed, and the node may
+ * already be gone when the observer tries to read it.
  */
 import assert from 'node:assert/strict';
 import { labs } from '../../../../src/labs/index.ts';

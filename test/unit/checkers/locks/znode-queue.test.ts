@@ -12,7 +12,7 @@ import { checkThunderingHerd } from '../../../../src/checkers/locks/waiting/thun
 import { verdictName } from '../support/golden-messages.ts';
 import { key, Script } from '../support/lock-history-builder.ts';
 
-/** Starts an acquire, adds the process to the queue and returns the acquire's operation number. */
+/** Starts an `acquire` call and adds the process to the queue. Returns the call's operation ID. */
 function enqueue(script: Script, ms: number, process: string, first: string): number {
   const op = script.invoke(ms, process, 'acquire');
   script.did(ms, process, 'zookeeper.create', `${process}-node`, { parent: op, line: 4 });
@@ -98,7 +98,7 @@ describe('the znode queue model', () => {
     leave(script, 2500, 'B', null);
     const ordered = script.events.toSorted((a, b) => a.time - b.time);
     assert.equal(checkLock(ordered, key, checkExclusion).outcome, 'holds');
-    // If another client deletes the node instead, A's hold lasts until the end of the run.
+    // If another client deletes the node instead, client A is considered a holder until the end of the run.
     const deleted = ordered.map((event) =>
       event.type === 'state' && event.cause === 'closeSession' ? { ...event, cause: 'delete' } : event,
     );

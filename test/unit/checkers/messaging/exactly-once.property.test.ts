@@ -59,7 +59,7 @@ function countsRight(checker: Pick<Once, 'findMiscount'>, one: Plan): boolean {
   const { id } = found.kind === 'twice' ? found.second : found.kind === 'unwanted' ? found.found : found.wanted;
   if (found.kind === 'twice' && (found.first.id !== id || found.first.state.index >= found.second.state.index))
     return false;
-  // An effect that is both unwanted and duplicated is reported as a duplicate.
+  // If an unwanted effect occurs twice, the checker reports it as a duplicate.
   return wrong.includes(`${found.kind} ${id}`);
 }
 

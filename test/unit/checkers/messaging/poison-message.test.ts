@@ -16,7 +16,10 @@ const options: PoisonOptions = {
   },
 };
 
-/** A consumer attempts the poison message `times` times. The orders in `effects` then take effect. */
+/**
+ * Builds a history in which a consumer repeatedly fails to process a poison message. `times` is the number of attempts.
+ * The consumer then processes the orders listed in `effects`.
+ */
 function tried(times: number, ...effects: readonly string[]): ServicesScript {
   const script = new ServicesScript();
   const run = script.operation([100], 'stock-service', 'run', {});

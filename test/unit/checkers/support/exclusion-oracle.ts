@@ -1,13 +1,14 @@
 /**
- * A brute-force mutual exclusion oracle that follows the definition and shares no code with the checker. For every
- * combination of outcomes of the unknown acquires, it counts the lock's holders at every moment.
+ * A brute-force oracle for mutual exclusion. The oracle applies the definition directly and shares no code with the
+ * checker. Some `acquire` calls have unknown outcomes, so the oracle tries every combination of success and failure.
+ * For each combination, it counts the lock holders at every moment.
  */
 import type { HistoryEvent } from '../../../../src/protocol/history.ts';
 
 interface Grant {
   readonly process: string;
   readonly key: string;
-  /** Position in the history at which the grant took effect. */
+  /** Index of the event that granted the lock. */
   readonly at: number;
   readonly from: number;
   readonly leaseEnd: number;
@@ -23,9 +24,12 @@ interface Held {
 }
 
 export interface OracleVerdict {
-  /** Whether two processes hold the lock at the same time, no matter how the acquires with unknown outcomes ended. */
+  /**
+   * Whether two processes definitely held the lock at the same time. The overlap must occur even if every `acquire`
+   * call with an unknown outcome failed.
+   */
   readonly violated: boolean;
-  /** Start time of the earliest overlap, and the duration of the shortest overlap that starts at that time. */
+  /** The start time and duration of the earliest overlap. If several overlaps start together, the shortest is used. */
   readonly first: { readonly from: number; readonly shortest: number } | undefined;
 }
 
@@ -88,7 +92,10 @@ function isStart(event: HistoryEvent, process: string): boolean {
   return event.type === 'life' && event.phase === 'start' && event.of === process;
 }
 
-/** Returns the key's acquires that definitely succeeded and those that may have succeeded. */
+/**
+ * Returns the `acquire` calls for `key` in two groups: calls that definitely succeeded, and calls that may have
+ * succeeded.
+ */
 function grantsOf(events: readonly HistoryEvent[], key: string): { certain: Grant[]; possible: Grant[] } {
   const certain: Grant[] = [];
   const possible: Grant[] = [];

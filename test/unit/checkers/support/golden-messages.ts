@@ -1,6 +1,6 @@
 /**
- * Lets tests assert on verdict names, while the messages are compared with each test's section of
- * `golden-messages.txt`.
+ * Compares verdict messages with `golden-messages.txt`, which has one section per test. The tests themselves only need
+ * to check verdict names.
  */
 import { join } from 'node:path';
 import type { CheckResult } from '../../../../src/checkers/core/check-result.ts';

@@ -43,7 +43,10 @@ export class Script {
     return op;
   }
 
-  /** Records an acquire that succeeds immediately, and returns its SET command. `lease` is in milliseconds. */
+  /**
+   * Records an `acquire` call that succeeds immediately. Returns the operation ID of its SET command.
+   * @param lease the lease duration in milliseconds
+   */
   acquire(ms: number, process: string, lease?: number): number {
     const op = this.invoke(ms, process, 'acquire');
     const command = this.did(ms, process, 'redis.set', 'OK', { parent: op, line: 9 });
@@ -67,7 +70,8 @@ export class Script {
   }
 
   /**
-   * Records the creation of a queue znode, or its deletion if `owner` is null. `first` is the resulting lock holder.
+   * Records the creation of a znode in the lock queue. If `owner` is null, records the znode's deletion instead.
+   * @param first the process that holds the lock after the change
    */
   znode(
     ms: number,
@@ -94,7 +98,7 @@ export class Script {
     this.#add({ type: 'fault', time: ms * 1e6, fault, phase, target, id: 0, by: 'scene' });
   }
 
-  /** Adds a log line that only serves to extend the run to the given time. */
+  /** Extends the run to the given time by adding a dummy log event. */
   log(ms: number): void {
     this.#add({ type: 'log', time: ms * 1e6, of: 'redis', text: 'ready' });
   }

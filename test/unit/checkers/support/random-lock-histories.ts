@@ -19,7 +19,7 @@ const move = fc.record({
 });
 type Move = typeof move extends fc.Arbitrary<infer M> ? M : never;
 
-/** A short history whose only constraint is that each process performs one operation at a time. */
+/** Generates a short random history. The only constraint is that each process performs one operation at a time. */
 export const smallHistory: fc.Arbitrary<HistoryEvent[]> = fc.array(move, { maxLength: 14, size: 'max' }).map(run);
 
 function run(moves: readonly Move[]): HistoryEvent[] {
@@ -32,7 +32,7 @@ function run(moves: readonly Move[]): HistoryEvent[] {
     time += pause;
     const acquiring = open.get(process);
     if (act === 'acquire') {
-      // If an earlier acquire is still pending, it never completes.
+      // If the process has a pending `acquire` call, that call is abandoned and never completes.
       open.set(process, { op, since: time });
       add({ type: 'invoke', time, process, operation: 'acquire', op: op++, key });
     } else if (act === 'ok' || act === 'fail' || act === 'info') {

@@ -73,7 +73,7 @@ export class ServicesScript {
     this.#events.push({ type: 'life', time: ms * 1e6, of, phase: 'exit', reason: 'SIGKILL' });
   }
 
-  /** Adds a log line that only serves to extend the run to the given time. */
+  /** Extends the run to the given time by adding a dummy log event. */
   log(ms: number): void {
     this.#events.push({ type: 'log', time: ms * 1e6, of: 'orders', text: 'ready' });
   }

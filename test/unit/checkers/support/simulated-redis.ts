@@ -7,7 +7,7 @@ import type { HistoryEvent, Unrecorded } from '../../../../src/protocol/history.
 
 export const key = 'lock:order-42';
 
-/** An actual change to the key, with the process and command that caused it. */
+/** The ground truth for one change to the key, including the process and command responsible. */
 export interface Change {
   readonly what: 'set' | 'del' | 'expired';
   readonly process: string;
@@ -23,7 +23,10 @@ export interface Simulation {
   readonly truth: readonly Change[];
 }
 
-/** Maximum delay before a change is observed. Each client also waits at least this long between acquires. */
+/**
+ * Maximum delay before the observer reports a change. This value is also the minimum delay between a client's `acquire`
+ * calls.
+ */
 const maxObservationDelay = 12;
 const session = fc.record({
   process: fc.constantFrom('A', 'B', 'C', 'D'),
@@ -34,7 +37,7 @@ const session = fc.record({
    * the lock.
    */
   knowsLease: fc.boolean(),
-  /** Whether the client checks if it already owns the lock when its SET is rejected. */
+  /** If true, the client checks the key's owner after a rejected SET, in case it already holds the lock. */
   checksOwner: fc.boolean(),
   tries: fc.integer({ min: 1, max: 12 }),
   releasesAnyway: fc.boolean(),
@@ -173,7 +176,7 @@ class World {
 
   #change(change: Change): void {
     this.#truth.push(change);
-    // Changes are observed late, but in order.
+    // The observer reports changes after a delay, but never out of order.
     this.#receivedAt = Math.max(this.#receivedAt, this.#now + this.#net.observationDelay.next().value);
     const owner = change.what === 'set' ? change.process : null;
     const left = owner === null ? null : Math.max(0, lease - (this.#receivedAt - this.#now));

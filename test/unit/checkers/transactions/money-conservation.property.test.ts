@@ -77,7 +77,7 @@ function totalsOf(events: readonly HistoryEvent[]): Totals {
   return { start: isMoney ? totalAt(begun) : undefined, totals: ends.map(totalAt) };
 }
 
-/** Returns the index of the total at which the discrepancy arose, or -1 if there is none. */
+/** Returns the index in `totals` where the discrepancy first appears. Returns -1 if money is conserved. */
 function wrongIn({ start, totals }: Totals, throughout: boolean): number {
   if (throughout) return totals.findIndex((total) => total !== start);
   if (totals.length === 0 || totals.at(-1) === start) return -1;

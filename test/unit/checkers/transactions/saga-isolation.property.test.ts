@@ -43,7 +43,7 @@ function valuesOf(writes: Plan): number[] {
   return values;
 }
 
-/** Builds a history in which version i is written at second i and may be read half a second later. */
+/** Builds a history with one write per second. Each write is optionally followed by a read half a second later. */
 function write(writes: Plan): ServicesScript {
   const script = new ServicesScript();
   const values = valuesOf(writes);

@@ -86,7 +86,7 @@ describe('checkIsolation', () => {
     account.write(900, 7_000);
     account.write(950, 10_000);
     account.write(1000, 7_000, take);
-    // States can be observed late, so this read could have returned either version.
+    // The observer can report a change late, so this read could have returned either version with a balance of 7,000.
     account.read(940, 7_000);
     account.write(2000, 10_000, refund);
     assert.equal(check(account).outcome, 'holds');

@@ -5,7 +5,9 @@ import { readTranslations, translateComments } from '../../../../src/course/docu
 import { labs } from '../../../../src/labs/index.ts';
 import { labsFolder } from '../../../../src/platform/package-paths.ts';
 
-/** The client files shown to the learner, excluding the patterns, which are never translated. */
+/**
+ * The client source files that the learner sees. Files in src/patterns are excluded because they are never translated.
+ */
 const files = labs.flatMap(({ clients }) =>
   clients.flatMap(({ file, shown }) => (shown || file.startsWith('..') ? [] : [file])),
 );

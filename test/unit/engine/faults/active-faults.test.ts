@@ -81,8 +81,8 @@ describe('faults on a group of servers', () => {
     const stage = new Stage({ group, faults, recorder, signal: wait.signal, look: noop, debugging: false });
     Object.defineProperty(stage, 'bounds', { value: wait });
     const connected = stage.client('A').connects('accounts');
-    // Use one more wait as a timer. It has the same timeout as the earlier waits, but the restart does not extend it.
-    // By the time it expires, the earlier waits have also passed their original deadlines.
+    // Let the original timeout elapse. A separate recorder serves as the timer, because the restart does not extend its
+    // deadline. Once this call times out, the earlier calls are also past their original deadlines.
     await assert.rejects(
       new Recorder(() => {}).until(() => false, wait),
       { code: 'scene-stuck' },

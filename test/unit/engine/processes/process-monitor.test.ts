@@ -9,7 +9,7 @@ describe('CPU wait time', () => {
     this.timeout(20_000);
     assert.equal(cpuWaitTime(undefined), 0);
     if (process.platform !== 'linux') return;
-    // Three busy loops share one CPU, so each waits two thirds of the time.
+    // Three busy processes share one CPU, so each process spends two thirds of its time waiting.
     const busy = Array.from({ length: 3 }, () =>
       spawn('taskset', ['-c', '0', process.execPath, '-e', 'process.stdout.write("."); for (;;);'], {
         stdio: ['ignore', 'pipe', 'ignore'],

@@ -18,7 +18,7 @@ const machine: Machine = { processors: 2, memory: () => 2 ** 40, idle: () => () 
 /**
  * Creates a scheduler with stub servers.
  * @param most The maximum number of servers that can be started.
- * @param starting Awaited during the startup of every server except the first.
+ * @param starting A hook that is awaited when a server starts. The first server skips this hook.
  */
 function setUp(
   most = Number.POSITIVE_INFINITY,
@@ -162,7 +162,7 @@ describe('the run scheduler', () => {
 });
 
 describe('the concurrency limit', () => {
-  /** Returns how many concurrent runs the limit admits. */
+  /** Returns the maximum number of concurrent runs that `limit` allows. */
   function width(limit: ConcurrencyLimit, idle: number, hasServers = true): number {
     let running = 0;
     while (running < 100 && limit.admits({ running, idle, hasServers })) running += 1;

@@ -16,7 +16,7 @@ const { faults, ...workload } = lockSearch({ key: 'k', services: ['store'], surv
 const processes = namesOf(workload.processes);
 const seeds = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 
-/** Returns whether the target is valid for the fault kind, following `engine/faults/active-faults.ts`. */
+/** Returns whether a fault has a valid target. The rules match those in `engine/faults/active-faults.ts`. */
 function isTarget({ kind, target }: PlannedFault): boolean {
   const [process = '', service] = target.split('>');
   const isLink = processes.includes(process) && service === 'store';

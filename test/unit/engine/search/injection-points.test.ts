@@ -1,4 +1,4 @@
-/** Tests how injection points are found, and which fault cases are injected at each. */
+/** Tests how the fault search finds injection points and selects fault cases for them. */
 import assert from 'node:assert/strict';
 import { describeFault } from '../../../../src/engine/search/descriptions.ts';
 import { type FaultCasePlan, injectionsAt } from '../../../../src/engine/search/fault-case-plan.ts';
@@ -10,7 +10,7 @@ import { text } from '../../../../src/protocol/text.ts';
 
 let ops = 0;
 
-/** Returns the invoke events for an operation and its commands, each command with its source line. */
+/** Returns the `invoke` events for an operation and its commands. Each command's event includes a source line. */
 function invocation(
   process: string,
   operation: string,
@@ -117,12 +117,12 @@ describe('injection points', () => {
     const of = (id: string): string[] => attempts.flatMap((one) => (one.caseId === id ? [label(one.point)] : []));
     assert.equal(of('kill').length, 7);
     assert.deepEqual(of('freeze:long'), of('kill'));
-    // The point before the first command is skipped because there is no response to drop yet. Client B is skipped
-    // because its link is not among the fault case's targets.
+    // The first injection point is skipped, because no command has been sent yet and there is no response to drop.
+    // Client B is skipped because this fault case does not target B's link.
     assert.deepEqual(of('hold:discard-once'), [
       ...['A acquire after SET', 'A release after GET', 'A release after DEL'],
     ]);
-    // Clock skew lasts for the whole run, so it is injected only once.
+    // Clock skew affects the whole run, so one injection point is enough.
     assert.deepEqual(of('clock-ahead'), ['A acquire before SET']);
     const lost = attempts.find(({ caseId }) => caseId === 'hold:discard-once')?.fault;
     assert.deepEqual([lost?.kind, lost?.target, lost?.from.at?.side], ['hold', 'A>store', 'before']);

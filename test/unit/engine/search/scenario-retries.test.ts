@@ -17,8 +17,9 @@ const consul = lab.search ?? assert.fail();
 const twoLeaders = scenarioOf(lab, 'two-leaders');
 
 /**
- * Returns a history in which the service moves at 20 ms, the old leader's client looks it up at 30 ms, and the old
- * leader steps down at `ms`.
+ * Returns a history in which a service's address changes at 20 ms. At 30 ms, a client requests the address from the old
+ * leader.
+ * @param ms The time when the old leader steps down.
  */
 function steppingDownAt(ms: number): HistoryEvent[] {
   const events = [
@@ -33,8 +34,9 @@ function steppingDownAt(ms: number): HistoryEvent[] {
 }
 
 /**
- * Runs a search in which the old leader always steps down at `ms`. Returns each run's parallelism and the summary.
- * @param first Returns the events to prepend to the nth run.
+ * Runs a fault search, and returns its summary and the parallelism mode of each run.
+ * @param ms The time when the old leader steps down in every run.
+ * @param first A callback that returns extra events to insert at the start of the nth run.
  */
 async function searchedWith(
   ms: number,

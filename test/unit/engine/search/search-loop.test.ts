@@ -155,7 +155,8 @@ describe('the search loop', () => {
         attempts.set(name, (attempts.get(name) ?? 0) + 1);
         if (!freezes(schedule)) return verdict('holds');
         shrinks ||= schedule.faults.length > 2;
-        // The full schedule fails on the first attempt, but a smaller schedule fails only on the last attempt.
+        // Simulate a flaky failure. The full schedule fails immediately, but a shrunk schedule passes until the last
+        // attempt to reproduce the failure.
         const again = shrinks && (attempts.get(name) ?? 0) >= reproduceAttempts;
         return verdict(schedule.faults.length > 2 || again ? 'violated' : 'holds');
       }),

@@ -5,8 +5,8 @@ import { shrink } from '../../../../src/engine/search/shrink.ts';
 const runs = { numRuns: 1_000, seed: 42 };
 
 /**
- * Generates nonempty sets of elements that together cause a failure. A candidate fails if it contains every element of
- * at least one set. An empty candidate therefore never fails.
+ * Generates sets of elements. Each set is a combination that causes a failure, so a candidate fails if it contains a
+ * complete set. The sets are nonempty, which means that an empty candidate never fails.
  */
 const culprits = fc.integer({ min: 1, max: 9 }).chain((size) =>
   fc.record({

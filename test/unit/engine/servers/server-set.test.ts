@@ -1,4 +1,4 @@
-/** Tests how a lab's servers are grouped at startup, and which are reused for the next lab. */
+/** Tests how servers are grouped when a lab starts, and how servers are reused between labs. */
 import assert from 'node:assert/strict';
 import { ServerSet } from '../../../../src/engine/servers/server-set.ts';
 import type { Runtime, ServerNode, StartOptions } from '../../../../src/runtimes/runtime.ts';

@@ -247,9 +247,9 @@ export interface ZooKeeper {
    */
   readonly sessionTimeout: number;
   /**
-   * The earliest time at which the session can expire, in milliseconds on the `performance.now()` clock. The value is
-   * the send time of the last acknowledged request plus the session timeout. Stop all work that depends on the session
-   * by this time.
+   * The earliest time at which a standalone server can expire the session, in milliseconds on the `performance.now()`
+   * clock. The value is the send time of the last acknowledged request plus the session timeout. Stop all work that
+   * depends on the session by this time.
    *
    * A standalone server never expires the session before this time. In an ensemble, the session can expire earlier. The
    * leader is responsible for expiring sessions, but a follower that is partitioned from the leader keeps acknowledging

@@ -55,7 +55,7 @@ export interface RedisIdempotencyKeyOptions {
    * - 'read' (default) uses legacy entries but never changes them.
    * - 'write' also stores new entries under the raw key if that key is unused. This mode lets clients choose Redis key
    *   names, so use it only while the early version is still serving requests.
-   * - 'ignore' skips the legacy lookup. Use it in a new service, or `keep` ms after the last old instance stops.
+   * - 'ignore' saves one Redis command. Use it in a new service, or `keep` ms after the last old instance stops.
    */
   readonly legacyKeys?: 'read' | 'write' | 'ignore';
   /**

@@ -17,7 +17,7 @@
  *
  * Requirements: retries must arrive before `forget` deletes the key. Keys must be unguessable or scoped by `account`,
  * because anyone who sends the same key and request gets the stored response. Calls that share a table must all pass
- * `account` or all omit it. A retry that adds `account` is treated as a new request.
+ * `account` or all omit it. The account is part of the stored key, so a retry that adds it is treated as a new request.
  *
  * Limits: only changes in this database are covered. An email or a card payment needs an outbox
  * (`local-message-table.ts`), or an idempotency key in the other system.

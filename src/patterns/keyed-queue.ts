@@ -178,7 +178,7 @@ interface Entry {
 
 /** Maximum number of messages buffered per key. Any others are reread from the stream when they are needed. */
 const most = 100;
-/** Maximum number of transactions per worker that can be running or waiting for a connection. */
+/** Maximum number of transactions per worker, including those awaiting a connection. A cycle can overshoot it. */
 const maxRunning = 100;
 /** Polling interval in milliseconds while waiting for a running transaction or a locked partition. */
 const pollInterval = 50;
@@ -525,7 +525,7 @@ function messageOf(list: readonly string[]): Message | undefined {
 }
 
 /**
- * Runs `work` while pinging the session every `ms` milliseconds, so that only a frozen worker hits the idle timeout.
+ * Runs `work` while pinging the session every `ms` milliseconds if idle, so only a frozen worker hits the idle timeout.
  * Once the signal aborts, the returned promise rejects and the session refuses further queries.
  */
 async function withKeepalive<T>(

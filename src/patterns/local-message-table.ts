@@ -264,8 +264,8 @@ async function markAgain(session: Session, rows: readonly Row[]): Promise<void> 
 }
 
 /**
- * Publishes messages until the signal aborts, with a one-second grace period. Errors are passed to `failed`. Only one
- * relay publishes at a time. A relay that freezes for `silence` ms loses its lock and may later publish duplicates.
+ * Publishes messages until the signal aborts, with a one-second grace period. Errors are passed to `failed`. A relay
+ * takes a lock to publish. If it freezes for `silence` ms, it loses the lock and may publish duplicates on resuming.
  */
 export async function relay(database: Database, streams: Streams, options: RelayOptions): Promise<void> {
   refuseNodeRedis(streams);
@@ -277,7 +277,7 @@ export async function relay(database: Database, streams: Streams, options: Relay
   const unmarked: (readonly Row[])[] = [];
   let expectsRows = false;
   const publishOnce = async (session: Session): Promise<Pass> => {
-    // First mark published batches as sent. Otherwise, a batch that always times out would be republished forever.
+    // First mark published batches as sent. Otherwise, a batch slower than `silence` would be republished forever.
     for (const rows of unmarked) await markAgain(session, rows);
     unmarked.length = 0;
     if (!expectsRows && (await readUnsent(session, 1, [])).length === 0) return 'drained';

@@ -77,7 +77,7 @@ export interface InboxOptions {
  * SQL that creates the receiver's inbox tables and functions. Never delete a key's newest `inbox` row, because it
  * determines which message comes next.
  *
- * A message is ready if its predecessor has been handled and neither the message nor any earlier message is parked.
+ * A message is ready if its predecessor was handled and neither the message nor an earlier one for its key is parked.
  * `inbox_receive` inserts rows for the ready messages and returns their zero-based positions in its input arrays. Using
  * functions lets Postgres cache the query plans and process a batch in one statement.
  */
@@ -236,7 +236,7 @@ async function handleReceived(
 }
 
 /**
- * Handles a key's parked messages in order, in one transaction. Call it after fixing the cause of the failure.
+ * Handles a key's parked messages in order, up to any gap, in one transaction. Fix the cause of the failure first.
  * @returns the sequence numbers of the completed messages.
  * @throws the error from `handle`. All the messages then stay parked.
  */

@@ -16,8 +16,8 @@
  *
  * Requirements: Redis must not lose data, fail over or evict the keys. The client's and the server's clocks must run at
  * the same rate. In Redis Cluster, or if the subscriber is connected to a replica, the server that hands over the lock
- * cannot check whether a waiter is still subscribed. The waiter must then claim the lock within a tenth of its lease,
- * or the lock passes to the next waiter.
+ * cannot check whether a waiter is still subscribed. The waiter must then claim the lock within a tenth of its lease
+ * (at least 100 ms, but at most the full lease), or the lock passes to the next waiter.
  *
  * Limits: a holder that pauses until its lease has expired can resume and write while another client holds the lock.
  * Only a fencing token check in the store prevents such writes (`fenced-write.ts`). A waiter that loses its connection
@@ -264,7 +264,7 @@ class Wait {
     this.#timer = setTimeout(() => this.wake(), Math.min(ms, maxDelay));
   }
 
-  /** Schedules a retry, assuming that the holder and all earlier waiters each keep the lock for a full lease. */
+  /** Schedules a retry, assuming that the holder uses its remaining lease and each earlier waiter a full `ttl`. */
   queued(sent: number, ahead: number, left: number, clock: number): void {
     this.#clocks = { redis: clock, ours: sent };
     this.wakeIn(left + ahead * this.ttl + grace());

@@ -8,8 +8,8 @@
  * masters crash.
  *
  * Requirements: all clocks must run at nearly the same rate, and masters must not lose locks. A master that restarts
- * without its data must stay offline for the longest lease duration. Otherwise, it could grant the same lock twice. The
- * masters must be independent. Do not use replicas or nodes of the same Redis Cluster.
+ * without its data must stay offline for the longest lease duration. Otherwise, it could help a second client reach a
+ * majority. The masters must be independent. Do not use replicas or nodes of the same Redis Cluster.
  *
  * Limits: a client that pauses past `validUntil` can resume and write while another client holds the lock. Only a
  * fencing token check in the store prevents such writes, but Redlock does not provide fencing tokens.
@@ -148,9 +148,9 @@ export class Redlock {
 
   /**
    * Releases the lock on all masters, including those that did not respond during acquisition. The call returns once a
-   * majority of the masters confirm the release, or all previously responsive masters have replied. If a master is
+   * majority of the masters confirm, all previously responsive masters reply, or `nodeLimit` elapses. If a master is
    * unreachable, or receives the original `SET` after the release, its key remains until the lease expires.
-   * @returns whether this client still held the lock on a majority of the masters.
+   * @returns whether a majority of the masters confirmed in time that they still had this client's token.
    */
   async release(): Promise<boolean> {
     return (await releaseOnAll(this.#nodes, this, this.#heard, this.#limit)) >= quorum(this.#nodes);

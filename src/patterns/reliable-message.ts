@@ -131,10 +131,10 @@ INSERT INTO message_transaction (id, state) SELECT $1, 'committed' FROM running 
 export type HalfMessages = Pick<TransactionBroker, 'prepare' | 'commit' | 'rollback'>;
 
 /**
- * Runs a local transaction and sends a message that is delivered only if the transaction commits.
- * @param work makes the local changes. It must run all its statements on the given session.
+ * Runs a local transaction and sends a message that is delivered if and only if the transaction commits.
+ * @param work makes the local changes. It must make all of them in the given session's transaction.
  * @param id the transaction ID, which is also the message key. Never reuse an ID.
- * @throws TransactionRefused if the ID already has an outcome.
+ * @throws TransactionRefused if the ID already has an outcome. `work` does not run, and this message is not delivered.
  * @throws the error from `work`. Both the transaction and the message are then rolled back.
  * @throws the database's error if COMMIT fails. The outcome is then unknown until a status check resolves it.
  */

@@ -18,8 +18,8 @@
  * orchestrators can safely work on the same saga. PgBouncer's transaction mode is supported.
  *
  * Requirements: each service must store its outcomes (`saga-step.ts`), and every call must have a timeout. A process
- * must resume abandoned sagas, and an operator must handle sagas that are parked after repeated failures. The steps
- * must finish within 64 lease periods, or orchestrators may keep taking over from each other.
+ * must resume abandoned sagas, and an operator must handle sagas that are parked after repeated failures. One pass
+ * over the steps must finish within 64 lease periods, or orchestrators may keep taking over from each other.
  *
  * Limits: there is no isolation. Other transactions see each step's changes before the saga is decided. `lockFor` in
  * `saga-step.ts` reduces this problem but does not eliminate it.
@@ -172,7 +172,7 @@ export async function runSaga(
 /**
  * Resumes unfinished sagas whose leases have expired, one at a time. Call it at startup, and again after the delay that
  * {@link nextLeaseEnd} returns. Any number of processes can call it concurrently.
- * @returns the IDs of the resumed sagas, regardless of their outcomes.
+ * @returns the IDs of the resumed sagas, regardless of their outcomes. Parked sagas are not resumed.
  * @throws the database's error if a query on the log fails.
  */
 export async function resumeSagas(orchestrator: Orchestrator): Promise<string[]> {
@@ -299,7 +299,7 @@ function isReversible(step: SagaStep | undefined): boolean {
 
 /**
  * Calls a service until it returns an outcome, making at most `tries` attempts. Errors are retried, because a failed
- * call does not show whether the step took effect.
+ * call does not show whether the step took effect or will take effect later.
  */
 async function ask(
   by: Driver,

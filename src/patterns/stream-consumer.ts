@@ -6,8 +6,8 @@
  * Source: consumer groups, https://redis.io/docs/latest/develop/data-types/streams/
  *
  * Guarantees: a message is acknowledged only after `take` has reported it as done, and concurrent calls to `take` never
- * share a key. A blocked key cannot fill the consumer's buffer. Once a key has been blocked for one second, its backlog
- * is left pending in Redis and reread later.
+ * share a key. A blocked key cannot fill the consumer's buffer. If the buffer is full and a key has been blocked for
+ * one second, that key's backlog is left pending in Redis and reread later.
  *
  * Requirements: Redis must be version 6.2 or later, and must keep each message until it is acknowledged. If the
  * response to a read is lost, its messages are redelivered after `idle` milliseconds.
@@ -100,7 +100,7 @@ export interface ConsumerOptions {
   readonly idle?: number;
   /** Maximum number of concurrent calls to `take` (default: 8). Messages with the same key go to the same call. */
   readonly parallel?: number;
-  /** Maximum number of buffered messages (default: 100). A key that is blocked in `take` uses only one slot. */
+  /** Maximum number of buffered messages before reading pauses (default: 100). A key stuck in `take` counts as one. */
   readonly most?: number;
   /**
    * A callback that receives errors from Redis and from `take`. An error that `turn` throws to its caller is not also

@@ -192,7 +192,7 @@ export class TccCoordinator {
 
   /**
    * Deletes confirm decisions that every service has applied. Cancel decisions are kept, because they are rare and a
-   * delayed coordinator may still need to read them.
+   * delayed coordinator must be able to read them, no matter how late it is.
    * @param olderThan the minimum age of a decision in milliseconds. The age must exceed the duration of a recovery run.
    * It must also be more than a few seconds, because a service that crashes can lose its most recent commits.
    * @returns the number of decisions deleted.

@@ -66,9 +66,9 @@ export interface Resource<Request> {
 export class TccRefused extends Error {}
 
 /**
- * A participant's response. It reports the branch's current state, even if an earlier request set that state. A
- * rejected Try or Confirm returns 'cancelled', and a rejected Cancel returns 'confirmed'. A Confirm without a preceding
- * Try is also rejected, and returns 'absent'.
+ * A participant's response. It reports the branch's current state, even if an earlier request set that state. A Try
+ * or Confirm after Cancel returns 'cancelled', a Cancel after Confirm returns 'confirmed', and a Confirm without a Try
+ * returns 'absent'. These requests have no effect. A Try returns 'refused' if `reserve` throws {@link TccRefused}.
  */
 export interface TccReply {
   readonly state: 'tried' | 'confirmed' | 'cancelled' | 'refused' | 'absent';

@@ -12,7 +12,7 @@
  * Guarantees: after recovery, either all branches are committed or none is, no matter when the coordinator or a
  * database crashed. PgBouncer's transaction mode is supported.
  *
- * Requirements: `max_prepared_transactions` must be above 0 (the default). Sessions need a `lock_timeout`, because
+ * Requirements: `max_prepared_transactions` must be above its default of 0. Sessions need a `lock_timeout`, because
  * Postgres cannot detect a deadlock across servers. The log must be durable. Recovery must run periodically, because a
  * PREPARE can still complete after its connection is lost and the coordinator has aborted the transaction.
  *
@@ -161,7 +161,7 @@ export class TwoPhaseCommit {
 
   /**
    * Deletes commit decisions that every database has applied. Abort decisions are kept, because they are rare and a
-   * delayed coordinator may still need to read them.
+   * delayed coordinator must be able to read them, no matter how late it is.
    * @param olderThan the minimum age of a decision in milliseconds. It must exceed the duration of a recovery run.
    * @returns the number of decisions deleted.
    * @throws the error from the log or from a database. Nothing is deleted if a database is unreachable, because it may

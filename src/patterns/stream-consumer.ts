@@ -98,7 +98,7 @@ export interface ConsumerOptions {
   readonly retry?: number;
   /** Time in milliseconds before another consumer's unacknowledged message is taken over (default: 30,000). */
   readonly idle?: number;
-  /** Maximum number of concurrent calls to `take` (default: 8). Messages with the same key go to the same call. */
+  /** Maximum number of concurrent calls to `take` (default: 8). Messages with the same key are batched together. */
   readonly parallel?: number;
   /** Maximum number of buffered messages before reading pauses (default: 100). A key stuck in `take` counts as one. */
   readonly most?: number;

@@ -90,7 +90,7 @@ const entries = {
   kill: {
     action: (t) => text(`Kill ${t.en}`, `杀死${t['zh-cn']}`),
     client: {
-      about: 'Kills the client without warning. Only a client that runs a named part can be restarted.',
+      about: 'Kills the client without warning. Built-in labs can restart service processes, but not lock clients.',
       duration: 'stays',
       label: text('killed', '被杀掉'),
       describe: ({ who }) => text(`${who} is killed`, `${who} 被杀掉`),

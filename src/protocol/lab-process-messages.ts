@@ -45,8 +45,8 @@ export const request = v.variant('method', [
    */
   v.object({ id, method: v.literal('open'), lab: v.string(), results: v.optional(v.array(result)) }),
   /**
-   * Loads the labs in these workspace folders (absolute paths) without running their code. Returns {@link
-   * workspaceLabs}.
+   * Loads the labs in these workspace folders (absolute paths) without running their code. Returns
+   * {@link workspaceLabs}.
    */
   v.object({ id, method: v.literal('workspace'), folders: v.array(v.string()) }),
   /** Compiles the learner's file if its language requires that. Returns the path of the program to run. */

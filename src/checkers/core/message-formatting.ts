@@ -32,6 +32,11 @@ export function formatStore(id: string): string {
   return id === 'broker' ? 'the broker' : `the ${id} database`;
 }
 
+/** Adds an article to a process that is named after its role, such as 'coordinator'. 'A' and 'payments-1' get none. */
+export function formatProcess(name: string, article: 'the' | 'The' = 'the'): string {
+  return /^[a-z]{2,}$/.test(name) ? `${article} ${name}` : name;
+}
+
 /** Formats database IDs in English, such as 'the orders database' or 'the orders and accounts databases'. */
 export function formatDatabases(ids: readonly string[]): string {
   return `the ${formatList(ids).en} ${ids.length === 1 ? 'database' : 'databases'}`;

@@ -9,7 +9,14 @@ import type { HistoryEvent, Invoke, Life, ServerState } from '../../protocol/his
 import { type Text, text } from '../../protocol/text.ts';
 import { blame } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
-import { commandPhrase, formatDatabases, formatList, formatStore, joinSentences } from '../core/message-formatting.ts';
+import {
+  commandPhrase,
+  formatDatabases,
+  formatList,
+  formatProcess,
+  formatStore,
+  joinSentences,
+} from '../core/message-formatting.ts';
 import { exitAfter, lastCommandOf, type Operation, type Operations, operationsOf } from '../core/operations.ts';
 import { lastStates } from '../core/row-changes.ts';
 
@@ -160,20 +167,23 @@ function describePartial({ transaction, done, undone, said }: TransactionOutcome
   if (!said) return text(`${half.en}.`, `${half['zh-cn']}。`);
   const by = said.by.invoke.process;
   const [word, zh] = said.word === 'done' ? ['successful', '成功'] : ['rejected', '被拒绝'];
-  return text(`${half.en}. However, ${by} reported it as ${word}.`, `${half['zh-cn']}；而 ${by} 报告的结果是${zh}。`);
+  return text(
+    `${half.en}. However, ${formatProcess(by)} reported it as ${word}.`,
+    `${half['zh-cn']}；而 ${by} 报告的结果是${zh}。`,
+  );
 }
 
 function contradiction({ transaction, done, said }: TransactionOutcome): Text {
-  const by = said?.by.invoke.process;
+  const by = said?.by.invoke.process ?? 'client';
   const where = formatList(done);
   if (said?.word === 'done') {
     return text(
-      `${by} reported that ${transaction} succeeded, but it did not take effect in any database.`,
+      `${formatProcess(by, 'The')} reported that ${transaction} succeeded, but it did not take effect in any database.`,
       `${by} 报告 ${transaction} 已成功，其实在哪个库里都没有生效。`,
     );
   }
   return text(
-    `${by} reported that ${transaction} was rejected, but it was committed in ${formatDatabases(done)}.`,
+    `${formatProcess(by, 'The')} reported that ${transaction} was rejected, but it was committed in ${formatDatabases(done)}.`,
     `${by} 报告 ${transaction} 被拒绝，其实它已在 ${where['zh-cn']} 提交。`,
   );
 }
@@ -207,7 +217,7 @@ function describeCrash(events: readonly HistoryEvent[], asked: Operation): Text 
   const at = formatDuration(end.time);
   if (!last || last.invoke.op === op) {
     return text(
-      `${process} crashed at ${at}, before it had sent anything.`,
+      `${formatProcess(process, 'The')} crashed at ${at}, before it had sent anything.`,
       `${process} 在 ${at} 宕机，什么都还没发出。`,
     );
   }
@@ -219,11 +229,11 @@ function describeCrash(events: readonly HistoryEvent[], asked: Operation): Text 
     : `${phrase} on ${formatStore(to)}`;
   return last.completion?.type === 'ok'
     ? text(
-        `${process} crashed at ${at}, right after its ${request}.`,
+        `${formatProcess(process, 'The')} crashed at ${at}, right after its ${request}.`,
         `${process} 在 ${at} 宕机，当时刚对 ${to} 做完 ${phrase}。`,
       )
     : text(
-        `${process} crashed at ${at}, during its ${request}.`,
+        `${formatProcess(process, 'The')} crashed at ${at}, during its ${request}.`,
         `${process} 在 ${at} 宕机，对 ${to} 的 ${phrase} 还没有结果。`,
       );
 }

@@ -3,7 +3,7 @@ import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { blame } from '../core/blame.ts';
 import { type CheckResult, passed } from '../core/check-result.ts';
-import { commandPhrase } from '../core/message-formatting.ts';
+import { commandPhrase, formatProcess } from '../core/message-formatting.ts';
 import { exitAfter, mentionsTransaction, type Operation, operationsOf } from '../core/operations.ts';
 import { lastStates } from '../core/row-changes.ts';
 import { longestWait, type Wait, waitsOf } from './row-lock-waits.ts';
@@ -39,7 +39,7 @@ export function checkBlockedByPrepared(events: readonly HistoryEvent[]): CheckRe
     outcome: 'violated',
     name: 'blocked-by-prepared',
     sentence: text(
-      `${process} is still waiting for ${target} after ${length}, because the prepared transaction ${gid} holds the row lock.`,
+      `${formatProcess(process, 'The')} is still waiting for ${target} after ${length}, because the prepared transaction ${gid} holds the row lock.`,
       `${process} 等 ${target} 等了 ${length}，还在等：这一行被已准备事务 ${gid} 锁着。`,
     ),
     ...(cause ? { cause } : {}),
@@ -72,7 +72,7 @@ function waitedSentence(waits: readonly Blocked[]): Text {
   const { process, target, from, to } = longest;
   const length = formatDuration(to - from);
   return text(
-    `${process} waited ${length} for ${target}, which was locked by a prepared transaction.`,
+    `${formatProcess(process, 'The')} waited ${length} for ${target}, which was locked by a prepared transaction.`,
     `${process} 等 ${target} 等了 ${length}：这一行被已准备事务锁着。`,
   );
 }
@@ -97,10 +97,14 @@ function causeOf(events: readonly HistoryEvent[], { invoke }: Operation): Text {
   const { process, time } = invoke;
   const end = exitAfter(events, invoke);
   const at = formatDuration(time);
-  if (!end) return text(`${process} prepared the transaction at ${at}.`, `${process} 在 ${at} 完成了该事务的准备。`);
+  if (!end)
+    return text(
+      `${formatProcess(process, 'The')} prepared the transaction at ${at}.`,
+      `${process} 在 ${at} 完成了该事务的准备。`,
+    );
   const ended = formatDuration(end.time);
   return text(
-    `${process} prepared the transaction at ${at} and crashed at ${ended}. The transaction is still in doubt: it has been neither committed nor rolled back.`,
+    `${formatProcess(process, 'The')} prepared the transaction at ${at} and crashed at ${ended}. The transaction is still in doubt: it has been neither committed nor rolled back.`,
     `${process} 在 ${at} 做完准备，${ended} 宕机；之后既没有人提交它，也没有人回滚它。`,
   );
 }

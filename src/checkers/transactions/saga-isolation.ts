@@ -10,6 +10,7 @@ import { type Text, text } from '../../protocol/text.ts';
 import { blame, blameCommands } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
 import { type IntervalIndex, indexByGroup, indexIntervals, memoized } from '../core/interval-index.ts';
+import { formatProcess } from '../core/message-formatting.ts';
 import { type Operation, observerLag, operationsOf } from '../core/operations.ts';
 import { changesOf, commandOf, operationOf, rowId } from '../core/row-changes.ts';
 
@@ -244,7 +245,7 @@ function dirtyRead(
     outcome: 'violated',
     name: 'dirty-read',
     sentence: text(
-      `Dirty read: at ${at}, ${process} read ${value} from ${key}. That value included ${saga}'s change, which was compensated at ${compensatedAt}.`,
+      `Dirty read: at ${at}, ${formatProcess(process)} read ${value} from ${key}. That value included ${saga}'s change, which was compensated at ${compensatedAt}.`,
       `脏读：${process} 在 ${at} 读到 ${key} 是 ${value}，其中 ${saga} 的改动在 ${compensatedAt} 又被撤销了。`,
     ),
     operations: [command?.invoke.parent, op].filter((one) => one !== undefined),

@@ -105,7 +105,7 @@ export class SandboxActions {
     ]);
     const all = {
       label: localize(text('All environment variables', '全部环境变量')),
-      description: localize(text('NAME=value lines for an .env file', 'NAME=value 格式，可用于 .env 文件')),
+      description: localize(text('NAME=value lines for a .env file', 'NAME=value 格式，可用于 .env 文件')),
       value: Object.entries(variables)
         .map(([name, value]) => `${name}=${value}\n`)
         .join(''),

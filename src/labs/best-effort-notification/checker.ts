@@ -3,6 +3,7 @@
 import { blame, blameCommands } from '../../checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
 import { allOf } from '../../checkers/core/combine-checks.ts';
+import { formatList } from '../../checkers/core/message-formatting.ts';
 import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../checkers/core/operations.ts';
 import { changesOf, commandOf, lastStates } from '../../checkers/core/row-changes.ts';
 import { formatDuration } from '../../protocol/duration.ts';
@@ -61,10 +62,10 @@ function checkAgreement(events: readonly HistoryEvent[]): CheckResult {
     }
     if (orderIn(orderState)?.status !== status) return explain(events, { id, status }, orderState);
   }
-  const all = payments.map(({ id, status }) => ({
-    en: `${id} as ${status}`,
-    'zh-cn': `${id} ${statusLabel(status)['zh-cn']}`,
-  }));
+  const all = [...Map.groupBy(payments, ({ status }) => status)].map(([status, group]) => {
+    const ids = formatList(group.map(({ id }) => id));
+    return text(`${ids.en} as ${status}`, `${ids['zh-cn']} ${statusLabel(status)['zh-cn']}`);
+  });
   const [en, zh] = [all.map((one) => one.en).join(' and '), all.map((one) => one['zh-cn']).join('，')];
   const sentence = text(`${receiver} correctly recorded ${en}.`, `${receiver} 的记录正确：${zh}。`);
   return passed('services-agree', sentence);

@@ -1,6 +1,8 @@
 /** Checks the sender's retry policy. */
+
 import { blameCommands } from '../../checkers/core/blame.ts';
 import { type CheckResult, passed } from '../../checkers/core/check-result.ts';
+import { formatList } from '../../checkers/core/message-formatting.ts';
 import { type Operation, operationsOf } from '../../checkers/core/operations.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
@@ -58,10 +60,10 @@ export function checkRetries(events: readonly HistoryEvent[]): CheckResult {
   const half = Math.floor(pauses.length / 2);
   const [early, late] = [pauses.slice(0, half), pauses.slice(-half)].map((some) => some.reduce((a, b) => a + b, 0));
   if (count >= minAttempts && early !== undefined && late !== undefined && late < growth * early) {
-    const intervals = pauses.map(formatDuration).join(', ');
+    const intervals = formatList(pauses.map(formatDuration));
     const sentence = text(
-      `${sender} tried ${count} times to notify ${receiver} ${what.en}, but did not back off. The retry intervals were ${intervals}.`,
-      `${sender} 把${what['zh-cn']}通知了 ${receiver} ${count} 次，间隔却没有越来越长：${intervals}。`,
+      `${sender} tried ${count} times to notify ${receiver} ${what.en}, but did not back off. The retry intervals were ${intervals.en}.`,
+      `${sender} 把${what['zh-cn']}通知了 ${receiver} ${count} 次，间隔却没有越来越长：${intervals['zh-cn']}。`,
     );
     return { outcome: 'violated', name: 'no-backoff', sentence, ...proof };
   }

@@ -37,7 +37,7 @@ export function checkPayments(events: readonly HistoryEvent[]): CheckResult {
     if (guess) {
       const { service } = guess.invoke;
       const sentence = text(
-        `checkout called ${service}, although no Eureka server had returned that instance.`,
+        `The checkout service called ${service}, although no Eureka server had returned that instance.`,
         `checkout 调用了 ${service}，可没有哪台 Eureka 返回过这个实例。`,
       );
       return [broken('made-up-answer', sentence, guess)];
@@ -47,7 +47,7 @@ export function checkPayments(events: readonly HistoryEvent[]): CheckResult {
     const renamed = underAnotherId(operations, commands.filter(isCall));
     if (renamed) {
       const sentence = text(
-        `${id} was charged twice because checkout retried it with a different ID.`,
+        `${id} was charged twice because the checkout service retried it with a different ID.`,
         `${id} 扣了两次款：checkout 重试时换了一个 id。`,
       );
       return [broken('duplicate-effect', sentence, renamed)];

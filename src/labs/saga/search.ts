@@ -85,7 +85,7 @@ export function sagaSearch(
       {
         id: 'crash-during-two-orders',
         description: text(
-          'coordinator crashes with two orders in progress.',
+          'The coordinator crashes with two orders in progress.',
           'coordinator 宕机时，手上有两笔订单没做完。',
         ),
         async run(stage) {
@@ -99,7 +99,7 @@ export function sagaSearch(
       {
         id: 'late-recovery',
         description: text(
-          'coordinator crashes during an order and restarts several seconds later.',
+          'The coordinator crashes during an order and restarts several seconds later.',
           'coordinator 在处理订单时宕机，几秒后才重启。',
         ),
         async run(stage) {
@@ -111,7 +111,7 @@ export function sagaSearch(
       {
         id: 'crash-during-compensation',
         description: text(
-          'account-service is unresponsive until coordinator starts compensating. Then coordinator crashes.',
+          'account-service is unresponsive until the coordinator starts compensating. Then the coordinator crashes.',
           'account-service 一直不响应，coordinator 开始补偿，补偿到一半又宕机了。',
         ),
         async run(stage) {
@@ -129,7 +129,7 @@ export function sagaSearch(
       {
         id: 'outage-during-compensation',
         description: text(
-          'order-service has a long outage while coordinator is compensating.',
+          'order-service has a long outage while the coordinator is compensating.',
           'coordinator 补偿期间，order-service 宕机了很久。',
         ),
         run: (stage) => downBefore('reject', stage, requests),

@@ -87,7 +87,7 @@ export function checkImpact(events: readonly HistoryEvent[]): CheckResult {
     outcome: 'holds',
     name: 'change-contained',
     sentence: text(
-      `${baseline.en}. After the split, the same change broke only ${after.broken.length}, all in the orders service. Another ${waiting} failed while the price API was broken, but needed no code changes.`,
+      `${baseline.en}. After the split, the same change broke only ${after.broken.length} of those operations, all in the orders service. Another ${waiting} failed while the price API was broken, but needed no code changes.`,
       `${baseline['zh-cn']}；拆分之后只有 ${after.broken.length} 个，全在 orders 里。另有 ${waiting} 个只是要等价格接口恢复，代码不用改。`,
     ),
     operations: [],

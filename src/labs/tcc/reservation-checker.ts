@@ -87,7 +87,7 @@ function causeOf({ by, branch, amount }: Taken): Text {
   const { process, operation } = by.invoke;
   const formatted = formatMoney(amount);
   return text(
-    `${process}'s '${operation}' operation deducted ${formatted} that ${branch} had not reserved.`,
+    `${process}'s '${operation}' operation deducted ${formatted}, which ${branch} had not reserved.`,
     `${process} 为 ${branch} 执行 ${operation}，从预留里拿走了 ${formatted}，可 ${branch} 并没有预留这笔钱。`,
   );
 }

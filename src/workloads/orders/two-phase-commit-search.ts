@@ -101,7 +101,7 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
       {
         id: 'overlapping-orders',
         description: text(
-          'A second order arrives before coordinator has decided whether to commit the first.',
+          'A second order arrives before the coordinator has decided whether to commit the first.',
           '第一笔订单还没决定是否提交，第二笔就来了。',
         ),
         // By this point the first order holds all of its row locks, so the two orders cannot deadlock.
@@ -116,7 +116,7 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
       {
         id: 'decision-reply-lost',
         description: text(
-          'All databases have prepared. The next response to coordinator is lost, and coordinator crashes one command later.',
+          'All databases have prepared. The next response to the coordinator is lost, and the coordinator crashes one command later.',
           '所有数据库都已准备。发给 coordinator 的下一个响应丢了，它又发了一条命令就宕机了。',
         ),
         run: (stage) =>
@@ -130,7 +130,7 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
       {
         id: 'decision-write-fails',
         description: text(
-          'All databases have prepared, but coordinator repeatedly fails to log its decision. If it commits anyway, it crashes partway through the commit phase.',
+          'All databases have prepared, but the coordinator repeatedly fails to log its decision. If it commits anyway, it crashes partway through the commit phase.',
           '所有数据库都已准备，coordinator 的决定却怎么也写不进日志。它要是照样提交，就会在提交阶段宕机。',
         ),
         run: (stage) =>
@@ -166,7 +166,7 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
       recoveriesFail(
         'recovery-disconnects',
         text(
-          'coordinator crashes before its last commit. Recovery then loses its connection repeatedly, one command later on each attempt.',
+          'The coordinator crashes before its last commit. Recovery then loses its connection repeatedly, one command later on each attempt.',
           'coordinator 还差最后一次提交就宕机了。之后的恢复一次次断线，每次都比上一次多走一条命令。',
         ),
         (stage) =>
@@ -177,7 +177,7 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
       recoveriesFail(
         'recovery-crashes',
         text(
-          'coordinator crashes before its last commit. standby then crashes repeatedly during recovery, one command later on each attempt.',
+          'The coordinator crashes before its last commit. The standby then crashes repeatedly during recovery, one command later on each attempt.',
           'coordinator 还差最后一次提交就宕机了。standby 恢复时也一次次宕机，每次都比上一次多走一条命令。',
         ),
         (stage) => [() => stage.fault('kill', 'standby').then(() => stage.heal('kill', 'standby'))],

@@ -169,7 +169,7 @@ function explainDataLoss(
     const [at, other] = [formatDuration(time), second?.invoke.process ?? ''];
     return {
       cause: text(
-        `${target} lost ${loser}'s key when it restarted at ${at}. It then gave ${other} a majority too. Clients cannot detect this, so delay restarts until all leases expire.`,
+        `${target} lost ${loser}'s key when it restarted at ${at}. That let ${other} reach a quorum too. Clients cannot detect this, so delay restarts until all leases expire.`,
         `${target} 在 ${at} 重启，丢失了给 ${loser} 投票的记录：加上它这一票，${other} 也凑出了多数派。客户端无法发现这种情况，所以节点宕机后，要等最长的租约过期才能恢复服务。`,
       ),
     };

@@ -15,7 +15,7 @@ const nothing = Buffer.alloc(0);
 
 /**
  * Appends events to a history file in batches. Events that arrive while one batch is being written form the next batch.
- * The buffer is bounded, and a killed process loses only its most recent events.
+ * The buffer is bounded, and a killed process loses at most its most recent events.
  */
 export class HistoryWriter {
   readonly path: string;

@@ -39,7 +39,7 @@ const definitions = {
   'hold:discard-once': { ...lostReply, followUp: true, label: text('misses a response', '丢失响应') },
   'hold:discard-repeatedly': { ...lostReply, label: text('misses several responses', '连续丢失响应') },
   'cut:discard': { ...networkOutage, sever: true, label: text('has its requests dropped', '发出的请求全部丢失') },
-  // The command and all of its retries fail immediately, without reaching the server.
+  // While the fault lasts, the command and each retry fail immediately, without reaching the server.
   'cut:refuse': {
     on: 'link',
     sever: true,

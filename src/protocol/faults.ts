@@ -46,7 +46,7 @@ interface FaultDefinition extends Partial<Readonly<Record<TargetKind, FaultBehav
 
 /** The latency that 'delay' adds to a link, in milliseconds. */
 export const linkDelay = 200;
-/** The offset applied by 'clock-ahead' and 'clock-behind'. */
+/** The offset applied by 'clock-ahead' and 'clock-behind', in minutes. */
 export const clockSkewMinutes = 5;
 
 const are = (many: boolean): string => (many ? 'are' : 'is');

@@ -47,8 +47,8 @@ export function countOutcomes(places: readonly PointResult[]): Readonly<Tally> {
 }
 
 /**
- * Returns the injection points where no fault could be injected. Code locations that were tested in another process are
- * excluded.
+ * Returns the injection points where no fault could be injected, because the code took a different path in every fault
+ * case. Code locations that were tested in another process are excluded.
  */
 export function unreachedPoints(places: readonly PointResult[]): readonly PointResult[] {
   const isInjected = ({ trials }: PointResult): boolean => trials.some(({ outcome }) => outcome !== 'unreached');

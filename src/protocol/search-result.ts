@@ -38,13 +38,13 @@ const common = {
   places: v.optional(v.array(pointResult)),
   /**
    * Interleaving statistics for two concurrent clients. Absent if the lab does not define a race. `commands` is the
-   * number of initial commands that are interleaved. The search skips any interleaving that is equivalent to one it has
-   * already run. Skipped interleavings are not included in `played` or `untried`.
+   * number of initial commands that are interleaved for each client. The search skips any interleaving that is
+   * equivalent to one it has already run. Skipped interleavings are not included in `played` or `untried`.
    */
   orders: v.optional(v.object({ commands: count, all: count, played: count, untried: count })),
   /** The seed that reproduces the same schedules in the same order. */
   seed: count,
-  /** The number of fault schedules that the search ran. */
+  /** The number of fault schedules that ran until the code failed or the search ended. */
   tries: count,
   /** The search duration in milliseconds, excluding shrinking and replays. */
   ms: v.number(),

@@ -178,6 +178,7 @@ function heldAgain(states: IntervalIndex<ServerState>, { from, release, next }: 
     return false;
   });
   if (!other) return until;
-  // Ignore everything after the first change in value. Later changes have unrelated causes, such as a server restart.
+  // Ignore everything after the first change in value. Later changes may have unrelated causes, such as a server
+  // restart.
   return until > 0 && other.cause === 'expired' ? other.time : 0;
 }

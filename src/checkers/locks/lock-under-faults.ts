@@ -20,8 +20,8 @@ import { findUnknownGrants, isSelfWait, selfWaitViolation } from './waiting/wait
 export interface WaitLimits {
   /**
    * Time allowed for a client to discover that it holds the lock, in milliseconds. Timing starts when the client
-   * detects a lost response. Periods with an active fault are excluded. Omit this limit for clients that handle a lost
-   * response by releasing the lock.
+   * detects a lost response. Only the longest uninterrupted period without a fault counts. Omit this limit for clients
+   * that handle a lost response by releasing the lock.
    */
   readonly toFindItself?: number;
   /** A client is considered stuck after this many milliseconds without progress. */

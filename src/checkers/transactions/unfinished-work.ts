@@ -72,8 +72,9 @@ function pendingIn(value: string): string[] {
 }
 
 /**
- * Checks that no unfinished work remains on the servers. Unfinished work includes prepared transactions, unacknowledged
- * messages and any items returned by `openIn`. A violation is attributed to the command that created the oldest item.
+ * Checks that no unfinished work remains on the servers. Unfinished work includes prepared transactions, delivered but
+ * unacknowledged messages and any items returned by `openIn`. A violation is attributed to the command that created the
+ * oldest item.
  */
 export function checkUnfinished(events: readonly HistoryEvent[], openIn?: OpenItemReader): CheckResult {
   const [oldest, ...others] = findUnfinished(events, openIn);

@@ -39,8 +39,8 @@ export interface Effect {
    */
   readonly ends?: readonly FaultKind[];
   /**
-   * Whether the fault is left unhealed when the scene ends. Client faults use this option because the clients are no
-   * longer needed by then.
+   * Whether the fault is left unhealed when the scene ends. The kill and clock skew faults on clients use this option,
+   * because the clients are no longer needed by then.
    */
   readonly outlastsRun?: boolean;
 }

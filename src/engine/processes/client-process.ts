@@ -83,7 +83,8 @@ export class ClientProcess {
 
   /**
    * @param mark The value of {@link markVariable} in the environment of the process and its descendants.
-   * @param watchdog Whether to detect and report a blocked main thread. Needed only for untrusted code.
+   * @param watchdog Whether to detect and report a blocked main thread. Needed only for untrusted code and for
+   * debugging.
    */
   constructor(mark: string, watchdog: boolean) {
     const outside = watchdog && canMonitor();

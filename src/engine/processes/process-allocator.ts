@@ -24,7 +24,10 @@ export class ProcessAllocator {
   readonly #mark = randomBytes(12).toString('hex');
   /** Maps each process in the run to its pool, or to undefined if the process is not reusable. */
   readonly #all = new Map<ClientProcess, ProcessPool | undefined>();
-  /** Whether this run has started untrusted code that may leave child processes behind. */
+  /**
+   * Whether this run has started untrusted code or an external program outside a pool. Such code may leave child
+   * processes behind.
+   */
   #mayHaveOrphans = false;
   #isOver = false;
 

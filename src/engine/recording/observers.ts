@@ -30,7 +30,7 @@ export class Observers {
   readonly #observations = new Map<string, Observation>();
   /** The keys that are known to exist on each server. */
   readonly #keys = new Map<string, Set<string>>();
-  /** The last time each server's observer was known to be up to date. */
+  /** For each server, the time up to which every change is known to be recorded. */
   readonly #caughtUp = new Map<string, number>();
   /**
    * Servers that a fault has stopped. A server stays in this map until its observer has restarted. Each value is a

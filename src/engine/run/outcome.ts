@@ -54,7 +54,7 @@ function abortedOutcome(failure: unknown, check: () => CheckResult): Outcome {
 
 /**
  * Returns the outcome for a run that was starved of CPU time. Leases and timeouts can expire while a process waits for
- * the CPU, so a failure in such a run does not indicate a bug.
+ * the CPU, so the result of such a run proves nothing about the code.
  */
 function starved(sentence: Text): Outcome {
   const cause = text('Run the scene again when the machine is less busy.', '请在机器空闲一些时重新运行场景。');

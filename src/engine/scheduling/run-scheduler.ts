@@ -52,8 +52,8 @@ export class RunScheduler {
   }
 
   /**
-   * The number of runs that callers should submit at once. It includes one extra run, which waits for the next free
-   * slot.
+   * The number of runs that callers should submit at once. If the server pool allows it, this number includes one extra
+   * run, which waits for the next free slot.
    */
   get width(): number {
     return Math.min(this.#pool.most, Math.max(this.#pace.least, this.#running + 1));

@@ -12,7 +12,7 @@ export interface ServerPoolOptions {
   readonly first: ServerSet;
   /** Creates an additional server set, which does not report status changes. */
   more(): ServerSet;
-  /** Creates a runtime for an additional server set. All sets use the same kind of runtime. */
+  /** Creates a runtime for a server set that has none. All sets use the same kind of runtime. */
   another(): Promise<Runtime>;
   log(line: string): void;
 }

@@ -42,7 +42,7 @@ export interface PointFilter {
 
 /**
  * Returns the injection points that the selected processes reached during a run, in command order. Commands with the
- * same source line, name and operation share an injection point, so a loop does not create duplicates.
+ * same process, server, source line, name and operation share an injection point, so a loop does not create duplicates.
  */
 export function findPoints(
   events: readonly HistoryEvent[],

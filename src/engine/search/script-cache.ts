@@ -8,7 +8,10 @@ import type { HistoryEvent } from '../../protocol/history.ts';
 import type { PlannedFault } from './fault-schedule.ts';
 import { type InjectionPoint, isCommandOf } from './injection-points.ts';
 
-/** Returns faults that empty the script cache by restarting Redis at the start of a run. */
+/**
+ * Returns faults that empty the script cache by restarting Redis at the start of a run. These faults test how the code
+ * behaves when its scripts are no longer cached.
+ */
 export function cacheFlushesAt(points: readonly InjectionPoint[]): readonly PlannedFault[] {
   return restartsOf(points.filter(({ operation }) => isCallByHash(operation)));
 }

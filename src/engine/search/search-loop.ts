@@ -10,9 +10,9 @@ import { shrink } from './shrink.ts';
 export interface SearchOptions extends RunnerOptions {
   readonly faults: readonly FaultRange[];
   /**
-   * Functions that each generate one round of systematic schedules. Time permitting, all rounds run before the random
-   * schedules. The first round is generated after the fault-free run. Each later round is generated when the previous
-   * round finishes.
+   * Functions that each generate one round of systematic schedules. Time permitting, all rounds run. They take priority
+   * over random schedules. The first round is generated after the fault-free run. Each later round is generated when
+   * the previous round finishes.
    */
   readonly rounds?: readonly (() => readonly Schedule[])[];
   /** Lazily yields a schedule for each interleaving. These schedules run after the systematic rounds. */
@@ -52,8 +52,8 @@ const maxSkipped = 50;
 
 /**
  * Yields the schedules for a seed, starting with a fault-free schedule. Next comes one single-fault schedule per fault
- * kind, because a single fault exposes most bugs. The remaining schedules are random. A schedule is repeated only if no
- * new schedule can be found.
+ * kind, because a single fault exposes most bugs. The remaining schedules are random. A schedule is repeated only after
+ * `maxSkipped` duplicates in a row have been skipped.
  */
 export function* seededSchedules(seed: number, faults: readonly FaultRange[]): Generator<Schedule, never> {
   yield { seed: seedAt(seed, 0), faults: [] };

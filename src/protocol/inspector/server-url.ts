@@ -129,7 +129,8 @@ function partsOf(url: string): Parts {
   if ([path, ...unknown].some((part) => part.includes('@')) || /[;&]\s*password=/i.test(path)) throw badEncoding();
   const at = authority.lastIndexOf('@');
   const userInfo = authority.slice(0, Math.max(at, 0));
-  // If the credentials contain no colon, treat them as a password, as redis-cli does.
+  // If a Redis URL's credentials contain no colon, treat them as a password, as redis-cli does. The exception is the
+  // user name 'default'.
   const passwordOnly = /^redis/i.test(scheme) && !userInfo.includes(':') && userInfo !== 'default';
   const [user, password] = passwordOnly ? ['', userInfo] : splitAt(userInfo, ':');
   return { scheme, user, password, hosts: authority.slice(at + 1), path, parameters };

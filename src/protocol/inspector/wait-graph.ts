@@ -114,7 +114,7 @@ function inferredWaits(resource: Party, clientWaits: readonly Wait[]): Wait[] {
   return clientWaits.filter(({ party, blockers }) => {
     if (stateSince(party) < resource.actor.since || blockers.some((one) => one.resource === resource)) return false;
     if (isStandby(party)) return false;
-    // Two sessions from the same connection pool rarely depend on each other, even when they serve the same request.
+    // Two sessions from the same connection pool usually do independent work, even when they serve the same request.
     if (isSameDatabase(resource, party)) return false;
     const bothLocks = !isDatabaseSession(resource) && !isDatabaseSession(party);
     const mayBeSameTask = internalWaits.length === 0 || (hasOwnConnection && party.actor.connection === connection);

@@ -33,8 +33,8 @@ const slack = 100e6;
  *
  * Once the store has accepted a lock holder's write, it must reject writes from all earlier holders. Two clients may
  * believe they hold the lock at the same time, as long as no stale write is accepted. A client must not report success
- * for a write that the store never accepted. A client also must not skip a write unless a fault interfered. The result
- * is inconclusive if nothing was written.
+ * for a write that the store never accepted. A client that holds the lock must not skip a write unless a fault
+ * interfered. The result is inconclusive if nothing was written.
  */
 export function checkWrites(events: readonly HistoryEvent[], key: string, options: WritesOptions): CheckResult {
   const { store, turnsOf, slow } = options;

@@ -40,8 +40,8 @@ export interface Successor {
   /** Time from the crash to the acquisition. */
   readonly waited: number;
   /**
-   * Time remaining on the crashed holder's lease when the next client acquired the lock. The value is 0 unless the
-   * history proves that the lease had not yet expired.
+   * Time remaining on the crashed holder's lease when the next client acquired the lock or the holder's key was
+   * removed. The value is 0 unless the history proves that the lease had not yet expired.
    */
   readonly tooEarly: number;
 }

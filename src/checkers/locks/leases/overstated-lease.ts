@@ -30,7 +30,7 @@ export function checkLeaseValidity(events: readonly HistoryEvent[], key: string)
     if (!lease || !grant || sent === undefined) continue;
     const isFromReply = lease.from - sent > margin;
     // The last request may have extended the lease without triggering a notification, so read the expiration time from
-    // a polled sample.
+    // a polled sample. A lease timed from the response is compared with the grant instead.
     const end = isFromReply ? grant.leaseEnd : lease.stated && sampledLeaseEnd(states('seen'), invokedBy, acquisition);
     const beyond = end === undefined ? 0 : lease.from + lease.length - end;
     if (beyond <= margin) continue;

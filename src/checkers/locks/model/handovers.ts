@@ -25,7 +25,7 @@ export interface Handover {
   readonly next: { readonly op: number; readonly process: string } | undefined;
   /** The time when the next client acquired the lock. Defaults to the end of the period if no client acquired it. */
   readonly until: number;
-  /** Total number of requests sent by the releasing client and by the waiters that woke up. */
+  /** Total number of requests sent by the `release` call and by the waiters that woke up. */
   readonly requests: number;
 }
 
@@ -35,7 +35,8 @@ export function handoversOf(events: readonly HistoryEvent[], key: string): Hando
   const end = events.at(-1)?.time ?? 0;
   const asked = [...operations.values()].filter(({ invoke }) => invoke.parent === undefined && invoke.key === key);
   const acquires = asked.filter(({ invoke }) => invoke.operation === 'acquire');
-  // Ignore unsuccessful `release` calls, because they do not wake any waiters or trigger any requests.
+  // Ignore unsuccessful `release` calls, because they do not wake any waiters. Any request that a waiter sends at that
+  // time has another cause.
   const releases = asked.filter(
     ({ invoke, completion }) => invoke.operation === 'release' && (completion?.type ?? 'ok') === 'ok',
   );

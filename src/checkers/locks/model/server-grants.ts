@@ -103,8 +103,8 @@ export function isOfOldSession({ state, gone }: Grant, response: Completion | un
 
 /**
  * Returns the lease expiration time recorded for the client. This time is used when the server does not enforce the
- * lease. For example, a lock may store a timestamp that clients compare with the server's clock. Returns Infinity for a
- * session-based lock, which lasts until its session ends.
+ * lease. For example, a lock may store a timestamp that clients compare with the server's clock. The recorded lease
+ * lasts as long as the client requested. Returns Infinity for a session-based lock, which lasts until its session ends.
  */
 function leaseByClock({ lease }: Completion, { session }: ServerState): number {
   return lease && !session ? lease.from + lease.length : Number.POSITIVE_INFINITY;
@@ -159,7 +159,8 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
 }
 
 /**
- * Returns the server grant that matches an `acquire` call. Grants to other processes are ignored.
+ * Returns the server grant that matches an `acquire` call. The grant must have been made during the call, allowing for
+ * `maxGrantLag`. Grants to other processes are ignored.
  * @param next the start time of the process's next `acquire` call, in ns. Later grants belong to that call.
  */
 function grantFor(

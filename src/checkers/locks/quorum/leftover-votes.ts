@@ -98,8 +98,8 @@ export function checkLeftoverVotes(
 }
 
 /**
- * Returns true for an unsuccessful `acquire` call or a completed `release` call. A `release` call is included even if
- * the lock had already been lost.
+ * Returns true for an unsuccessful `acquire` call or a `release` call that completed with `ok`. A `release` call is
+ * included even if the lock had already been lost.
  */
 function isGivenUp({ invoke, completion }: Operation): boolean {
   if (invoke.operation === 'release') return completion?.type === 'ok';
@@ -108,7 +108,7 @@ function isGivenUp({ invoke, completion }: Operation): boolean {
 
 /**
  * Returns the latest time within the interval when the process owned the key on a server. Returns undefined if the
- * process never owned the key in that interval.
+ * server's reports do not show that the process kept the key in that interval.
  */
 function keptUntil(states: IntervalIndex<ServerState>, process: string, { from, to }: Interval): number | undefined {
   let isOwned = states.findLast({ to: from }, ({ time }) => time < from)?.owner === process;

@@ -40,8 +40,8 @@ export function page(frame: Frame): TemplateResult {
 }
 
 /**
- * Renders a run. The verdict and the scene's main diagram come first, so that they are visible without scrolling. All
- * other cards collapse when the run ends.
+ * Renders a run. The verdict and the scene's main diagram come first, so that they are visible without scrolling. By
+ * default, all other cards collapse when the run ends.
  * @param between content to show directly below the timeline
  */
 export function run(frame: Frame, model: RunModel, between: unknown): TemplateResult {

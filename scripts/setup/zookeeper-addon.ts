@@ -75,8 +75,8 @@ const patches: readonly Patch[] = [
             LOG_ERROR("yield:zookeeper_interest returned error`,
   },
   {
-    // Honor the client's reconnect delay of 1/60 of the session timeout. The unpatched addon waits for a third of the
-    // timeout.
+    // The client may request a reconnect delay of 1/60 of the session timeout. Honor that delay. The unpatched addon
+    // waits for a third of the timeout.
     file: 'src/node-zk.cpp',
     was: `                zk_io = NULL;
             }

@@ -65,7 +65,7 @@ export interface Time {
   readonly to: number;
 }
 
-/** Formats one line per stage, ordered by start time: '0:05 – 2:10 125 s labs'. */
+/** Formats one line per stage, ordered by start time: '  0:05 –  2:10  125 s  labs'. */
 export function timingSummary(times: readonly Time[]): string {
   const clock = (ms: number): string => {
     const seconds = Math.round(ms / 1000);

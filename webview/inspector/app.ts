@@ -55,7 +55,7 @@ export class InspectorApp {
     if (message.type === 'events') {
       this.#clock = { now: message.now, receivedAt: performance.now() };
       this.#playback?.source.add(message.events);
-      // While the view is paused, redraw only if a server's status has changed.
+      // While the view is paused, redraw only if a server's record has changed.
       const changesServer = message.events.some((event) => event.type === 'state' && event.key.startsWith('server/'));
       if (!this.#playback?.isPaused || changesServer) this.#schedule();
       return;

@@ -12,7 +12,10 @@ export class Preferences {
   /** Each warning's occurrence count at the time it was dismissed. A dismissed warning reappears if it occurs again. */
   readonly dismissed = new Map<string, number>();
   readonly lanes = new LaneCache();
-  /** The point in time shown in the command list. The value is frozen while the user hovers over a link in the list. */
+  /**
+   * The point in time shown in the command list. The value is frozen while a link in the list has the pointer or the
+   * keyboard focus.
+   */
   commandsAt = 0;
   query = '';
   matches: Filter = filterFor('');

@@ -11,7 +11,10 @@ export class SteadyLayout {
   #pointed: Element | undefined;
   #spaceAbove = 0;
 
-  /** @param redraw called when the pointer or focus leaves, so that outdated rows and extra space can be removed */
+  /**
+   * @param redraw called when the pointer rests or leaves, the user scrolls, or the focus moves, so that outdated rows
+   * and extra space can be removed
+   */
   constructor(root: HTMLElement, redraw: () => void) {
     this.#root = root;
     let resting: ReturnType<typeof setTimeout> | undefined;

@@ -149,8 +149,8 @@ export function markText(operation: Operation): string {
 }
 
 /**
- * Formats an operation's response for display. If the response has a `state` field, only that field is shown. Returns
- * undefined if there is no response.
+ * Formats an operation's response for display. If the response has a `state` field, only that field is shown. An error
+ * takes priority over the response. Returns undefined if there is neither.
  */
 export function replyText(operation: Operation): string | undefined {
   if (operation.error !== undefined) return operation.error;

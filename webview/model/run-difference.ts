@@ -5,8 +5,8 @@ import type { RunModel } from './run-model.ts';
 import type { Operation } from './run-types.ts';
 
 /**
- * The first pair of events that differ between two runs. An event is undefined if the process had no further events in
- * that run.
+ * The first pair of events that differ between two runs. An event is undefined if the process had no further operations
+ * or calls to compare in that run.
  */
 export interface Difference {
   readonly here: HistoryEvent | undefined;

@@ -9,7 +9,7 @@ import { lastIndex, latestAt, startTime } from './sorted-lists.ts';
  * - idle: started, but has not requested a lock
  * - waiting: trying to acquire the lock
  * - holds: holding the lock within its lease
- * - believes: still acting as the holder after its lease has expired
+ * - believes: still acting as the holder after its lease or session has expired
  * - released: has released the lock
  * - lost: found out on release that it no longer held the lock
  * - done: exited on its own

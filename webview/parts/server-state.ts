@@ -1,6 +1,6 @@
 /**
- * Renders the servers' state at the playhead time. Normally, each server has its own card. If there are many servers,
- * they share a card with one line per server.
+ * Renders the servers' state at the playhead time. Normally, each server has its own card. If there are many servers of
+ * one kind, they share a card with one line per server. In a run with services, all servers share such a card.
  */
 import { html, nothing, svg, type TemplateResult } from 'lit';
 import { formatDuration } from '../../src/protocol/duration.ts';

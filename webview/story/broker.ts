@@ -32,7 +32,7 @@ function deliveryEvents(model: RunModel): StoryEvent[] {
     if (cause === 'given up') return [{ ...common, describe: (t) => t.stopsTrying(broker, about) }];
     const isAgain = delivered.has(about);
     delivered.add(about);
-    // The delivery is reported late, after the consumer has already received the message. To keep the steps in order,
+    // The delivery can be reported after the consumer has already received the message. To keep the steps in order,
     // place the delivery right after the commit.
     const commit = [...model.operations.values()].findLast(
       ({ name, args, from }) => name.endsWith('.commit') && fieldOf(args, 'key') === about && from <= time,

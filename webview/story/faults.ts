@@ -68,7 +68,7 @@ function isPrelude({ kind, target, from, to }: FaultSpan, faults: readonly Fault
 /** A process is considered paused if it waits at a crash point for more than this many nanoseconds. */
 const briefStop = 100e6;
 
-/** Returns whether a process was paused only so that the engine could inject a link fault. */
+/** Returns whether a process was briefly stopped at a crash point only so that the engine could inject a link fault. */
 function isLinkFaultSetup({ kind, target, from, to }: FaultSpan, faults: readonly FaultSpan[]): boolean {
   if (kind !== 'stop' || to === undefined || to - from > briefStop) return false;
   const isItsLink = (link: string): boolean => link !== target && link.split('>').includes(target);
@@ -94,8 +94,8 @@ function isAlike(model: RunModel, a: FaultSpan, b: FaultSpan): boolean {
 const pollDelay = 100e6;
 
 /**
- * Returns the observation time of each transaction prepared before `time`. The panel does not show a transaction as in
- * doubt until it has been observed.
+ * Returns the observation time of each transaction prepared before `time`. Observations that come `pollDelay` or more
+ * after `time` are ignored. The panel does not show a transaction as in doubt until it has been observed.
  */
 export function preparedBefore({ events }: RunModel, time: number): number[] {
   const isPrepared = (service: string): boolean =>

@@ -58,7 +58,8 @@ function clientBeats(model: RunModel, lane: ClientLane): StoryEvent[] {
       });
   }
   for (const hold of lane.holds) beats.push(holdBeat(model, hold));
-  // If a late write was rejected, describe that write and omit how the client discovered that it had lost the lock.
+  // If a late write was rejected or never sent, describe that write and omit how the client discovered that it had lost
+  // the lock.
   const isLate = lane.commands.some((command) => command.name === 'write' && command.reply === false);
   for (const { op, from, to, reply, outcome } of lane.releases) {
     if (outcome !== 'ok' || to === undefined) continue;
@@ -92,7 +93,8 @@ function holdBeat(model: RunModel, hold: Hold): StoryEvent {
   );
   const beside = others.map((other) => other.process).join(', ');
   const tries = guilty === op ? triesOf(model, op) : 1;
-  // If the verdict cites only this `acquire` call, the call reported success without acquiring the lock.
+  // If the verdict cites only this `acquire` call and blames one of its commands, the client was wrong to assume that
+  // it held the lock.
   const isBelief = isProof && operations.length === 1 && model.operations.get(guilty ?? -1)?.parent === op;
   return {
     ...{ time: from, seen: grantReportedAt(model, hold), weight: weights.follows, who: [process], ops: [op] },

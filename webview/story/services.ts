@@ -39,8 +39,8 @@ function grouped(operations: readonly Operation[], by: (operation: Operation) =>
 }
 
 /**
- * Returns a single step for a group of identical calls with the same outcome. The step uses the last call's completion
- * time.
+ * Returns a single step for a group of calls with the same service, name, request ID and outcome. The step uses the
+ * last call's completion time.
  */
 function callBeat(model: RunModel, calls: readonly Operation[]): StoryEvent {
   const call = calls.at(-1) as Operation;

@@ -182,8 +182,8 @@ function endOf({ interval, time }: Verdict, proof: readonly Operation[]): number
 const reportDelay = 100e6;
 
 /**
- * Finds the event that describes the command blamed by the verdict. If the command has no event, falls back to the
- * command's effect and then to its parent operation.
+ * Finds the event that describes the command blamed by the verdict. If a successful command has no event, falls back to
+ * the command's effect and then to its parent operation.
  */
 function blamedBeat(
   { verdict, operations }: RunModel,
@@ -196,7 +196,8 @@ function blamedBeat(
     ({ seen, time, who }) =>
       who[0] === process && seen !== undefined && [time, seen].includes(verdict?.interval?.to ?? -1),
   );
-  // If the effect occurred long after the service call returned, blame the call rather than the effect.
+  // If the effect occurred more than `reportDelay` after the service call returned, blame the call rather than the
+  // effect.
   const caller = operations.get(parent)?.parent ?? -1;
   const call = beats.find(({ ops }) => ops?.includes(caller));
   if (call && effect && effect.time > call.time + reportDelay) return call;
@@ -224,8 +225,9 @@ function shortOf(statement: string): string {
 }
 
 /**
- * Returns the candidate steps for a passing run: the faults, and the subsequent events for the affected request. If the
- * run has no faults, returns all events in chronological order.
+ * Returns the candidate steps for a passing run: the faults, and the subsequent events for the affected request. Events
+ * such as rejections and lock waits also count as faults here. If the run has no faults, returns all events in
+ * chronological order, except those that only mark an operation's start.
  */
 function ofHold({ sentence }: Verdict, all: readonly StoryEvent[]): StoryEvent[] {
   const beats = all.filter(({ isBeginning }) => !isBeginning).sort((a, b) => a.time - b.time);

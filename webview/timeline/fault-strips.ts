@@ -12,7 +12,7 @@ import { textWidth } from './text-width.ts';
 
 /** Faults shorter than this many nanoseconds are labeled without a duration. */
 const instant = 5e6;
-/** Maximum number of pixels that a crash point label may extend beyond its fault strip. */
+/** Maximum number of pixels by which a crash point's description may be wider than its fault strip. */
 const room = 80;
 
 export interface Label {

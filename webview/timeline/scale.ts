@@ -27,7 +27,7 @@ export function scaleOf(end: number, left: number, right: number, start = 0): Sc
 }
 
 /**
- * The possible axis lengths for a live run, in seconds. Using a few fixed lengths avoids constantly rescaling the
+ * The preset axis lengths for a live run, in seconds. Using a few fixed lengths avoids constantly rescaling the
  * timeline.
  */
 const liveEnds = [1, 2, 4, 8, 15, 30, 60, 120, 240, 480];

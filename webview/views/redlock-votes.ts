@@ -1,6 +1,6 @@
 /**
  * Draws the Redlock masters as a ring. The diagram shows each master's vote at the playhead time, the quorum size, and
- * how long the lock remains valid.
+ * how long the majority lasts.
  */
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
 import { formatDuration } from '../../src/protocol/duration.ts';

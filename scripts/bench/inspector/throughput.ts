@@ -13,8 +13,8 @@ interface Contender {
   readonly name: string;
   readonly port: number;
   /**
-   * Whether to report the first run separately. The sandbox proxy behaves differently in that run, because it fully
-   * decodes the first burst of commands after an idle period.
+   * Whether to add an extra first run to each round and report it separately. The sandbox proxy behaves differently in
+   * that run, because it fully decodes the first burst of commands after an idle period.
    */
   readonly hasBurst?: boolean;
   cpuMicroseconds?(): Promise<number>;
@@ -109,7 +109,7 @@ async function toxiproxy({ host, port }: Endpoint): Promise<Contender> {
 
 /**
  * Compares each proxy with the first contender, which is the baseline. Proxies written in Node get a warm-up run. The
- * contenders run in a different order in each round.
+ * order of the contenders rotates between rounds.
  */
 async function compare(
   workload: Workload,

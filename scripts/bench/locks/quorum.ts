@@ -106,8 +106,9 @@ const faults = [
 ] as const;
 
 /**
- * `pairs` is the number of acquire/release pairs per batch. It is large enough that the median reflects JIT-compiled
- * code. `timeout` is in milliseconds.
+ * `pairs` is the maximum number of acquire/release pairs per batch. It is large enough that the median reflects
+ * JIT-compiled code. `timeout` limits each acquire or release call, in milliseconds. A batch also stops after that
+ * time.
  */
 const pairs = 400;
 const timeout = 2000;

@@ -50,7 +50,10 @@ export interface RowState {
   readonly key: string;
   /** The highest fencing token stored in the row, or 0 if there is none. */
   readonly fence: number;
-  /** The writes to the row, sorted by completion time. A write that is still in flight is sorted by its start time. */
+  /**
+   * The writes to the row, sorted by time. An accepted write is sorted by when the store accepted it. Other finished
+   * writes are sorted by completion time. A write that is still in flight is sorted by its start time.
+   */
   readonly writes: readonly WriteState[];
 }
 

@@ -24,8 +24,8 @@ export interface Candidate {
   readonly votes: number;
   readonly belief: Belief;
   /**
-   * The lock's validity period in nanoseconds. `left` is the remaining time, and `length` is the total. Undefined
-   * unless the client has a majority of the votes.
+   * How long the client's votes form a majority on the masters, in nanoseconds. `left` is the remaining time, and
+   * `length` is the total. Undefined unless the client has a majority of the votes.
    */
   readonly validity: { readonly left: number; readonly length: number } | undefined;
 }

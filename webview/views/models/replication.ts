@@ -16,7 +16,10 @@ export interface MemberState {
   readonly isCut: boolean;
   /** When the server was promoted, in nanoseconds, or undefined if it was not. */
   readonly promoted: number | undefined;
-  /** Replication lag in bytes. Undefined if this server is a primary, or if the primary's offset is not known yet. */
+  /**
+   * Replication lag in bytes, measured against the primary's last reported offset. Undefined if this server is a
+   * primary, or if the primary's offset is not known yet.
+   */
   readonly behind: number | undefined;
 }
 

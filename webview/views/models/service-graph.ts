@@ -29,7 +29,10 @@ export interface Arrow {
 export interface FlowNode {
   readonly name: string;
   readonly isServer: boolean;
-  /** The column index. Processes without callers are in column 0, and servers are in the last column. */
+  /**
+   * The column index. Processes that call other processes but have no callers are in column 0, and servers are in the
+   * last column.
+   */
   readonly column: number;
   /** The node's state. 'ready' means running normally. */
   readonly state: 'ready' | 'killed' | 'done' | 'down' | 'frozen' | 'stopped';
@@ -138,7 +141,7 @@ function columnsOf(model: RunModel, arrows: readonly Arrow[]): string[][] {
   const columns: string[][] = Array.from({ length: last + 1 }, () => []);
   for (const [process, depth] of depths) columns[depth]?.push(process);
   columns[last] = model.services.map(({ service }) => service);
-  // Place each server at the average height of its clients. If any clients are in the adjacent column, use only those
+  // Sort the servers by the average height of their clients. If any clients are in the adjacent column, use only those
   // clients.
   const place = (server: string): number => {
     const rows = arrows.flatMap(({ from, to }) => {

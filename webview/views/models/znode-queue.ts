@@ -106,7 +106,7 @@ function addWatches(model: RunModel, queue: Queue): void {
     for (const { op, parent, key, args, reply, outcome, from } of commands) {
       if (key !== queue.key && !key?.startsWith(`${queue.key}/`)) continue;
       if (outcome !== 'ok' || reply === null || !Array.isArray(args) || !args.includes('watch')) continue;
-      // Treat the watch as ended once the client acquires the lock, even if the watch never fired.
+      // Treat the watch as ended once the `acquire` call completes, even if the watch never fired.
       const ends = [told.get(op), exit?.time, acquires.find((acquire) => acquire.op === parent)?.to];
       const to = Math.min(...ends.map((end) => end ?? Number.POSITIVE_INFINITY));
       const over = Number.isFinite(to) ? to : undefined;
@@ -119,8 +119,9 @@ function addWatches(model: RunModel, queue: Queue): void {
 export interface SessionState {
   readonly process: string;
   /**
-   * Present only if the client has stopped sending heartbeats. `since` is the time when the heartbeats stopped, and
-   * `timeout` is the session timeout. Both values are in nanoseconds.
+   * Present only if the server cannot receive heartbeats, because the client is frozen, paused, killed or cut off.
+   * `since` is the time when the heartbeats stopped, and `timeout` is the session timeout. Both values are in
+   * nanoseconds.
    */
   readonly silent: { readonly since: number; readonly timeout: number } | undefined;
   /** Whether the server has ended the session and deleted the client's znodes. */

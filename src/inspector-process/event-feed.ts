@@ -19,7 +19,8 @@ export class EventFeed {
   /** Events waiting to be read. Undefined if the reader must be sent the complete history instead. */
   #queue: HistoryEvent[] | undefined;
   /**
-   * The total size of newly queued events. This counter resets when the queue empties or is refilled from the history.
+   * The net growth of the queue since it was last empty or refilled from the history. Sending a batch reduces this
+   * size.
    */
   #backlog = 0;
   #wake: (() => void) | undefined;

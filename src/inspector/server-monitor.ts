@@ -16,7 +16,7 @@ const pace = {
   sandbox: { intervalMs: 100, maxPauseMs: 1000 },
   attach: { intervalMs: 500, maxPauseMs: 5000 },
 } as const;
-/** After a slow sample, the monitor pauses for the sample's duration multiplied by this factor. */
+/** After a slow sample, the monitor pauses for the sample's duration multiplied by this factor, up to `maxPauseMs`. */
 const restFactor = 4;
 /**
  * Delay before a full scan's final sample. For locks found after startup, some warnings require two samples taken one

@@ -55,7 +55,7 @@ interface Plan {
   readonly files: ReadonlyMap<string, string>;
   /** The Python or Java executable to build with. Changing the executable triggers a rebuild. */
   readonly tool?: { readonly path: string; readonly version?: number };
-  /** Maximum number of cached builds with this ID. */
+  /** The number of earlier builds with this ID that stay in the cache when a new build is added. */
   readonly kept?: number;
   readonly build: Build;
 }

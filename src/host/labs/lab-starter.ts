@@ -22,8 +22,8 @@ export class LabStarter {
     this.#session = session;
     this.#process = process;
     this.#workspace = workspace;
-    // Forward setting changes immediately, because a running search must stop if the user removes its servers. Ignore
-    // invalid settings here. They are reported the next time a lab starts.
+    // Forward setting changes immediately, because a running search must stop if its external servers no longer match
+    // the settings. Ignore invalid settings here. They are reported the next time a lab starts.
     this.#listener = vscode.workspace.onDidChangeConfiguration((event) => {
       if (process.running && event.affectsConfiguration(section)) this.configure().catch(() => {});
     });

@@ -52,8 +52,8 @@ export class Coverage {
   }
 
   /**
-   * Returns whether the proxy has reported every command since `time`. Under load, the proxy skips reads. It also skips
-   * an EXPIRE that is pipelined after a key's first SETNX.
+   * Returns whether the proxy has reported every command since `time`. Under load, the proxy skips reads and any EXPIRE
+   * that is pipelined after a key's first SETNX.
    */
   hasAllDetailSince(time: number): boolean {
     return time > this.#reducedUntil;

@@ -37,8 +37,8 @@ export class OriginReader {
   }
 
   /**
-   * Returns the origin of the byte at `offset`. Callers must request offsets in ascending order. If the record file is
-   * missing or invalid, this call and all later calls return undefined.
+   * Returns the origin of the byte at `offset`. Offsets must not decrease between calls. If the record file is missing
+   * or invalid, this call and all later calls return undefined.
    */
   originAt(offset: number): Command['origin'] {
     if (this.#closed) return undefined;

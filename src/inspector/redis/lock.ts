@@ -166,7 +166,7 @@ export class RedisLock {
     this.publish(cause, time);
   }
 
-  /** Removes a holder that no longer has the lock, even though no release was observed. */
+  /** Removes a holder that no longer has the lock, even though that holder was not seen releasing it. */
   lose(hold: Hold, time: number, cause?: ChangeCause): void {
     const { lease } = this;
     if (hold.forced) hold.loss = { reason: 'forced', time };

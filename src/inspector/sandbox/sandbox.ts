@@ -33,7 +33,7 @@ export interface StartedSandbox extends Sandbox {
    * variables that enable source line reporting.
    */
   readonly variables: Readonly<Record<string, string>>;
-  /** Messages explaining why the workspace's saved port or password could not be used. */
+  /** Messages explaining why the workspace's port or password has changed or could not be saved. */
   readonly notices: readonly Text[];
 }
 

@@ -1,6 +1,6 @@
 /**
  * Extracts table names, global transaction IDs and advisory lock calls from Postgres statements. This is not a full
- * parser, so the Inspector relies on samples to fill in anything that is missed.
+ * parser, so the Inspector relies on samples to correct the results.
  */
 import { abbreviateText } from '../abbreviate.ts';
 import type { Command } from '../traffic.ts';

@@ -114,8 +114,8 @@ export class Keyspace {
   /** The values that the script appended to lists. */
   readonly enqueued: string[] = [];
   /**
-   * Whether the script has read a number that the Inspector does not track. After such a read, `Estimate` values are
-   * treated as unknown.
+   * Whether the script has read a number that the Inspector does not track. After such a read, `Estimate` values in
+   * command arguments are treated as unknown.
    */
   #hasPlaceholders = false;
   readonly #assumptions: Assumptions;

@@ -279,7 +279,7 @@ class WorkloadRun {
     });
   }
 
-  /** Retries `act` until it succeeds, up to `maxAttempts` times. */
+  /** Retries `act` until it succeeds, making at most `maxAttempts` attempts. */
   async #retry(act: () => Promise<void>): Promise<void> {
     for (let i = 0; i < maxAttempts; i += 1) {
       await this.#outage?.promise;

@@ -12,8 +12,8 @@ import { messageTableSearch } from './search.ts';
 import { services, watch } from './tables.ts';
 
 /**
- * If a message fails this many times, the consumer is assumed to be retrying forever. The exercise requires the
- * consumer to park a message after five failures.
+ * If a message fails more than this many times, the consumer is assumed to be retrying forever. The exercise requires
+ * the consumer to park a message after five failures.
  */
 const maxFailures = 10;
 

@@ -18,7 +18,10 @@ const longTtl = 30_000;
 const shortTtl = 180;
 /** Duration of the work done while holding the lock, in milliseconds. */
 const task = 400;
-/** Time within which a client must give up if a majority is unreachable, in milliseconds. */
+/**
+ * Time within which a client must give up if a majority is unreachable, in milliseconds. A request to a master that is
+ * down fails well within this time.
+ */
 const refusalLimit = 1000;
 /** Number of commands to wait for: one lock request per master, plus the client's next command. */
 const roundOfCommands = masters.length + 1;

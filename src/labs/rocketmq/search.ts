@@ -16,7 +16,7 @@ import { BrokerHarness, beforeBrokerCommit, consumer, producer } from './harness
 
 /** Approximate number of injection points in the producer or the consumer during this workload. */
 const boundaries = 24;
-/** Time allowed for the first status check, in milliseconds. This value is twice the broker's maximum delay. */
+/** Duration of a freeze or link outage in milliseconds. It is twice the broker's wait before a status check. */
 const checked = 1500;
 const links = { [producer]: ['orders', 'rocketmq'], [consumer]: ['inventory', 'rocketmq'] };
 const all = Object.entries(links).flatMap(([from, to]) => to.map((service) => `${from}>${service}`));

@@ -1,7 +1,7 @@
 import type { ServiceTools, Session } from 'distributed-lab';
 
-// Write the account service for a TCC transaction. Each operation must take effect at most once, no
-// matter how often or in what order the requests arrive.
+// Write the account service for a TCC transaction. A confirmed order must be paid exactly once, and
+// a canceled order must leave no money reserved, however often or late the requests arrive.
 //
 //   try      Reserves the order's amount. Returns { state: 'tried' } or
 //            { state: 'refused', reason }.

@@ -67,7 +67,7 @@ export const accountService = ({ database }: ServiceTools) => ({
   },
 });
 
-/** Finishes a branch. Returns false if its Try never ran or the branch has already finished. */
+/** Finishes a branch. Returns false if its Try never succeeded or the branch has already finished. */
 async function end({ query }: Session, branch: string, state: 'confirmed' | 'cancelled'): Promise<boolean> {
   const { rowCount } = await query(`UPDATE tcc_fence SET state = $2 WHERE branch = $1 AND state = 'tried'`, [
     branch,

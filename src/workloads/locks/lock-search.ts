@@ -314,7 +314,7 @@ function faultCasesOn(services: readonly string[], expiryMs: number, hasSession:
 
 /**
  * Returns faults that delay traffic to or from the protected store. Each fault lasts until the lease expires or the
- * next lock holder writes to the store.
+ * next lock holder writes to the store, but never longer than twice `expiryMs`.
  */
 function faultsOnStore(store: string, expiryMs: number): FaultRange[] {
   const links = linkTargets(processes, [store]);

@@ -11,7 +11,7 @@ export interface StallOptions {
 
 /**
  * Runs a workload until it finishes or stalls. A workload has stalled if `quiet` milliseconds pass without any
- * operation or fault events.
+ * operation, process lifecycle or fault events. Commands sent within an operation do not count as progress.
  * @param run The workload function. Its argument is a promise that resolves when a stall is detected. The workload can
  * use this promise to avoid starting further operations.
  */

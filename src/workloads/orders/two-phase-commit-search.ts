@@ -78,7 +78,7 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
   });
   /**
    * These faults never delay a PREPARE. If a PREPARE arrived after the last recovery attempt, its transaction would
-   * never be resolved.
+   * still be waiting for the next recovery when the run ended.
    */
   const faults: readonly FaultRange[] = [
     { kind: 'kill', targets: coordinator, from, until, weight: 4 },

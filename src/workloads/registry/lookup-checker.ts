@@ -149,9 +149,10 @@ function whyOutdated(
 }
 
 /**
- * Returns whether a lookup should have succeeded. Success is required when both of these conditions are met:
+ * Returns whether a lookup should have succeeded. Success is required when all of these conditions are met:
  * - No fault had affected the client, its server or the link between them.
  * - The server belonged to a majority that had a leader.
+ * - No request had been pending for longer than `timeout` when the lookup ended.
  */
 function shouldHaveSucceeded(
   cluster: Cluster,

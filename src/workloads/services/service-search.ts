@@ -37,7 +37,7 @@ interface Exposure {
   readonly links: readonly string[];
 }
 
-/** Returns faults that kill and restart the process, freeze it, or drop its connections between two commands. */
+/** Returns faults that kill and restart the process, freeze it, or sever one of its links between two commands. */
 export function processFaults(process: string, { boundaries, links }: Exposure): FaultRange[] {
   const from = [{ when: 'crash-point', upTo: boundaries }] as const;
   const onProcess = { targets: selfTargets([process]), from, until: { most: down } };

@@ -1,7 +1,7 @@
 /**
  * A worker thread that monitors user code when external monitoring is unavailable. The worker reports when the main
- * thread is blocked by a breakpoint or an infinite loop. The worker also kills the client if it exceeds the memory
- * limit or if the lab process exits.
+ * thread is blocked, for example by a breakpoint or an infinite loop. The worker also kills the client if it exceeds
+ * the memory limit or if the lab process exits.
  */
 import { Socket } from 'node:net';
 import { workerData } from 'node:worker_threads';

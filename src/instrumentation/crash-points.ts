@@ -1,4 +1,7 @@
-/** Implements crash points, which pause an operation between commands. The client's other operations keep running. */
+/**
+ * Implements crash points, which pause a client's code between commands. Only the code that reaches the crash point
+ * waits. Everything else in the client keeps running.
+ */
 import type { Boundary } from '../protocol/client-messages.ts';
 import type { CommandBoundary, SourceLine } from '../protocol/history.ts';
 

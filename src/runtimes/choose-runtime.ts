@@ -32,7 +32,7 @@ export interface RuntimeChoice {
  * Chooses a runtime, in this order of preference:
  * 1. Containers, if a container engine responds and the images are present or can be pulled.
  * 2. Local processes, if the servers are installed.
- * 3. Containers, if a container engine responds but its registry is unreachable.
+ * 3. Containers, if a container engine responds but cannot pull the missing images.
  */
 export async function chooseAutomatically(
   settings: Settings,

@@ -19,7 +19,7 @@ export interface StartOptions {
   readonly log: (line: string) => void;
   /**
    * The required port on 127.0.0.1. Startup fails with HumanError 'port-taken' if it is in use. Defaults to a random
-   * free port.
+   * free port. Only the process runtime uses this option.
    */
   readonly port?: number;
   /**

@@ -40,7 +40,7 @@ export async function lockRole({ code, links, name, tracer }: RoleContext): Prom
       }
       if (lease?.lost instanceof AbortSignal) lost = lease.lost;
       // If the client reports an expiration time, use it to calculate when the lease started. Otherwise, assume that
-      // the lease started when the client sent its last request.
+      // the lease started when the client sent its last request, which is the request that was granted.
       const from =
         lease?.validUntil === undefined
           ? Math.max(began, tracer.lastSent)

@@ -216,7 +216,7 @@ class RelayConnection {
       const message = this.#received.subarray(0, frame.end);
       this.#decoder.fromServer(message);
       if (frame.isHeartbeat || (frame.isPublication && this.#messages.length === 0)) this.#program.write(message);
-      // Preserve message order. A client ignores a watch event that arrives before the server has confirmed the watch.
+      // Preserve message order. A client ignores a watch event that arrives before the reply that sets the watch.
       else this.#messages.push(message);
       this.#received = this.#received.subarray(frame.end);
     }

@@ -8,7 +8,7 @@ import { processRedactor, registerPasswordsIn } from '../../redaction/process-se
 import { explainUnwritable } from '../files/writable-folders.ts';
 
 /**
- * The cleanup timeout is long enough for containers to stop. Any remaining resources are removed the next time
+ * Containers take a few seconds to stop. Any resources that remain after this timeout are removed the next time
  * Distributed Lab starts.
  */
 const cleanupLimitMs = 12_000;

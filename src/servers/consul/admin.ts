@@ -26,7 +26,7 @@ async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonl
 }
 
 /**
- * Deletes all data and resolves once this server is empty. The rest of the cluster may catch up a moment later.
+ * Deletes all client data and resolves once this server is empty. The rest of the cluster may catch up a moment later.
  * @throws Error if the deletions do not reach this server in time.
  */
 async function reset(endpoint: Endpoint): Promise<void> {

@@ -4,7 +4,8 @@ import type { ServerState, Unrecorded } from '../../protocol/history.ts';
 import type { ServerKind } from '../../protocol/server-kinds.ts';
 
 /**
- * A server's address and credentials, provided by a runtime. `host` is a loopback address except for external servers.
+ * A server's address and credentials, provided by a runtime. `host` is usually a loopback address. The exceptions are
+ * external servers and containers whose ports are published on another host.
  */
 export interface Endpoint extends Address {
   readonly user?: string;
@@ -125,8 +126,7 @@ export interface ServerAdmin {
    */
   observe: Observe;
   /**
-   * Queries the server for its cluster role. The result may be stale. Only server types that have cluster roles
-   * implement this method.
+   * Queries the server for its cluster role. The result may be stale. Not all server types implement this method.
    * @param limit Timeout in milliseconds.
    * @throws if the server does not respond in time.
    */

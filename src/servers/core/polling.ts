@@ -7,8 +7,8 @@ import { reconnectPauseMs, reconnectTimeoutMs } from './reconnecting-observer.ts
 /** Milliseconds between reads. */
 const pause = 100;
 /**
- * The number of failed reads before the connection is reported as lost. One failure is tolerated, because the next read
- * opens a new connection.
+ * The number of consecutive failed reads before the connection is reported as lost. One failure is tolerated, because
+ * the next read opens a new connection.
  */
 const failuresUntilLost = 2;
 

@@ -32,8 +32,9 @@ async function databases(client: Connection): Promise<string[]> {
 }
 
 /**
- * Deletes all data from the server. A prepared XA branch cannot be rolled back by another session while the original
- * session is still connected. The reset therefore starts by killing all lab connections except those used by observers.
+ * Rolls back all prepared XA branches and deletes all non-system databases. A prepared XA branch cannot be rolled back
+ * by another session while the original session is still connected. The reset therefore starts by killing all lab
+ * connections except those used by observers.
  */
 async function reset(endpoint: Endpoint): Promise<void> {
   await withMariaDb({ ...endpoint, database: 'mysql' }, async (client) => {

@@ -46,8 +46,8 @@ async function createLogin(endpoint: Endpoint, { user, password }: Login): Promi
 
 /**
  * Manages one Postgres database, including its non-system schemas and prepared transactions. On a server that we
- * started, it also manages all other databases and roles. `reset` terminates all sessions, which releases their
- * advisory locks.
+ * started, it also manages all other databases and roles. `reset` terminates all sessions except Distributed Lab's own,
+ * which releases their advisory locks.
  */
 export const postgresAdmin: ClaimableAdmin = {
   kind: 'postgres',

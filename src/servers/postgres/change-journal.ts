@@ -40,8 +40,8 @@ export class Journal {
   }
 
   /**
-   * Returns the changes committed since the previous read. When called inside a transaction, this method returns only
-   * the changes that are visible in that transaction's snapshot.
+   * Returns the changes committed since the previous read. If the caller's transaction has a fixed snapshot, this
+   * method returns only the changes that are visible in that snapshot.
    */
   async read(): Promise<ObservedState[]> {
     const { rows } = await this.#client.query<Entry>({

@@ -9,8 +9,8 @@ export const samplerName = `${claimMark} inspector`;
 
 const keepNameMs = 60_000;
 /**
- * Cache duration for a failed lookup. The duration is short because a new table appears in the catalog as soon as its
- * CREATE TABLE statement commits.
+ * Cache duration for a missing table, or for a lookup that failed for a reason other than denied access. The duration
+ * is short because a new table appears in the catalog as soon as its CREATE TABLE statement commits.
  */
 const keepMissingMs = 2000;
 /**

@@ -45,7 +45,7 @@ export async function takeDataDirectory(prepared: PreparedData, to: string, sign
 
 /**
  * Resets a server's data directory to match the template, and keeps the directory as a spare. A directory is reused
- * only if its server was healthy when it was killed. The caller must delete any directory that cannot be reused.
+ * only if its server was ready when it was killed. The caller must delete any directory that cannot be reused.
  */
 export function recycleDataDirectory(prepared: PreparedData, data: string): Promise<void> {
   return serially(() => keep(prepared, data));

@@ -25,9 +25,8 @@ export function redisConfiguration(settings: Record<string, string>): string {
 }
 
 /**
- * Returns the additional settings for replication. The first server in the group is the primary, and each replica
- * connects to the primary through a different address. The initial sync is diskless and starts without waiting for more
- * replicas.
+ * Returns the additional settings for replication. The first server in the group is the primary, and `primary` is the
+ * address at which this replica reaches it. The initial sync is diskless and starts without waiting for more replicas.
  */
 export function replicationSettings(secret: string, primary: Address | undefined): Record<string, string> {
   const group = {

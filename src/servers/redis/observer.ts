@@ -180,7 +180,8 @@ class RedisObserver implements Observation {
     const name = this.#nameOf(key);
     const before = this.#known.get(name);
     // A key that ends with the lock's name is not necessarily the lock. For example, it could be a counter. Ignore such
-    // a key if it has no TTL or if a different key is already known to be the lock.
+    // a key if a different key is already known to be the lock. If no lock is known, ignore the key unless it has a
+    // TTL.
     const isOther = key !== name && (before ? before.key !== key : truth.left === null);
     if (this.#closed || isOther) return;
     clearTimeout(before?.leaseEnd);

@@ -12,7 +12,7 @@ const maxLockBytes = 32_768;
 const maxOtherBytes = 2048;
 /**
  * The longest TTL that is treated as a possible lock lease. The sampler ignores string keys with a longer TTL unless
- * their names suggest a lock.
+ * they are already tracked or their names suggest a lock.
  */
 const maxLeaseMs = 60_000;
 

@@ -7,7 +7,7 @@ const keysPerSecond = 5000;
 const pageSize = 250;
 /**
  * A scan step ends early when it reaches this many matches, because reading each matching key takes several more
- * commands.
+ * commands. A burst can raise this limit.
  */
 const maxMatches = 200;
 /**
@@ -16,8 +16,8 @@ const maxMatches = 200;
  */
 const maxQueuedShare = 0.01;
 /**
- * The number of keys to scan at the start of each pass before throttling applies. This minimum ensures that a small
- * database is fully scanned in every sample, even if the server is slow.
+ * The number of keys to scan at the start of each pass before slow replies can end a step. This minimum lets a sample
+ * cover a small database even if the server is slow. The rate and match limits still apply.
  */
 export const unthrottledKeys = 1000;
 /**

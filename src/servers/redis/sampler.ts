@@ -18,8 +18,8 @@ import { KeyScan, unthrottledKeys } from './sampler-scan.ts';
 import { serverVersion } from './version.ts';
 
 /**
- * The maximum number of keys in a small database. In attach mode, the sampler searches a small database for strings as
- * well as hashes.
+ * The maximum number of keys in a small database. In attach mode, the second scan searches a small database for strings
+ * as well as hashes.
  */
 const smallDatabaseKeys = 500;
 /**

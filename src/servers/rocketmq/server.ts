@@ -100,7 +100,7 @@ export const server: ServerDefinition = jarServer({
     ...{ mappedFileSizeCommitLog: 2 ** 24, mappedFileSizeConsumeQueue: 600_000 },
     ...{ messageIndexEnable: false, timerWheelEnable: false, enableCompaction: false, 'tls.server.mode': 'disabled' },
     // Disable the broker's fast-failure feature, which rejects any request that has been queued for 200 ms. Such delays
-    // are normal on a busy machine.
+    // can occur on a busy machine.
     brokerFastFailureEnable: false,
     autoCreateTopicEnable: false,
   }),

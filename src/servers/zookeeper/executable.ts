@@ -16,9 +16,9 @@ import type { Peers, ServerExecutable } from '../core/executable.ts';
 import { quickStart } from '../core/jar-server.ts';
 
 /**
- * ZooKeeper settings for the labs. Sessions expire only on tick boundaries, so the default two-second tick would slow
- * the labs down. `forceSync` is off because it only protects against machine failures, which no lab simulates. Killing
- * the server process does not lose unsynced data.
+ * ZooKeeper settings for the labs. Sessions expire only on tick boundaries, so the tick is half a second. The default
+ * two-second tick would slow the labs down. `forceSync` is off because it only protects against machine failures, which
+ * no lab simulates. Killing the server process does not lose unsynced data.
  */
 export const zooKeeperConfiguration: Readonly<Record<string, string>> = {
   tickTime: '500',

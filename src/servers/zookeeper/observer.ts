@@ -251,8 +251,8 @@ class ZooKeeperObserver implements Observation {
  * last change is reported.
  *
  * An ephemeral node is reported with its `session`. If a persistent node has ever had ephemeral descendants, it is
- * reported as a queue. A queue's report contains the path and session of its oldest descendant. Empty queues have a
- * null value, as do ordinary persistent nodes without data.
+ * reported as a queue. A queue's report contains the path and session of its oldest ephemeral descendant. Empty queues
+ * have a null value, as do ordinary persistent nodes without data.
  *
  * Ensemble members close their client connections at every election, so the observer reconnects automatically. If the
  * prefixes include 'standing', the observer also reports the server's role, even while the server is not serving

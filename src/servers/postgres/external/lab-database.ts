@@ -109,7 +109,7 @@ export class LabDatabase {
   /**
    * Drops the lab's objects.
    * @throws HumanError 'not-empty' if the database contains foreign data.
-   * @throws HumanError 'locked' if another client has an open transaction.
+   * @throws HumanError 'locked' if another client has uncommitted writes or holds a lock on one of the lab's objects.
    */
   reset(): Promise<void> {
     return withPostgres(this.endpoint, async (client) => {

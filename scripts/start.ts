@@ -56,7 +56,7 @@ async function provideServers(found: InstalledRuntimes): Promise<void> {
     '没有找到容器引擎，并且缺少以下服务器。请安装它们（或者 Docker、Podman），才能运行全部实验：',
   );
   printMessage(
-    [say(why), ...found.missing.map((finding) => `  ${say(finding.text)}  ${finding.mend ?? ''}`)].join('\n'),
+    [say(why), ...found.missing.map((finding) => `  ${say(finding.text)}  ${finding.fix ?? ''}`)].join('\n'),
   );
 }
 

@@ -70,7 +70,7 @@ async function providePackages(needs: ReadonlySet<Prerequisite>): Promise<readon
 /** @throws Error with installation instructions if a server is missing. */
 async function provideServers(lacking: readonly DoctorFinding[]): Promise<void> {
   if (lacking.length > 0) {
-    throw new Error(lacking.map((finding) => `${say(finding.text)} ${finding.mend ?? ''}`).join('\n'));
+    throw new Error(lacking.map((finding) => `${say(finding.text)} ${finding.fix ?? ''}`).join('\n'));
   }
   const { servers } = await import('../../src/servers/registry.ts');
   const never = new AbortController().signal;

@@ -130,7 +130,7 @@ export const doctorFinding = v.object({
   status: v.picklist(['ok', 'missing', 'broken', 'info']),
   text: bilingual,
   /** A command that fixes the problem. */
-  mend: v.optional(v.string()),
+  fix: v.optional(v.string()),
 });
 export type DoctorFinding = v.InferOutput<typeof doctorFinding>;
 

@@ -54,7 +54,7 @@ export async function diagnose(settings: Settings, labs: readonly LabInfo[] = []
 
 function broken(id: string, error: unknown): DoctorFinding {
   if (error instanceof HumanError)
-    return { id, status: 'broken', text: error.text, ...(error.next && { mend: error.next.en }) };
+    return { id, status: 'broken', text: error.text, ...(error.next && { fix: error.next.en }) };
   const message = errorMessage(error);
   return {
     id,
@@ -74,8 +74,8 @@ async function engineAndImages(settings: Settings): Promise<DoctorFinding[]> {
   } catch (error) {
     if (!(error instanceof HumanError)) throw error;
     const status = error.code === 'no-engine' ? 'missing' : 'broken';
-    const mend = error.code === 'no-engine' ? (startCommand() ?? installCommand(engineOrigin)) : error.next?.en;
-    return [{ id: 'engine', status, text: error.text, ...(mend && { mend }) }];
+    const fix = error.code === 'no-engine' ? (startCommand() ?? installCommand(engineOrigin)) : error.next?.en;
+    return [{ id: 'engine', status, text: error.text, ...(fix && { fix }) }];
   }
   const name = await engineName(engine);
   return [
@@ -97,7 +97,7 @@ async function image(engine: DockerApi, name: string): Promise<DoctorFinding> {
       `Image ${name} will be pulled when it is first needed.`,
       `镜像 ${name} 尚未拉取，首次使用时会自动拉取。`,
     ),
-    mend: `docker pull ${name}`,
+    fix: `docker pull ${name}`,
   };
 }
 
@@ -119,10 +119,10 @@ async function server(kind: ServerKind, labs: readonly LabInfo[]): Promise<Docto
     return { id: kind, status: old.status, text: text(`${en}. ${old.text.en}`, `${zh}。${old.text['zh-cn']}`) };
   } catch (error) {
     if (!(error instanceof HumanError) || error.code !== 'no-server-binary') throw error;
-    const mend = installCommand(servers[kind].executable.origin);
+    const fix = installCommand(servers[kind].executable.origin);
     // Servers that only specific labs need are optional.
     const status = isCommon(kind) ? 'missing' : 'info';
-    return { id: kind, status, text: error.text, ...(mend && { mend }) };
+    return { id: kind, status, text: error.text, ...(fix && { fix }) };
   }
 }
 

@@ -318,7 +318,7 @@ describe('bad input', () => {
       const findings = await diagnose(settingsFor('auto'));
       const of = (id: string): DoctorFinding => findings.find((finding) => finding.id === id) ?? assert.fail(id);
       assert.equal(of('engine').status, 'missing');
-      assert.ok(of('engine').mend);
+      assert.ok(of('engine').fix);
       for (const id of ['node', 'redis', 'zookeeper', 'postgres']) {
         assert.equal(of(id).status, 'ok');
         assert.match(of(id).text.en, /\d+\.\d+/);

@@ -15,7 +15,7 @@ export async function doctor({ values }: Arguments<'doctor'>): Promise<number> {
   const { catalogue } = await allLabs();
   progress.step(text('Checking this machine', '正在运行环境诊断'));
   const findings = await diagnose(withResolvedPaths(settings, process.cwd()), catalogue);
-  for (const { id, status, text: description, mend: fix } of findings) {
+  for (const { id, status, text: description, fix } of findings) {
     const message = description[language];
     printResult({ id, status, message, fix }, [
       `${signs[status]} ${message}`,

@@ -21,7 +21,7 @@ export function doctorPage(findings: readonly DoctorFinding[], language: Languag
   const rows = others.map((finding) => `| ${marks[finding.status]} | ${cell(escaped(finding.text))} |`);
   const commands = (include: (finding: DoctorFinding) => boolean): string[] =>
     others.flatMap((finding) =>
-      finding.mend && include(finding) ? [`${escaped(finding.text)}\n\n\`\`\`sh\n${finding.mend}\n\`\`\``] : [],
+      finding.fix && include(finding) ? [`${escaped(finding.text)}\n\n\`\`\`sh\n${finding.fix}\n\`\`\``] : [],
     );
   const section = (heading: Text, parts: string[]): string[] =>
     parts.length > 0 ? [`## ${escaped(heading)}`, ...parts] : [];

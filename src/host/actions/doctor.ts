@@ -22,7 +22,7 @@ export async function runDoctor({ starter, process, viewer }: Host): Promise<voi
   });
   await viewer.showMarkdown(
     'Doctor.md',
-    doctorPage(processRedactor().json(findings, ['id', 'mend']), displayLanguage()),
+    doctorPage(processRedactor().json(findings, ['id', 'fix']), displayLanguage()),
   );
 }
 

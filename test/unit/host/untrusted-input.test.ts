@@ -118,7 +118,7 @@ describe('the doctor page', () => {
       id: 'redis',
       status: 'missing',
       text: text('No redis-server | here', '没有 redis-server'),
-      mend: 'apt-get install redis-server',
+      fix: 'apt-get install redis-server',
     },
   ] as const;
 
@@ -134,7 +134,7 @@ describe('the doctor page', () => {
       id: 'image',
       status: 'info',
       text: text('No image yet', '没有镜像'),
-      mend: 'docker pull x',
+      fix: 'docker pull x',
     } as const;
     const page = doctorPage([...findings, image], 'en');
     const [fixes, optional] = [page.indexOf('## How to fix'), page.indexOf('## Optional setup')];

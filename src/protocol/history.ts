@@ -149,7 +149,7 @@ export const watch = v.object({
   /** The `op` of the command that set the watch. */
   setBy: index,
   /**
-   * The ID (`op`) of the operation that was running when the watch was set. The operation may complete before the watch
+   * The ID (`op`) of the operation that issued the `setBy` command. The operation may complete before the watch
    * fires.
    */
   parent: index,

@@ -61,7 +61,7 @@ export const coordinator = ({ databases, pause }: DatabasesTools<Name>) => {
     return rows.map(({ data }) => data);
   }
 
-  /** Resolves another process's branch, killing the connection that owns it if necessary. */
+  /** Resolves another process's branch. "Unknown XID" can mean that a connection still owns it and must be killed. */
   async function takeOver(name: Name, xid: string, outcome: Outcome): Promise<void> {
     const { query } = databases[name];
     await end({ query }, xid, outcome);

@@ -45,7 +45,7 @@ const nonErasableSyntax = new RegExp(
     `\\b(?:namespace|module)\\s+${identifier}(?:\\.${identifier})*${gap}*\\{`,
     /\bexport\s*=/.source,
     /\b(?:import|export\s+import)\s+(?:type\s+)?[\w$]+\s*=/.source,
-    // Matches a parameter property, such as `constructor(private name: string)`.
+    // Matches a parameter property, which is a constructor parameter with a modifier such as `private`.
     `[(,]${gap}*(?:(?:public|private|protected|readonly|override)${gap}+)+${identifier}${gap}*[?:=,)]`,
   ].join('|'),
 );

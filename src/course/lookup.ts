@@ -14,6 +14,8 @@ export interface Code {
   readonly id: string;
   /** Absolute path. */
   readonly file: string;
+  /** The learner's source file. It differs from `file` if the code is compiled or started by a launcher. */
+  readonly source?: string | undefined;
 }
 
 /** @throws HumanError 'unknown-scene' */
@@ -33,10 +35,10 @@ export function findById<T extends { id: string }>(what: keyof typeof chinese, a
  * @param own the learner's file for the client 'mine', or the built program for a library client
  * @throws HumanError 'unknown-client' or 'no-file'
  */
-export function codeOf(lab: Lab, client: string, own: string | undefined): Code {
+export function codeOf(lab: Lab, client: string, own: string | undefined, source?: string): Code {
   if (client !== mine && !libraryIn(lab.id, client))
     return { id: client, file: resolve(labsFolder, findById('client', lab.clients, client).file) };
-  if (own && isAbsolute(own)) return { id: client, file: own };
+  if (own && isAbsolute(own)) return { id: client, file: own, source };
   throw new HumanError(
     'no-file',
     text('You have no exercise file to run yet.', '还没有可以运行的练习文件。'),

@@ -14,7 +14,7 @@ import { language } from '../arguments/language-and-usage-error.ts';
 import { allLabs, labNamed } from '../find-labs.ts';
 import { collectResults, type Result } from '../output/collect-results.ts';
 import { indented } from '../output/output.ts';
-import { verdictJson, verdictSigns, verdictStatus } from '../output/verdict.ts';
+import { explanationLines, verdictJson, verdictSigns, verdictStatus } from '../output/verdict.ts';
 
 /** `dlab check <file>` */
 export function check({ values, positionals: [file = ''] }: Arguments<'check'>): Promise<number> {
@@ -56,7 +56,7 @@ async function checkFile(file: string): Promise<Result> {
     json: { lab: id, scene: sceneId, client, ...verdictJson(result), expected, truncated, history: resolve(file) },
     lines: [
       `${verdictSigns[result.outcome]} ${id} · ${name}`,
-      ...indented(message, result.cause?.[language], truncated ? truncation[language] : undefined),
+      ...indented(message, ...explanationLines(result), truncated ? truncation[language] : undefined),
     ],
   };
 }
@@ -69,5 +69,7 @@ function checkScene(
 ): CheckResult | Verdict {
   if (recorded?.outcome === 'aborted' || recorded?.omittedEvents) return recorded;
   const result = scene.check(events);
+  // A diagnosis depends on source files and other runs, so it cannot be derived again from the history.
+  if (recorded?.diagnosis && recorded.name === result.name) return { ...recorded, ...result, line: recorded.line };
   return recorded ? result : checkInterruptedRun(result);
 }

@@ -16,7 +16,7 @@ import { allLabs, knownLab, unknownName } from '../find-labs.ts';
 import { collectResults, type Result } from '../output/collect-results.ts';
 import { indented, progress, verbatim, warn } from '../output/output.ts';
 import { searchStatus } from '../output/search-result.ts';
-import { verdictJson, verdictSigns, verdictStatus } from '../output/verdict.ts';
+import { explanationLines, verdictJson, verdictSigns, verdictStatus } from '../output/verdict.ts';
 import { clientLabel, resolveClient } from '../resolve-client.ts';
 import { search } from '../run-search.ts';
 import { readSettings } from '../settings-file.ts';
@@ -164,7 +164,7 @@ function formatScene(subject: SceneSubject, { verdict, file, duration }: SavedRu
     },
     lines: [
       `${verdictSigns[outcome]} ${name} · ${(duration / 1000).toFixed(1)} s${remark}`,
-      ...indented(message, verdict.cause?.[language], ...[...sources, file, subject.page].map(verbatim)),
+      ...indented(message, ...explanationLines(verdict), ...[...sources, file, subject.page].map(verbatim)),
     ],
   };
 }

@@ -6,7 +6,7 @@ import { type Text, text } from '../../protocol/text.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import type { Result } from './collect-results.ts';
 import { indented, type Line, verbatim } from './output.ts';
-import { verdictJson } from './verdict.ts';
+import { explanationLines, verdictJson } from './verdict.ts';
 
 export interface SearchSubject {
   readonly lab: string;
@@ -45,7 +45,7 @@ export function formatSearch(subject: SearchSubject, result: SearchResult, requi
     json: { ...subject, complete, ...searchJson(result) },
     lines: [
       `${found ? '✗' : complete ? '✓' : '?'} ${summary}`,
-      ...indented(found?.verdict.cause?.[language], verbatim(line && `${line.file}:${line.line}`), caveat),
+      ...indented(...explanationLines(found?.verdict), verbatim(line && `${line.file}:${line.line}`), caveat),
       ...pointLines(result.places),
       ...indented(`--seed ${result.seed}`, verbatim(found?.file)),
     ],

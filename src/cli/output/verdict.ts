@@ -1,5 +1,6 @@
 /** The parts of a verdict that `run`, `break` and `check` print. */
 import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { diagnosisLines } from '../../protocol/diagnosis.ts';
 import type { Verdict } from '../../protocol/history.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import type { TestCase } from './junit-xml.ts';
@@ -14,8 +15,27 @@ export function verdictJson(verdict: Verdict | CheckResult): object {
     cause: verdict.cause?.[language],
     reason: 'reason' in verdict ? verdict.reason : undefined,
     line: verdict.line,
+    diagnosis: 'diagnosis' in verdict ? diagnosisJson(verdict) : undefined,
     omittedEvents: 'omittedEvents' in verdict ? verdict.omittedEvents : undefined,
   };
+}
+
+function diagnosisJson({ diagnosis, sentence, line }: Verdict): object | undefined {
+  if (!diagnosis) return undefined;
+  const { fault, reaction, advice, replays } = diagnosis;
+  return {
+    fault: fault[language],
+    reaction: reaction[language],
+    damage: sentence[language],
+    advice: advice?.[language],
+    line,
+    replays,
+  };
+}
+
+/** Returns the lines that follow a verdict's sentence: its cause and its diagnosis. */
+export function explanationLines({ cause, diagnosis }: Pick<Verdict, 'cause' | 'diagnosis'> = {}): string[] {
+  return [...(cause ? [cause] : []), ...diagnosisLines(diagnosis)].map((line) => line[language]);
 }
 
 export function verdictStatus(outcome: Verdict['outcome'], expected: boolean): TestCase['status'] {

@@ -211,7 +211,7 @@ export class LabSession {
       if (open) open.map = map;
     };
     const options = { ...limits, lab, search, progress, onStart, onFound: this.#addScene.bind(this) };
-    return this.#startInBackground(codeOf(lab, client, program), signal, (code, runSignal) =>
+    return this.#startInBackground(codeOf(lab, client, program, mine), signal, (code, runSignal) =>
       breakMyCode(this.#servers.runner, this.#presenter, { ...options, code, signal: runSignal }),
     );
   }
@@ -279,7 +279,7 @@ export class LabSession {
 
   #resolve({ scene, client, mine, program = mine }: RunChoice): { lab: Lab; scene: Scene; code: Code } {
     const lab = this.#lab();
-    const resolved = { lab, scene: findScene(lab, scene), code: codeOf(lab, client, program) };
+    const resolved = { lab, scene: findScene(lab, scene), code: codeOf(lab, client, program, mine) };
     this.#servers.requireReady(lab);
     return resolved;
   }

@@ -4,7 +4,7 @@ import type { SourceLine } from '../../protocol/history.ts';
 import type { Text } from '../../protocol/text.ts';
 import { text } from '../../protocol/text.ts';
 import { redactOutput } from '../../redaction/process-secrets.ts';
-import { adviceFor, loadAdvice, memoryAdvice, outputAdvice } from './error-advice.ts';
+import { adviceFor, exitAdvice, hangAdvice, loadAdvice, memoryAdvice, outputAdvice } from './error-advice.ts';
 
 export const clientFailureKinds = [
   'does-not-compile',
@@ -84,17 +84,14 @@ const messages: Readonly<Record<ClientFailureKind, (failure: ClientFailure) => {
           `${failure.process} hung: its main thread was blocked for 5 s${at(failure).en}.`,
           `${failure.process} 卡住了：主线程已阻塞 5 秒${at(failure)['zh-cn']}。`,
         ),
-    next: text(
-      'Look for a loop without an await, or for code that waits for something that never happens.',
-      '请检查有没有不含 await 的循环，或在等待不会发生的事。',
-    ),
+    next: hangAdvice(failure.operation),
   }),
   'ended-early': ({ process, error }) => ({
     sentence: text(
       `${process} exited unexpectedly during the scene (${error}).`,
       `${process} 在场景中途自行退出（${error}）。`,
     ),
-    next: text('A client must not call process.exit().', '客户端不应调用 process.exit()。'),
+    next: exitAdvice(error),
   }),
   flooded: ({ process }) => ({
     sentence: text(

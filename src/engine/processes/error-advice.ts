@@ -32,6 +32,34 @@ const rules: readonly (readonly [patterns: readonly RegExp[], advice: Text])[] =
     ),
   ],
   [
+    [/\bNOSCRIPT\b|NoScript(?:Error|Exception)|No matching script/],
+    text(
+      'The script is not in the server’s cache, which a restart empties. On NOSCRIPT, load the script again or send it with EVAL.',
+      '服务器的脚本缓存里没有这个脚本（重启会清空缓存）。收到 NOSCRIPT 时，请重新加载脚本，或改用 EVAL 发送。',
+    ),
+  ],
+  [
+    [/\bEADDRINUSE\b|address already in use|\bBindException\b/i],
+    text(
+      'The port is already in use. Several copies of your code run at once, so do not listen on a fixed port.',
+      '端口已被占用。你的代码会同时运行多份，请不要监听固定端口。',
+    ),
+  ],
+  [
+    [/could not serialize access|deadlock (?:detected|found)|canceling statement due to/i],
+    text(
+      'The database aborted the statement and its transaction. Roll back, then retry the whole transaction.',
+      '数据库中止了这条语句及其所在的事务。请先回滚，再重试整个事务。',
+    ),
+  ],
+  [
+    [/can't write against a read only|command not allowed when used memory|is loading the dataset/],
+    text(
+      'The server is temporarily refusing commands and did not execute this one. Retry it after a delay.',
+      '服务器暂时拒绝命令，这条命令没有执行。请稍后重试。',
+    ),
+  ],
+  [
     connectionErrors,
     text(
       'A command fails when its connection breaks. Handle that error: the server may still have executed the command.',
@@ -68,6 +96,36 @@ export function adviceFor(error: string): Text {
     rules.find(([patterns]) => patterns.some((pattern) => pattern.test(error)))?.[1] ??
     text('Fix the cause of this error or handle it, then run again.', '请修复或处理这个错误，然后重新运行。')
   );
+}
+
+/** @param operation The operation that timed out, or undefined if the main thread was seen to be blocked. */
+export function hangAdvice(operation: string | undefined): Text {
+  if (operation === undefined) {
+    return text(
+      'Look for a loop without an await, or for a synchronous call that blocks.',
+      '请检查有没有不含 await 的循环，或会阻塞的同步调用。',
+    );
+  }
+  if (operation === 'import') {
+    return text(
+      'The code did not finish loading. Check what it waits for at startup.',
+      '代码没有加载完。请检查它在启动时等待什么。',
+    );
+  }
+  return text(
+    'The operation was still waiting or retrying when its time limit expired.',
+    '到达时间上限时，该操作仍在等待或重试。',
+  );
+}
+
+/** @param reason Why the process ended, such as 'exit code 1' or 'SIGKILL'. */
+export function exitAdvice(reason: string): Text {
+  return /\bSIG[A-Z]+/.test(reason)
+    ? text(
+        'A signal that the lab did not send ended the process. Check its output for the cause.',
+        '进程被一个并非实验发出的信号终止。请根据它的输出查找原因。',
+      )
+    : text('A client must not call process.exit().', '客户端不应调用 process.exit()。');
 }
 
 export function loadAdvice(error: string): Text {

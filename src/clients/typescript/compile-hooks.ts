@@ -2,10 +2,12 @@
  * Compiles TypeScript with Amaro, the compiler that Node itself uses. Node 20 does not include it, and Node 26 offers only its
  * type stripping. This module is large, so it is bundled separately and loaded on demand.
  */
-import type { LoadHook } from 'node:module';
+import type { InitializeHook, LoadHook } from 'node:module';
 import { fileURLToPath } from 'node:url';
+import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { transformSync } from 'amaro';
-import { readModule } from './read-module.ts';
+import type { InstrumentedSources } from '../../protocol/coverage-probes.ts';
+import { readModule, withProbes } from './read-module.ts';
 
 /**
  * Returns JavaScript with an inline source map.
@@ -29,10 +31,21 @@ export function compile(source: string, url: string): string {
   }
 }
 
+let port: MessagePort;
+let instrumented: InstrumentedSources = {};
+
+/** Receives the port on which the main thread sends instrumented sources. */
+export const initialize: InitializeHook<MessagePort> = (data) => {
+  port = data;
+};
+
 /** The hook for Node versions that do not run TypeScript. */
-export const load: LoadHook = (url, context, nextLoad) => {
-  const file = readModule(url);
-  if (!file || (file.isPlain && !file.isTypeScript)) return nextLoad(url, context);
+export const load: LoadHook = async (url, context, nextLoad) => {
+  // Read the port synchronously, because a 'message' event could fire after the import that needs the sources.
+  for (let next = receiveMessageOnPort(port); next; next = receiveMessageOnPort(port)) instrumented = next.message;
+  const file = readModule(url, instrumented);
+  if (!file) return nextLoad(url, context);
+  if (file.isPlain && !file.isTypeScript) return withProbes(await nextLoad(url, context), file);
   return {
     format: file.format,
     source: file.isTypeScript ? compile(file.source, url) : file.source,

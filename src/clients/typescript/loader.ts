@@ -4,9 +4,21 @@
  */
 import * as module from 'node:module';
 import { pathToFileURL } from 'node:url';
+import type { MessagePort } from 'node:worker_threads';
 import { typeScriptHooks } from '../../platform/package-paths.ts';
+import type { InstrumentedSources } from '../../protocol/coverage-probes.ts';
 import type * as hooks from './compile-hooks.ts';
-import { readModule } from './read-module.ts';
+import { readModule, withProbes } from './read-module.ts';
+
+let instrumented: InstrumentedSources = {};
+/** The channel to the hooks, on Node versions that run them in another thread. */
+let hooksPort: MessagePort | undefined;
+
+/** Makes later imports use these sources instead of the files. The loader must already be registered. */
+export function replaceSources(sources: InstrumentedSources): void {
+  instrumented = sources;
+  hooksPort?.postMessage(sources);
+}
 
 /** Registers the loader for all later imports in this process. */
 export function registerTypeScriptLoader(): void {
@@ -14,12 +26,14 @@ export function registerTypeScriptLoader(): void {
   // Source: https://nodejs.org/api/typescript.html#type-stripping
   if (!process.features.typescript) {
     process.setSourceMapsEnabled(true);
-    module.register(pathToFileURL(typeScriptHooks));
+    const { port1, port2 } = new MessageChannel();
+    hooksPort = port1;
+    module.register(pathToFileURL(typeScriptHooks), { data: port2, transferList: [port2] });
     return;
   }
   module.registerHooks({
     load(url, context, nextLoad) {
-      const file = readModule(url);
+      const file = readModule(url, instrumented);
       if (!file) return nextLoad(url, context);
       const { source, format, isTypeScript, isPlain } = file;
       if (isTypeScript && needsCompiling(source)) {
@@ -29,7 +43,7 @@ export function registerTypeScriptLoader(): void {
         module.setSourceMapsSupport(true);
         return { format, source: compile(source, url), shortCircuit: true };
       }
-      if (isPlain) return nextLoad(url, context);
+      if (isPlain) return withProbes(nextLoad(url, context), file);
       return { format: isTypeScript ? `${format}-typescript` : format, source, shortCircuit: true };
     },
   });

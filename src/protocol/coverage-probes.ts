@@ -1,0 +1,7 @@
+/** The contract between the engine, which inserts coverage probes into code, and the client that runs the code. */
+
+/** The global function that a probe calls with the index of its branch. */
+export const probeFunction = '__dlabBranch';
+
+/** Source code with probes, keyed by the real path of the file that it replaces. */
+export type InstrumentedSources = Readonly<Record<string, string>>;

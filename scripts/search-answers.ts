@@ -14,7 +14,7 @@ import { countOutcomes, describePoint } from '../src/protocol/injection-results.
 import { caseLabels } from '../src/protocol/published-faults.ts';
 import type { SearchResult } from '../src/protocol/search-result.ts';
 import { sceneOnlyMistakes } from '../test/fixtures/scene-only-mistakes.ts';
-import { type SearchCase, searchCasesOf } from '../test/support/search-cases.ts';
+import { caseOfFile, type SearchCase, searchCasesOf } from '../test/support/search-cases.ts';
 import { runSearch } from '../test/support/search-runs.ts';
 import { withLab } from '../test/support/with-labs.ts';
 import { exitWithUsage } from './usage.ts';
@@ -32,9 +32,7 @@ const sceneOnly = sceneOnlyMistakes.flatMap((mistake) => (mistake.lab === id ? m
 const wrong = answersOf(lab).filter(({ id, kind }) => kind === 'wrong' && !sceneOnly.includes(basename(id)));
 
 function caseOf(name: string): SearchCase {
-  if (name === 'reference') return { id: name, kind: 'right' };
-  const file = resolve(name);
-  return { id: basename(file), kind: /[/\\](wrong|searched)[/\\]/.test(file) ? 'wrong' : 'right', file };
+  return name === 'reference' ? { id: name, kind: 'right' } : caseOfFile(resolve(name));
 }
 
 /** Returns a summary line, followed by a line for each fault case that ran and did not pass. */

@@ -1,9 +1,10 @@
 /** Test cases for the fault search. Each case specifies the code to test and whether the search must find a failure. */
 import { hash } from 'node:crypto';
-import { join } from 'node:path';
+import { globSync } from 'node:fs';
+import { basename, dirname, join, parse } from 'node:path';
 import type { Lab } from '../../src/course/lab.ts';
 import { type Answer, answersOf, searchedAnswersOf } from '../../src/course/verification/sample-answers.ts';
-import { labsFolder } from '../../src/platform/package-paths.ts';
+import { labFixturesFolder, labsFolder } from '../../src/platform/package-paths.ts';
 
 export interface SearchCase extends Pick<Answer, 'id' | 'kind'> {
   /** The absolute path of the code to test. If omitted, `id` identifies one of the lab's built-in clients. */
@@ -17,10 +18,34 @@ export interface SearchCase extends Pick<Answer, 'id' | 'kind'> {
 export function searchCasesOf(lab: Lab): SearchCase[] {
   return [
     ...searchedAnswersOf(lab),
+    ...programSamplesOf(lab, 'searched'),
     { id: 'solution', kind: 'right', file: join(labsFolder, lab.exercise.solution) },
     ...lab.clients.filter(({ id }) => id === 'reference').map(({ id }): SearchCase => ({ id, kind: 'right' })),
     ...answersOf(lab).filter(({ kind }) => kind === 'right'),
+    ...programSamplesOf(lab, 'right'),
   ];
+}
+
+/** Returns the samples in Go, Java and Python. They have no recordings, and `dlab verify` does not run them. */
+export function programSamplesOf(lab: Lab, group: 'right' | 'searched'): SearchCase[] {
+  return globSync(join(labFixturesFolder, lab.id, 'answers', group, '*.{go,java,py}'))
+    .sort()
+    .map(caseOfFile);
+}
+
+/** Returns the test case for a file. A file is expected to fail if its folder is named `wrong` or `searched`. */
+export function caseOfFile(file: string): SearchCase {
+  const group = basename(dirname(file));
+  return { id: `${group}/${parse(file).name}`, kind: ['wrong', 'searched'].includes(group) ? 'wrong' : 'right', file };
+}
+
+/** Selects up to `size` items by hashing their names, so that adding an item changes at most one of the selections. */
+export function seededSample<T>(items: readonly T[], size: number, seed: string, nameOf: (item: T) => string): T[] {
+  return items
+    .map((item) => ({ item, rank: hash('sha256', `${seed} ${nameOf(item)}`) }))
+    .sort((a, b) => (a.rank < b.rank ? -1 : 1))
+    .slice(0, size)
+    .map(({ item }) => item);
 }
 
 const sampleSize = 3;
@@ -30,12 +55,8 @@ const sampleSize = 3;
  * the same files.
  */
 export function sampleOfAnswers(labs: readonly Lab[], seed: string): string[] {
-  return labs
+  const answers = labs
     .filter(({ services }) => services.every(({ kind }) => kind === 'redis' || kind === 'postgres'))
-    .flatMap((lab) =>
-      searchedAnswersOf(lab).map(({ id, file }) => ({ file, rank: hash('sha256', `${seed} ${lab.id} ${id}`) })),
-    )
-    .sort((a, b) => (a.rank < b.rank ? -1 : 1))
-    .slice(0, sampleSize)
-    .map(({ file }) => file);
+    .flatMap((lab) => searchedAnswersOf(lab).map(({ id, file }) => ({ file, name: `${lab.id} ${id}` })));
+  return seededSample(answers, sampleSize, seed, ({ name }) => name).map(({ file }) => file);
 }

@@ -8,6 +8,8 @@ import type { CodeChoice } from '../../src/course/session/lab-session.ts';
 import { withAnswerFile } from '../../src/course/verification/sample-answers.ts';
 import type { RunResult } from '../../src/engine/run/plan-runner.ts';
 import { isFailure } from '../../src/engine/search/schedule-runner.ts';
+import { prepareProgram } from '../../src/libraries/user-program.ts';
+import { extensionOf, languages } from '../../src/platform/programming-languages.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
 import { type SearchResult, searchSummary } from '../../src/protocol/search-result.ts';
@@ -16,7 +18,7 @@ import { isInfrastructureFailure } from './infrastructure-retry.ts';
 import type { SearchCase } from './search-cases.ts';
 import { historyFolder } from './with-labs.ts';
 
-type OpenLab = Pick<SessionContext, 'session' | 'signal'>;
+export type OpenLab = Pick<SessionContext, 'session' | 'signal'>;
 
 interface SearchReport {
   readonly result: SearchResult;
@@ -38,12 +40,28 @@ export function periodicProgress(label: string): (message: Text) => void {
   };
 }
 
+/**
+ * Calls `use` with the runnable code of a test case, after applying its patch or compiling it.
+ * @throws HumanError such as 'does-not-compile' or 'unfit-answer'
+ */
+export async function withCode<T>(
+  lab: Lab,
+  { id, file }: SearchCase,
+  signal: AbortSignal,
+  use: (code: CodeChoice) => Promise<T>,
+): Promise<T> {
+  if (!file) return use({ client: id });
+  if (!languages.includes(extensionOf(file)))
+    return withAnswerFile(lab, file, (own) => use({ client: mine, mine: own }));
+  return use({ client: mine, mine: file, program: await prepareProgram(file, () => {}, signal) });
+}
+
 export async function runSearch(
   { session, signal }: OpenLab,
   lab: Lab,
-  { id, file }: SearchCase,
+  subject: SearchCase,
   limits: SearchLimits,
-  progress: (message: Text) => void = periodicProgress(id),
+  progress: (message: Text) => void = periodicProgress(subject.id),
 ): Promise<SearchReport> {
   const inconclusive: Verdict[] = [];
   const lines: string[] = [];
@@ -55,9 +73,7 @@ export async function runSearch(
   };
   const search = (code: CodeChoice): Promise<SearchResult> =>
     session.search(code, { ...limits, onRun }, signal, progress);
-  const result = await (file
-    ? withAnswerFile(lab, file, (own) => search({ client: mine, mine: own }))
-    : search({ client: id }));
+  const result = await withCode(lab, subject, signal, search);
   lines.unshift(searchSummary(result).en, ...(result.found ? [`History: ${result.file}`] : []));
   return { result, inconclusive, lines };
 }

@@ -1,0 +1,76 @@
+/** Grades solutions one at a time. The solutions of a lab share its servers. */
+import { hash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import type { Lab } from '../../src/course/lab.ts';
+import type { SearchCase } from '../../test/support/search-cases.ts';
+import { withLabs } from '../../test/support/with-labs.ts';
+import { type GradeOptions, gradeSolution } from './grade-solution.ts';
+import { appendResult, categoryOf, isExpected, type Result, readResults } from './results.ts';
+
+export interface Submission extends SearchCase {
+  readonly lab: Lab;
+}
+
+/** The command-line options that `grade` and `mutate` share. */
+export const batchOptions = {
+  out: { type: 'string' },
+  'search-only': { type: 'boolean', default: false },
+  confirm: { type: 'boolean', default: false },
+  seed: { type: 'string', default: '1' },
+  // The CLI's formatters read this option from the command line. The npm scripts set it to English.
+  locale: { type: 'string' },
+} as const;
+
+interface BatchArguments {
+  readonly out?: string;
+  readonly 'search-only': boolean;
+  readonly confirm: boolean;
+  readonly seed: string;
+}
+
+/** Prints each result as it arrives and appends it to `out`. Results that are already in `out` are reused. */
+export async function gradeBatch(
+  submissions: readonly Submission[],
+  { out, ...values }: BatchArguments,
+): Promise<Result[]> {
+  const options: GradeOptions = {
+    searchOnly: values['search-only'],
+    confirm: values.confirm,
+    seed: Number(values.seed),
+  };
+  const stored = out ? readResults(out) : new Map<string, Result>();
+  const keyed = submissions.map((submission) => ({ ...submission, key: keyOf(submission, options) }));
+  const results = keyed.flatMap(({ key }) => stored.get(key) ?? []);
+  if (results.length > 0) console.log(`Resuming: ${out} already has ${results.length} of ${keyed.length} results.`);
+  const remaining = keyed.filter(({ key }) => !stored.has(key));
+  for (const [lab, group] of Map.groupBy(remaining, ({ lab }) => lab)) {
+    await withLabs([lab], async (context) => {
+      for (const submission of group) {
+        // Opening the lab again restarts any server that the previous solution crashed.
+        await context.session.open(lab.id, context.signal, () => {});
+        const began = performance.now();
+        const grade = await gradeSolution(context, lab, submission, options);
+        const seconds = Math.round((performance.now() - began) / 100) / 10;
+        const complete = grade.verdict === 'passed' || grade.verdict === 'failed';
+        const result = { ...submission, lab: lab.id, options, complete, seconds, ...grade };
+        if (out) appendResult(out, result);
+        results.push(result);
+        console.log(`[${results.length}/${keyed.length}] ${formatResult(result)}`);
+      }
+    });
+  }
+  return results;
+}
+
+function keyOf({ lab, id, file }: Submission, options: GradeOptions): string {
+  return hash('sha256', JSON.stringify([lab.id, id, file && readFileSync(file, 'utf8'), options])).slice(0, 16);
+}
+
+/** Formats a heading and the start of the report. The results file has the full report. */
+function formatResult(result: Result): string {
+  const { lab, id, caughtBy, finding, runs, seconds, report, inconclusive } = result;
+  const outcome = categoryOf(result) + (caughtBy ? ` by ${caughtBy} (${finding})` : '');
+  const heading = `${isExpected(result) ? '✓' : '✗'} ${lab} ${id}: ${outcome}; ${runs} runs in ${seconds} s`;
+  const notes = [...new Set(inconclusive)].map((note) => `Inconclusive: ${note}`);
+  return [heading, ...report.split('\n', caughtBy ? 6 : 1), ...notes].join('\n    ');
+}

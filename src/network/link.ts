@@ -21,8 +21,15 @@ interface Connection {
 /** Traffic direction: client to server (`requests`) or server to client (`replies`). */
 export type Direction = 'requests' | 'replies';
 
+/** Reads, and may change, the traffic of every connection that a link accepts. */
+export interface Interceptor {
+  connect(): Record<Direction, PipeOptions> & { close(): void };
+}
+
 export class Link {
   readonly name: string;
+  /** Applies to the connections that are accepted after it is set. */
+  interceptor: Interceptor | undefined;
   readonly #listener: Server;
   readonly #target: () => Address;
   readonly #connections = new Set<Connection>();
@@ -143,7 +150,9 @@ export class Link {
   /** Connects a client socket to the link's target. The socket does not have to come from this link's listener. */
   accept(client: Socket): void {
     const { host, port } = this.#target();
-    this.carry(client, connect({ host, port, noDelay: true, allowHalfOpen: true }));
+    const intercepted = this.interceptor?.connect();
+    if (intercepted) client.once('close', intercepted.close);
+    this.carry(client, connect({ host, port, noDelay: true, allowHalfOpen: true }), intercepted);
   }
 
   /** Routes an existing pair of sockets through the link. `server` must be connected to the link's target. */

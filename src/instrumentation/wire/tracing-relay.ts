@@ -5,6 +5,7 @@
 import { connect, createServer, type Socket } from 'node:net';
 import { listenOnLoopback } from '../../network/listen.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
+import { endsSession } from '../../protocol/server-error-codes.ts';
 import type { Tracer, WatchListener } from '../tracer.ts';
 import { type DecodedCommand, type DecodedReply, type Decoder, tlsHandshake } from './decoder.ts';
 import type { WireProtocol } from './wire-protocol.ts';
@@ -38,7 +39,7 @@ interface Exchange {
 }
 
 async function outcomeOf({ reply }: Exchange): Promise<unknown> {
-  if (reply?.error) throw new Refused(reply.error.message);
+  if (reply?.error) throw Object.assign(new Refused(reply.error.message), { code: reply.error.code });
   return reply?.value;
 }
 
@@ -182,7 +183,7 @@ class RelayConnection {
     send: (onWatch: WatchListener) => Promise<unknown>,
   ): Promise<unknown> {
     const { tracer, service, within } = this.#relaying;
-    const refused = (error: Error): boolean => error instanceof Refused;
+    const refused = (error: Error): boolean => error instanceof Refused && !endsSession(error);
     return within(this, () => tracer.command({ operation, key, args, service, refused }, send));
   }
 

@@ -3,7 +3,7 @@ import type { DecodedReply, Decoder, DecoderListener } from '../../../instrument
 import { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
 import { MessageSplitter } from '../../../instrumentation/wire/message-splitter.ts';
 import { PendingQueue } from '../../../instrumentation/wire/pending-queue.ts';
-import { framing, headerLength, readDatabase, readError, type ServerError } from './messages.ts';
+import { framing, headerLength, readDatabase, readError, type ServerError, startupCodes } from './messages.ts';
 import { Portal, Result, Statement } from './statements.ts';
 
 /** A client message that the server has not finished processing. */
@@ -15,7 +15,6 @@ interface Step {
   readonly undo?: () => void;
 }
 
-const startupCodes = { cancel: 80877102, ssl: 80877103, gss: 80877104 } as const;
 const statuses: Readonly<Record<string, DecodedReply['transaction']>> = { I: 'idle', T: 'open', E: 'failed' };
 const skipped: ServerError = { code: 'skipped', message: 'An earlier statement in the pipeline failed.' };
 /**

@@ -8,6 +8,8 @@ export const headerLength = 5;
 /** The maximum message length that Postgres allows, in bytes. */
 const maxLength = 2 ** 30;
 
+export const startupCodes = { cancel: 80877102, ssl: 80877103, gss: 80877104 } as const;
+
 export const framing: Framing = {
   maxKept: 256 * 1024,
   lengthAt(bytes, start) {

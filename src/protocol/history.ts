@@ -7,6 +7,7 @@
  */
 
 import * as v from 'valibot';
+import { diagnosis } from './diagnosis.ts';
 import { faultKinds } from './faults.ts';
 import { bilingual } from './text-schema.ts';
 
@@ -293,6 +294,8 @@ export const verdict = v.object({
   guilty: v.optional(index),
   /** The source line that caused the failure. */
   line: v.optional(sourceLine),
+  /** For a failure of the learner's code: the `fault`, the code's `reaction`, any `advice` and the number of `replays`. */
+  diagnosis: v.optional(diagnosis),
   /** The time interval in which the violation occurred. */
   interval: v.optional(v.object({ from: time, to: time })),
   /**

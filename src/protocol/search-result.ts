@@ -1,6 +1,7 @@
 /** The result of a fault search, and the text that summarizes it. */
 import * as v from 'valibot';
 import type { SceneInfo } from './catalogue.ts';
+import { describeReplays } from './diagnosis.ts';
 import { verdict } from './history.ts';
 import {
   countOutcomes,
@@ -106,7 +107,8 @@ export function searchSummary(result: SearchResult): Text {
       ? 'The code fails even without faults.'
       : `Minimal reproduction: ${joinSentences(shrunk, 'en')}`;
   const zh = shrunk.length === 0 ? '不注入任何故障也会出错。' : `最小复现：${joinSentences(shrunk, 'zh-cn')}`;
-  const seen = replaySummary(playbacks);
+  // A diagnosis reports its own replays.
+  const seen = verdict.diagnosis ? text('', '') : replaySummary(playbacks);
   return text(
     [terminated(verdict.sentence.en, '.'), `Found after ${counted(tries, 'run')}.`, en, seen.en]
       .filter(Boolean)
@@ -190,9 +192,9 @@ function interleavingSummary({ commands, all, untried }: NonNullable<SearchResul
   );
 }
 
-/** Describes how reliably the failure reproduced. Returns empty text if the first replay reproduced it. */
+/** Describes how reliably the failure reproduced. */
 function replaySummary({ of, failed }: { readonly of: number; readonly failed: number }): Text {
-  if (of === failed) return text('', '');
+  if (of === failed) return describeReplays({ of, failed });
   if (failed === 0) {
     return text(
       `The failure depends on timing and did not recur in ${counted(of, 'replay')}, so the original run is shown.`,

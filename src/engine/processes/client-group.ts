@@ -14,7 +14,7 @@ import { ArmedCrashPoints } from './armed-crash-points.ts';
 import { debugTimeout, type LoadOptions, loadMessage, sourceRootOf } from './client-config.ts';
 import { type ClientFailure, clientError } from './client-errors.ts';
 import type { ClientProcess, ExceededLimit } from './client-process.ts';
-import { watchForHang } from './hang-detection.ts';
+import { watchForHang, watchLoading } from './hang-detection.ts';
 import { ProcessAllocator, type ProcessOptions } from './process-allocator.ts';
 import { namesOf, type ProcessSpec } from './process-spec.ts';
 
@@ -106,8 +106,8 @@ export class ClientGroup {
     for (const group of groups) this.#loadTogether(group);
     signal.throwIfAborted();
     const timeout = plan.processes.every(({ file }) => isModule(file)) ? loadTimeout : buildTimeout;
-    const late = setTimeout(() => this.#late(), debug ? debugTimeout : timeout);
-    await Promise.all(loaded).finally(() => clearTimeout(late));
+    const stopWatching = watchLoading(this.clients.values(), debug ? debugTimeout : timeout, () => this.#late());
+    await Promise.all(loaded).finally(stopWatching);
     for (const name of names) this.#waiting.delete(name);
   }
 
@@ -272,7 +272,7 @@ export class ClientGroup {
       if (!this.#recorder && !this.#waiting.has(name)) return;
       this.#onFailure({ kind: 'hung', process: name, error: '', stack: '', line });
     };
-    this.#hanging.set(name, watchForHang(client, sourceRootOf(this.#options.plan), hung));
+    this.#hanging.set(name, watchForHang(client, sourceRootOf(this.#options.plan), hung, !this.#loaded.has(name)));
   }
 
   #exit(name: string, reason: string, why: 'ours' | ExceededLimit | undefined): void {

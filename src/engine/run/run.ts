@@ -8,7 +8,7 @@ import { LagMonitor } from '../../platform/node/event-loop-lag.ts';
 import { unlessAborted } from '../../platform/timeouts.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import type { FaultKind } from '../../protocol/faults.ts';
-import type { HistoryEvent, RunHeader, Verdict } from '../../protocol/history.ts';
+import type { HistoryEvent, RunHeader, Unrecorded, Verdict } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { ExternalNode } from '../../runtimes/external/external-runtime.ts';
 import type { ClaimedRun, Endpoint } from '../../servers/core/admin.ts';
@@ -37,6 +37,11 @@ export interface RunRequest extends Pick<ProcessOptions, 'signal' | 'debug'> {
   readonly label: Pick<RunHeader, 'lab' | 'scene' | 'client'>;
   /** Returns the value for the verdict's `expected` field. By default, only the 'holds' outcome is expected. */
   isExpected?(outcome: Verdict['outcome']): boolean;
+  /** Adds a diagnosis to the verdict before the verdict is recorded. */
+  explain?(run: {
+    readonly events: readonly HistoryEvent[];
+    readonly verdict: Unrecorded<Verdict>;
+  }): Unrecorded<Verdict>;
   /** Whether to run the plan without injecting faults. Use this option to check whether the faults cause a failure. */
   readonly faultless?: boolean | undefined;
 }
@@ -299,7 +304,8 @@ export class Run {
     const result = outcomeOf(() => runCheckers(plan.checkers, events), failure, this.#late, missed);
     const expected = isExpected?.(result.outcome) ?? result.outcome === 'holds';
     const places = sourceLinesOf(events, result.operations);
-    recorder.record({ type: 'verdict', time: recorder.now(), expected, ...result, places });
+    const verdict = { type: 'verdict', time: recorder.now(), expected, ...result, places } as const;
+    recorder.record(this.#options.explain?.({ events, verdict }) ?? verdict);
     this.#verdict = recorder.sorted().findLast((event) => event.type === 'verdict');
     return this.#verdict as Verdict;
   }

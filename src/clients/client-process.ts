@@ -17,6 +17,7 @@ import { partRole } from './roles/part.ts';
 import { InvalidClientError, type Role, type RoleContext } from './roles/role.ts';
 import { createCall } from './rpc/call.ts';
 import { serveCalls } from './rpc/serve.ts';
+import { reportBranches } from './typescript/branch-reporting.ts';
 import { registerTypeScriptLoader } from './typescript/loader.ts';
 import { waitUntilIdle } from './wait-until-idle.ts';
 
@@ -104,6 +105,7 @@ async function load(message: Extract<ToClient, { type: 'load' }>): Promise<void>
   try {
     prepared ??= prepare(links);
     await prepared;
+    reportBranches(message.instrumented, (index) => send({ type: 'branch', index }));
     if (message.debug) waitForDebugger(name);
     const context = { name, links, tracer, call: createCall(calling, tracer) };
     const loaded = isModule(message.file)

@@ -1,5 +1,6 @@
 /** Messages between the lab process and a client process. Client code is untrusted, so its messages are validated. */
 import * as v from 'valibot';
+import type { InstrumentedSources } from './coverage-probes.ts';
 import { completion, invoke, passed, type SourceLine, sourceLine, watch } from './history.ts';
 
 const { index: _i, ...invokeFields } = invoke.entries;
@@ -78,6 +79,8 @@ export type ToClient =
       readonly labs: string;
       readonly links: Readonly<Record<string, ClientLink>>;
       readonly calling: PeerCalls;
+      /** Present if the run measures the coverage of this client's code. */
+      readonly instrumented?: InstrumentedSources | undefined;
     }
   /** Starts the run. `epoch` is time zero: the lab process's `process.hrtime.bigint()` as a decimal string. */
   | { readonly type: 'begin'; readonly epoch: string }
@@ -135,6 +138,8 @@ export const fromClient = v.variant('type', [
   /** The client is waiting at a crash point. */
   v.object({ type: v.literal('crash-point'), ...sender, id: v.number(), at: passed }),
   v.object({ type: v.literal('thawed') }),
+  /** The process has executed a branch for the first time in this run. */
+  v.object({ type: v.literal('branch'), index: v.number() }),
   /** Acknowledges `leave`, once all activity from the run has stopped. */
   v.object({ type: v.literal('left') }),
   /** The main thread's scheduling lag in milliseconds, excluding time that the thread spent running. */

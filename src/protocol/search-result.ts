@@ -1,6 +1,7 @@
 /** The result of a fault search, and the text that summarizes it. */
 import * as v from 'valibot';
 import type { SceneInfo } from './catalogue.ts';
+import { coverageReport } from './code-coverage.ts';
 import { describeReplays } from './diagnosis.ts';
 import { verdict } from './history.ts';
 import {
@@ -43,6 +44,8 @@ const common = {
    * equivalent to one it has already run. Skipped interleavings are not included in `played` or `untried`.
    */
   orders: v.optional(v.object({ commands: count, all: count, played: count, untried: count })),
+  /** The code that the runs executed. Only TypeScript and JavaScript are measured, and built-in clients are not. */
+  coverage: v.optional(coverageReport),
   /** The seed that reproduces the same schedules in the same order. */
   seed: count,
   /** The number of fault schedules that ran until the code failed or the search ended. */

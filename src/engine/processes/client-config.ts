@@ -7,6 +7,7 @@ import { dirname } from 'node:path';
 import type { Link } from '../../network/link.ts';
 import { clientEntry } from '../../platform/package-paths.ts';
 import type { ClientLink, ToClient } from '../../protocol/client-messages.ts';
+import type { InstrumentedSources } from '../../protocol/coverage-probes.ts';
 import type { Logins } from '../servers/logins.ts';
 import type { RunServers } from '../servers/server-spec.ts';
 import { namesOf, type ProcessLayout, type ProcessSpec } from './process-spec.ts';
@@ -18,6 +19,8 @@ export interface LoadOptions {
   readonly debug?: { readonly process: string; onReady(port: number): void } | undefined;
   readonly links: ReadonlyMap<string, Link>;
   readonly logins: Logins;
+  /** Replaces the code under test if the run measures coverage. */
+  readonly instrumented?: InstrumentedSources | undefined;
 }
 
 /** The timeout used while debugging, in milliseconds. This value is the longest delay that Node's timers support. */
@@ -28,7 +31,7 @@ export const debugTimeout = 2 ** 31 - 1;
  * @param firstCommand The number of the client's first command. A restarted client continues its numbering.
  */
 export function loadMessage(
-  { name, runs, file, as, calls, callLimit }: ProcessSpec,
+  { name, runs, file, fixture, as, calls, callLimit }: ProcessSpec,
   options: LoadOptions,
   { token, firstCommand }: { readonly token: string; readonly firstCommand: number },
 ): Extract<ToClient, { type: 'load' }> {
@@ -41,6 +44,7 @@ export function loadMessage(
     runs,
     file,
     labs: sourceRootOf(plan),
+    instrumented: fixture ? undefined : options.instrumented,
     debug: debug?.process === name,
     links: linksTo(name, as, options),
     calling: {

@@ -28,6 +28,8 @@ interface ClientGroupOptions extends LoadOptions, ProcessOptions {
    * Reports a client's scheduling delay in milliseconds. Time that the client spends running its own code is excluded.
    */
   onLate(ms: number): void;
+  /** Called when a process first executes a branch of the instrumented code. */
+  onBranch?(index: number, process: string): void;
 }
 
 type RestOf<T extends readonly unknown[]> = T extends [unknown, unknown, ...infer Rest] ? Rest : never;
@@ -231,6 +233,9 @@ export class ClientGroup {
         break;
       case 'debugger':
         if (this.#options.debug?.process === name) this.#options.debug.onReady(message.port);
+        break;
+      case 'branch':
+        this.#options.onBranch?.(message.index, name);
         break;
       case 'late':
         this.#options.onLate(message.late);

@@ -4,6 +4,7 @@
  */
 import type { HistoryEvent, RunHeader, Verdict } from '../../protocol/history.ts';
 import type { Runtime } from '../../runtimes/runtime.ts';
+import { RunCoverage } from '../coverage/run-coverage.ts';
 import { ProcessPool } from '../processes/process-pool.ts';
 import { thisMachine } from '../scheduling/concurrency-limit.ts';
 import { type Parallelism, RunScheduler } from '../scheduling/run-scheduler.ts';
@@ -14,6 +15,8 @@ export interface RunResult {
   readonly verdict: Verdict;
   readonly header: RunHeader;
   readonly events: readonly HistoryEvent[];
+  /** Present if coverage was requested and the code under test can be measured. */
+  readonly coverage?: RunCoverage | undefined;
 }
 
 export class PlanRunner {
@@ -55,11 +58,14 @@ export class PlanRunner {
         const began = performance.now();
         const { promise: header, resolve: onHeader } = Promise.withResolvers<RunHeader>();
         const events: HistoryEvent[] = [];
-        const run = new Run({ ...options, services, alone, onHeader, onEvents: (batch) => events.push(...batch) });
+        const onEvents = (batch: readonly HistoryEvent[]): void => void events.push(...batch);
+        const coverage = request.coverage ? await RunCoverage.prepare(request.plan) : undefined;
+        const run = new Run({ ...options, services, alone, measured: coverage, onHeader, onEvents });
         const verdict = await run.execute();
         return {
           verdict,
           header: await header,
+          coverage,
           events,
           duration: Math.round(performance.now() - began),
           ...run.timing,

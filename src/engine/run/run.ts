@@ -12,6 +12,7 @@ import type { HistoryEvent, RunHeader, Unrecorded, Verdict } from '../../protoco
 import { text } from '../../protocol/text.ts';
 import { ExternalNode } from '../../runtimes/external/external-runtime.ts';
 import type { ClaimedRun, Endpoint } from '../../servers/core/admin.ts';
+import type { RunCoverage } from '../coverage/run-coverage.ts';
 import { ActiveFaults } from '../faults/active-faults.ts';
 import { Failover } from '../faults/failover.ts';
 import { runCheckers, type TestPlan } from '../plan.ts';
@@ -44,11 +45,15 @@ export interface RunRequest extends Pick<ProcessOptions, 'signal' | 'debug'> {
   }): Unrecorded<Verdict>;
   /** Whether to run the plan without injecting faults. Use this option to check whether the faults cause a failure. */
   readonly faultless?: boolean | undefined;
+  /** Whether the plan runner measures which branches of the code under test execute. */
+  readonly coverage?: boolean | undefined;
 }
 
 export interface RunOptions extends RunRequest, Pick<ProcessOptions, 'kept' | 'log'> {
   /** The plan's servers must be running in this set. */
   readonly services: ServerSet;
+  /** Collects the branches that the run executes. */
+  readonly measured?: RunCoverage | undefined;
   /** Whether this is the only run in progress. If so, a client's scheduling lag is not attributed to machine load. */
   readonly alone?: boolean | undefined;
   /** Called with the history header. The run's clock starts after this callback completes. */
@@ -122,6 +127,8 @@ export class Run {
       links,
       logins: this.#logins,
       signal,
+      instrumented: this.#options.measured?.program.sources,
+      onBranch: (index, process) => this.#options.measured?.record(index, process, Math.max(0, this.now())),
       onFailure: (error) => this.abort(error),
       onLate: alone || debugging ? () => {} : late,
     });

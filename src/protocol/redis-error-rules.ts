@@ -2,7 +2,8 @@
  * Decides which errors a Redis command can get, following the `write`, `denyoom` and `loading` flags that COMMAND
  * reports. Unlisted commands get no errors. Source: https://redis.io/docs/latest/commands/command/
  */
-import type { ServerErrorCode } from './server-error-codes.ts';
+
+type RedisError = 'READONLY' | 'OOM' | 'LOADING';
 
 const names = (list: string): ReadonlySet<string> => new Set(list.split(/\s+/));
 
@@ -28,7 +29,7 @@ export function redisQueueAfter(queue: RedisQueue, name: string): RedisQueue {
 }
 
 /** A script fails at its first write. It gets OOM only if that write, whichever it is, can increase memory use. */
-function scriptErrors(source: string): ServerErrorCode[] {
+function scriptErrors(source: string): RedisError[] {
   const calls = [...source.toLowerCase().matchAll(/\.p?call\b(?:\s*\(\s*['"](\w+)['"])?/g)].map(
     ([, name = '']) => name,
   );
@@ -40,7 +41,7 @@ function scriptErrors(source: string): ServerErrorCode[] {
 }
 
 /** @param name The command's name in lowercase. */
-export function redisErrors(name: string, firstArgument: string, queue: RedisQueue): ServerErrorCode[] {
+export function redisErrors(name: string, firstArgument: string, queue: RedisQueue): RedisError[] {
   if (isScriptCall(name)) {
     // Even a replica queues a script, because it cannot know yet whether the script writes.
     if (queue) return ['LOADING'];

@@ -1,10 +1,72 @@
 /** The error responses that the `reject` fault can inject, and the commands that can get each of them. */
 import type { Invoke, Unrecorded } from './history.ts';
 import { redisErrors, redisQueueAfter } from './redis-error-rules.ts';
-import type { ServerErrorCode } from './server-error-codes.ts';
+import type { ServerKind } from './server-kinds.ts';
 import { mariaDbErrors, newSession, postgresErrors, sessionAfter } from './sql-error-rules.ts';
+import { type Text, text } from './text.ts';
 
-export { type Rejection, type ServerErrorCode, serverErrorIn, serverErrors } from './server-error-codes.ts';
+interface ServerError {
+  readonly server: ServerKind;
+  /** The meaning of the error, without its code. */
+  readonly label: Text;
+  /** Set if the server closes the connection after it sends the error. */
+  readonly fatal?: true;
+}
+
+const entries = {
+  '57P01': { server: 'postgres', label: text('connection terminated', '连接被终止'), fatal: true },
+  '40001': { server: 'postgres', label: text('serialization failure', '序列化失败') },
+  '40P01': { server: 'postgres', label: text('deadlock detected', '检测到死锁') },
+  '57014': { server: 'postgres', label: text('statement canceled', '语句被取消') },
+  READONLY: { server: 'redis', label: text('read-only replica', '只读副本') },
+  OOM: { server: 'redis', label: text('out of memory', '内存不足') },
+  LOADING: { server: 'redis', label: text('loading data', '正在加载数据') },
+  '1927': { server: 'mariadb', label: text('connection killed', '连接被终止'), fatal: true },
+  '1317': { server: 'mariadb', label: text('query interrupted', '查询被中断') },
+} as const satisfies Readonly<Record<string, ServerError>>;
+
+/** A Postgres SQLSTATE, a Redis error prefix or a MariaDB error number. */
+export type ServerErrorCode = keyof typeof entries;
+export const serverErrors: Readonly<Record<ServerErrorCode, ServerError>> = entries;
+export const serverErrorCodes = Object.keys(entries) as ServerErrorCode[];
+
+/** The options of the `reject` fault. */
+export interface Rejection {
+  readonly error: ServerErrorCode;
+  /** The name of the command to reject, such as 'SET' or 'COMMIT PREPARED'. */
+  readonly command: string;
+  /** The number of commands to reject before the fault ends. The default is 1. */
+  readonly times?: number | undefined;
+}
+
+/** Returns an error's code and meaning, such as '40P01 (deadlock detected)'. */
+export function serverErrorName(code: ServerErrorCode): Text {
+  const { label } = serverErrors[code];
+  return text(`${code} (${label.en})`, `${code}（${label['zh-cn']}）`);
+}
+
+function sqlErrorCode(error: Error): ServerErrorCode | undefined {
+  const { code, errno } = error as { code?: unknown; errno?: unknown };
+  return serverErrorCodes.find((one) => entries[one].server !== 'redis' && (one === code || one === String(errno)));
+}
+
+/** Returns whether a driver's error means that the server ended the session. The command may still have run. */
+export function endsSession(error: Error): boolean {
+  const code = sqlErrorCode(error);
+  return code !== undefined && serverErrors[code].fatal === true;
+}
+
+/** Returns the text to record for a failed command. Unlike Redis, SQL servers omit the code from their messages. */
+export function recordedError(error: Error): string {
+  const code = sqlErrorCode(error);
+  return code ? `${error.message} (${code})` : error.message;
+}
+
+/** Returns the code in a command's recorded error, if it is one of {@link serverErrors}. */
+export function serverErrorIn(recorded = ''): ServerErrorCode | undefined {
+  const [prefix] = recorded.replace(/^EXECABORT [^:]*: /, '').split(' ', 1);
+  return serverErrorCodes.find((code) => code === prefix || recorded.endsWith(` (${code})`));
+}
 
 const firstArgument = ({ value }: Unrecorded<Invoke>): string => (Array.isArray(value) ? String(value[0] ?? '') : '');
 const nameOf = ({ operation }: Unrecorded<Invoke>): string => operation.slice(operation.indexOf('.') + 1).toLowerCase();

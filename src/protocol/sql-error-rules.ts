@@ -2,7 +2,8 @@
  * Decides which errors a SQL statement can get. An error is omitted if the statement's text leaves any doubt.
  * Source: https://www.postgresql.org/docs/current/transaction-iso.html
  */
-import type { ServerErrorCode } from './server-error-codes.ts';
+
+type PostgresError = '57P01' | '40001' | '40P01' | '57014';
 
 /** The state of a Postgres session, as far as its statements reveal it. */
 export interface SqlSession {
@@ -52,7 +53,7 @@ export function isCommit(sql: string): boolean {
 }
 
 /** Returns the errors that the first statement in `sql` can get from Postgres. */
-export function postgresErrors(sql: string, { defaultIsolation, transaction }: SqlSession): ServerErrorCode[] {
+export function postgresErrors(sql: string, { defaultIsolation, transaction }: SqlSession): PostgresError[] {
   const [statement] = statementsOf(sql);
   if (!statement) return [];
   const isolation = transaction?.isolation ?? defaultIsolation;
@@ -66,13 +67,13 @@ export function postgresErrors(sql: string, { defaultIsolation, transaction }: S
       ? takesRowLocks || (transaction !== undefined && /\bfrom (?!pg_)/.test(statement))
       : isolation === 'repeatable read' && takesRowLocks && /\b(update|delete|share|on conflict)\b/.test(statement);
   const takesLocks = takesRowLocks || /^lock\b|\bpg_advisory_(xact_)?lock/.test(statement);
-  const errors: ServerErrorCode[] = canConflict ? ['40001'] : [];
+  const errors: PostgresError[] = canConflict ? ['40001'] : [];
   if (takesLocks && !/\b(nowait|skip locked)\b/.test(statement)) errors.push('40P01');
   return [...errors, '57014', '57P01'];
 }
 
 /** Returns the errors that a statement can get from MariaDB. */
-export function mariaDbErrors(sql: string): ServerErrorCode[] {
+export function mariaDbErrors(sql: string): ('1317' | '1927')[] {
   const [statement] = statementsOf(sql);
   if (!statement) return [];
   return accessesData.test(statement) ? ['1317', '1927'] : ['1927'];

@@ -5,7 +5,7 @@
 import { connect, createServer, type Socket } from 'node:net';
 import { listenOnLoopback } from '../../network/listen.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
-import { endsSession } from '../../protocol/server-error-codes.ts';
+import { endsSession } from '../../protocol/server-errors.ts';
 import type { Tracer, WatchListener } from '../tracer.ts';
 import { type DecodedCommand, type DecodedReply, type Decoder, tlsHandshake } from './decoder.ts';
 import type { WireProtocol } from './wire-protocol.ts';

@@ -2,7 +2,7 @@
 import type { Direction, Interceptor } from '../../network/link.ts';
 import type { MessageRewriter } from '../../network/message-rewriter.ts';
 import type { PipeOptions } from '../../network/pipe.ts';
-import { type Rejection, type ServerErrorCode, serverErrors } from '../../protocol/server-error-codes.ts';
+import { type Rejection, type ServerErrorCode, serverErrors } from '../../protocol/server-errors.ts';
 import type { ServerKind } from '../../protocol/server-kinds.ts';
 
 /**

@@ -4,7 +4,7 @@
  */
 import { lengthPrefixed, MessageRewriter } from '../../network/message-rewriter.ts';
 import { verbOf } from '../../protocol/command-classification.ts';
-import { serverErrors } from '../../protocol/server-error-codes.ts';
+import { serverErrors } from '../../protocol/server-errors.ts';
 import { mariaDbErrors } from '../../protocol/sql-error-rules.ts';
 import type { ErrorRewriter, TakeError } from '../core/error-injector.ts';
 

@@ -3,6 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { clientSourceLine } from '../platform/node/stack-trace.ts';
 import type { FromClient } from '../protocol/client-messages.ts';
 import type { Completion, SourceLine } from '../protocol/history.ts';
+import { endsSession, recordedError } from '../protocol/server-errors.ts';
 import { CrashPoints, commandText } from './crash-points.ts';
 
 type Sent = Extract<FromClient, { type: 'event' }>['event'];
@@ -248,7 +249,12 @@ export class Tracer {
           ...(session && { session: session() }),
         }),
       (error: Error) =>
-        this.#emit({ type: refused(error) ? 'fail' : 'info', time: this.now(), ...fields, error: error.message }),
+        this.#emit({
+          type: refused(error) ? 'fail' : 'info',
+          time: this.now(),
+          ...fields,
+          error: recordedError(error),
+        }),
     );
     return sent;
   }
@@ -278,7 +284,7 @@ export function describeThrown(error: unknown): string {
 
 /** Returns whether the error is a rejection from the server. After any other error, the outcome is unknown. */
 export function isRefusal(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
+  if (!(error instanceof Error) || endsSession(error)) return false;
   // Check the fields that the server sent, because bundling changes class names.
   const { code, severity } = error as { code?: unknown; severity?: unknown };
   const isPostgres = typeof severity === 'string' && typeof code === 'string' && /^[0-9A-Z]{5}$/.test(code);

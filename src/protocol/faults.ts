@@ -1,4 +1,5 @@
 /** Defines each fault's targets, duration and display text. `src/engine/faults/effects.ts` implements the faults. */
+import { type ServerErrorCode, serverErrorName } from './server-errors.ts';
 import { type Language, type Text, text } from './text.ts';
 
 /** The kinds of fault target: a client ('A'), a server ('redis') or a link ('A>redis'). */
@@ -13,6 +14,8 @@ export interface TargetNames {
   readonly to: string;
   /** Whether the fault has more than one target. */
   readonly many: boolean;
+  /** The error that a 'reject' fault injects. */
+  readonly error?: ServerErrorCode | undefined;
 }
 
 /** A fault's behavior for one kind of target. */
@@ -169,6 +172,21 @@ const entries = {
       duration: 'instant',
       label: text('disconnected', '连接中断'),
       describe: ({ who, to }) => text(`The connection from ${who} to ${to} drops`, `${who} 到 ${to} 的连接断开`),
+    },
+  },
+  reject: {
+    action: (t) => text(`Reject a command on ${t.en}`, `让${t['zh-cn']}上的命令返回错误`),
+    link: {
+      about: 'Makes the server respond to a command with an error instead of running it.',
+      duration: 'heals',
+      needs: 'crash-point',
+      label: text('server error', '服务器报错'),
+      describe: ({ who, to, error }) => {
+        const name = error && serverErrorName(error);
+        return name
+          ? text(`${to} returns error ${name.en} to ${who}`, `${to} 向 ${who} 返回错误 ${name['zh-cn']}`)
+          : text(`${to} returns an error to ${who}`, `${to} 向 ${who} 返回错误`);
+      },
     },
   },
   promote: {

@@ -9,6 +9,7 @@
 import * as v from 'valibot';
 import { diagnosis } from './diagnosis.ts';
 import { faultKinds } from './faults.ts';
+import { serverErrorCodes } from './server-errors.ts';
 import { bilingual } from './text-schema.ts';
 
 /**
@@ -190,6 +191,8 @@ export const fault = v.object({
   by: v.picklist(['scene', 'learner']),
   /** The crash point where the client paused. Present only for `stop` faults. */
   at: v.optional(passed),
+  /** The code of the error that the server returns. Present only for `reject` faults. */
+  error: v.optional(v.picklist(serverErrorCodes)),
 });
 
 /** A key's state as reported by the server: its value, its owner and the remaining lease time. */

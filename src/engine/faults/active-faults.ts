@@ -3,11 +3,13 @@ import type { Link } from '../../network/link.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import { type FaultKind, faults } from '../../protocol/faults.ts';
 import type { Fault } from '../../protocol/history.ts';
+import type { Rejection } from '../../protocol/server-errors.ts';
 import { text } from '../../protocol/text.ts';
+import { ErrorInjector } from '../../servers/core/error-injector.ts';
 import type { Recorder } from '../recording/recorder.ts';
 import { type Effect, effectOf, type FaultTargets } from './effects.ts';
 
-interface Active extends Pick<Fault, 'fault' | 'target' | 'id' | 'by' | 'at'> {
+interface Active extends Pick<Fault, 'fault' | 'target' | 'id' | 'by' | 'at' | 'error'> {
   readonly effect: Effect;
 }
 
@@ -73,6 +75,21 @@ export class ActiveFaults {
     };
   }
 
+  /**
+   * Injects a `reject` fault, which ends by itself after the last rejected command. Nothing is recorded if the link
+   * cannot produce the error, for example because a connection is encrypted.
+   */
+  reject(target: string, rejection: Rejection): void {
+    const { interceptor } = this.link(target);
+    if (this.#over || this.isActive('reject', target)) return;
+    if (!(interceptor instanceof ErrorInjector) || !interceptor.canInject(rejection)) return;
+    const effect = { inject: () => {}, heal: () => interceptor.stop() };
+    const active: Active = { fault: 'reject', target, by: 'scene', error: rejection.error, id: this.#ids++, effect };
+    this.#active.add(active);
+    interceptor.start(rejection, () => this.#end(active));
+    this.#record(active, 'begin');
+  }
+
   /** Heals a fault. Does nothing if the fault is not active or cannot be healed. */
   async end(fault: FaultKind, target: string): Promise<void> {
     const active = this.#find(fault, target);
@@ -114,8 +131,8 @@ export class ActiveFaults {
     if (this.#active.delete(active)) this.#record(active, 'end');
   }
 
-  #record({ fault, target, id, by, at }: Active, phase: Fault['phase']): void {
-    const where = at ? { at } : {};
+  #record({ fault, target, id, by, at, error }: Active, phase: Fault['phase']): void {
+    const where = { ...(at && { at }), ...(error && { error }) };
     this.#recorder.record({ type: 'fault', time: this.#recorder.now(), fault, phase, target, id, by, ...where });
   }
 }

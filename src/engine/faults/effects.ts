@@ -86,6 +86,8 @@ const onLink: Effects<'link', Link> = {
   hold: (link) => ({ inject: () => link.hold('replies'), heal: () => link.flow('replies') }),
   delay: (link) => ({ inject: () => link.delay(linkDelay), heal: () => link.delay(0) }),
   sever: (link) => ({ inject: () => link.sever() }),
+  // This fault needs options, so `ActiveFaults.reject` injects it.
+  reject: () => undefined,
 };
 
 /** Returns the target type and the fault's effect. The effect is undefined if the target does not support the fault. */

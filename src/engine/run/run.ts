@@ -12,6 +12,7 @@ import type { HistoryEvent, RunHeader, Unrecorded, Verdict } from '../../protoco
 import { text } from '../../protocol/text.ts';
 import { ExternalNode } from '../../runtimes/external/external-runtime.ts';
 import type { ClaimedRun, Endpoint } from '../../servers/core/admin.ts';
+import { errorInjectorFor } from '../../servers/error-injectors.ts';
 import type { RunCoverage } from '../coverage/run-coverage.ts';
 import { ActiveFaults } from '../faults/active-faults.ts';
 import { Failover } from '../faults/failover.ts';
@@ -226,7 +227,9 @@ export class Run {
         kind === 'process' ? () => group.addressOf(to) : () => this.#claimed.get(to)?.address ?? leaders.endpoint(to);
       const admits = (): boolean =>
         kind === 'process' || (this.#observers?.admitsClients(leaders.leaderOf(to)) ?? true);
-      this.#links.set(name, await Link.open(name, target, admits));
+      const link = await Link.open(name, target, admits);
+      if (kind !== 'process') link.interceptor = errorInjectorFor(this.#servers.get(to)?.node);
+      this.#links.set(name, link);
     }
     const prepared = [...this.#servers.values()].map((server) => this.#prepare(server));
     // If preparing one server fails, wait for the remaining servers before cleaning up the run.

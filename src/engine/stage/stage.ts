@@ -2,6 +2,7 @@
 
 import type { FaultKind } from '../../protocol/faults.ts';
 import type { Invoke, ServerState, Unrecorded } from '../../protocol/history.ts';
+import type { Rejection } from '../../protocol/server-errors.ts';
 import type { ActiveFaults } from '../faults/active-faults.ts';
 import { debugTimeout } from '../processes/client-config.ts';
 import type { ClientGroup } from '../processes/client-group.ts';
@@ -67,7 +68,8 @@ export class Stage {
   }
 
   /** Injects a fault into a client ('A'), server ('redis') or link ('A>redis'). The fault never outlasts the scene. */
-  async fault(kind: FaultKind, target: string): Promise<void> {
+  async fault(kind: FaultKind, target: string, rejection?: Rejection): Promise<void> {
+    if (kind === 'reject' && rejection) return this.#faults?.reject(target, rejection);
     await this.#faults?.begin(kind, target, 'scene');
   }
 

@@ -6,14 +6,15 @@
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { gradeScenes } from '../../scripts/grading/grade-solution.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { labs } from '../../src/labs/index.ts';
 import { countOutcomes } from '../../src/protocol/injection-results.ts';
 import { isComplete } from '../../src/protocol/search-result.ts';
 import { cleanUpWhenKilled } from '../../src/runtimes/cleanup/sweep.ts';
-import { isFullSuite } from '../support/full-suite.ts';
+import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
-import { sampleOfAnswers, searchCasesOf } from '../support/search-cases.ts';
+import { programSamplesOf, sampleOfAnswers, searchCasesOf } from '../support/search-cases.ts';
 import { runSearch } from '../support/search-runs.ts';
 import { historyFolder } from '../support/with-labs.ts';
 
@@ -37,6 +38,14 @@ for (const lab of labs) {
     });
     beforeEach(() => session.open(lab.id, signal, () => {}));
     after(() => session.close());
+
+    // `dlab verify` runs only the TypeScript samples through the scenes.
+    for (const code of programSamplesOf(lab, 'right')) {
+      itInFullSuite(`passes ${code.id} in every scene`, async () => {
+        const { verdict, report, inconclusive } = await gradeScenes({ session, signal }, lab, code);
+        assert.equal(verdict, 'passed', [report, ...inconclusive].join('\n'));
+      });
+    }
 
     for (const code of searchCasesOf(lab).filter(({ file = '' }) => isFullSuite || sample.includes(file))) {
       it(`${code.kind === 'wrong' ? 'detects' : 'passes'} ${code.id}`, async () => {

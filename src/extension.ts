@@ -24,6 +24,7 @@ import { LabPanel } from './host/panel/lab-panel.ts';
 import { PastRuns } from './host/panel/past-runs.ts';
 import { forkOptions } from './host/processes/fork-options.ts';
 import { LabProcess } from './host/processes/lab-process.ts';
+import { CoverageView } from './host/search/coverage-view.ts';
 import { SearchDecorations } from './host/search/gutter-decorations.ts';
 import { registerTests } from './host/test-explorer/test-controller.ts';
 import { onLanguageChange } from './host/ui/display-language.ts';
@@ -85,6 +86,7 @@ export function activate(context: vscode.ExtensionContext): void {
     progress: new ProgressTracker(exercises, session, panel, log),
     pastRuns: new PastRuns(session, panel, log),
     faultMap,
+    coverage: new CoverageView(panel, faultMap),
     log,
     dist,
     workspaceState: context.workspaceState,
@@ -102,6 +104,7 @@ export function activate(context: vscode.ExtensionContext): void {
     syncContextKeys(session),
     new Diagnostics(session),
     faultMap,
+    host.coverage,
     registerTests(host, workspace.onDidChange),
     host.progress.follow(),
     host.pastRuns.follow(),

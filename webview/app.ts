@@ -176,7 +176,7 @@ export class App {
   #frame(elapsed: number): Frame {
     const store = this.#store;
     const now = store.now(performance.now());
-    const { live, model, view, language, exercise } = store;
+    const { live, model, view, language, exercise, coverage } = store;
     if (store.generation !== this.#generation) {
       this.#generation = store.generation;
       this.#playback.follow();
@@ -198,6 +198,7 @@ export class App {
       language,
       view,
       exercise,
+      coverage,
       model,
       others,
       beside,

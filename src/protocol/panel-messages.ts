@@ -2,6 +2,7 @@
  * Messages between the panel (webview) and the extension host. Messages that do not match these schemas are ignored.
  */
 import * as v from 'valibot';
+import { coverageReport } from './code-coverage.ts';
 import { sourceLine } from './history.ts';
 import { faultRequest } from './lab-process-messages.ts';
 import { chosen, run, viewMessage } from './panel-state.ts';
@@ -41,11 +42,21 @@ export const exerciseProgress = v.object({
 });
 export type ExerciseProgress = v.InferOutput<typeof exerciseProgress>;
 
+const searchCoverage = v.object({
+  /** The absolute path of the learner's file that was searched. */
+  mine: v.string(),
+  complete: v.boolean(),
+  report: coverageReport,
+});
+export type SearchCoverage = v.InferOutput<typeof searchCoverage>;
+
 export const toPanel = v.variant('type', [
   v.object({ type: v.literal('hello'), language: v.picklist(['en', 'zh-cn']) }),
   v.object({ type: v.literal('view'), message: viewMessage }),
   v.object({ type: v.literal('chosen'), chosen }),
   v.object({ type: v.literal('exercise'), ...exerciseProgress.entries }),
+  /** The code coverage of the last fault search, or null if there is none for the current code. */
+  v.object({ type: v.literal('coverage'), coverage: v.nullable(searchCoverage) }),
   /**
    * Earlier runs of a scene, excluding the displayed run. The list starts with each client's latest run, followed by
    * each client's previous run.

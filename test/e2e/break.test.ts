@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { labsFolder } from '../../src/platform/package-paths.ts';
 import { begin } from '../support/editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
 
@@ -24,10 +27,16 @@ const lock: LockFactory = ({ redis, pause }) => ({
 export default lock;
 `;
 
+/** A correct lock that starts with a function that is never called. */
+const withDeadCode = `function unused() {
+  return Infinity;
+}
+${readFileSync(join(labsFolder, 'redis-lock', 'solution.ts'), 'utf8')}`;
+
 describe('Break My Code in VS Code', function () {
   this.timeout(400_000);
 
-  it('tests every injection point, marks the failing line, and replays a selected fault case', async () => {
+  it('marks the failing line, replays a fault case, and marks the unexecuted lines of the fixed code', async () => {
     const window = await begin({ '.distributed-lab/redis-lock.ts': deletes });
     await window.openExercise();
     await window.command('Distributed Lab: Break My Code');
@@ -60,5 +69,19 @@ describe('Break My Code in VS Code', function () {
       .first()
       .waitFor();
     await window.screenshot('break-trial');
+
+    const coverage = shown.locator('.code-coverage');
+    assert.equal(await coverage.count(), 0, 'a search that stopped at a failure should not report coverage');
+    await window.replaceText('redis-lock.ts', withDeadCode);
+    await window.command('Distributed Lab: Break My Code');
+    await input.fill('10');
+    await window.page.keyboard.press('Enter');
+    await coverage.getByText('redis-lock.ts:2', { exact: true }).click({ timeout: 120_000 });
+    const hover = window.page.locator('.monaco-hover').getByText('Never executed');
+    await window.insist(() => window.line('Infinity').getByText('Infinity').hover(), hover);
+    await window.screenshot('break-coverage');
+    await window.page.keyboard.type(' ');
+    await coverage.waitFor({ state: 'detached' });
+    await window.save();
   });
 });

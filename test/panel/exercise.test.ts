@@ -3,6 +3,7 @@ import { describe, it } from 'mocha';
 import type { LabInfo } from '../../src/protocol/catalogue.ts';
 import type { View } from '../../src/protocol/panel-state.ts';
 import { text } from '../../src/protocol/text.ts';
+import { findingsOf } from '../support/axe.ts';
 import { redisLockInfo, viewOf } from '../support/panel-views.ts';
 import { wrongRelease } from '../support/redis-lock-histories.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
@@ -54,6 +55,27 @@ describe('the exercise in the panel', () => {
       await shown.posted(),
       ['break', 'open', 'hint', 'solution', 'done'].map((action) => ({ type: 'exercise', action })),
     );
+  });
+
+  it('links to the lines that the search did not execute, for the searched file only', async () => {
+    const shown = await open();
+    const { page } = shown;
+    const file = mine.mine ?? '';
+    const counts = { executed: 20, total: 24 };
+    const report = { lines: counts, branches: counts, files: [{ file, unexecuted: [7, 12, 13, 14], partial: [30] }] };
+    const coverage = { mine: file, complete: true, report };
+    await shown.snapshot(mine);
+    await shown.send({ type: 'coverage', coverage });
+    await page.getByText('The search executed 20 of 24 executable lines.').waitFor();
+    await page.getByRole('group', { name: 'Never executed' }).getByRole('link').first().focus();
+    for (const key of ['Enter', 'Tab', 'Enter', 'Tab', 'Enter']) await page.keyboard.press(key);
+    assert.deepEqual(
+      await shown.posted(),
+      [7, 12, 30].map((line) => ({ type: 'goto', line: { file, line } })),
+    );
+    assert.deepEqual(await findingsOf(page), []);
+    await shown.send({ type: 'coverage', coverage: { ...coverage, mine: '/w/distributed-lab/saga.ts' } });
+    await page.locator('.code-coverage').waitFor({ state: 'detached' });
   });
 
   it("shows each scene's latest result, falling back to the saved progress", async () => {

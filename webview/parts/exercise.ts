@@ -5,6 +5,7 @@ import { mine } from '../../src/protocol/catalogue.ts';
 import type { FromPanel } from '../../src/protocol/panel-messages.ts';
 import type { Text } from '../../src/protocol/text.ts';
 import { type Frame, say } from '../state/frame.ts';
+import { codeCoverage } from './code-coverage.ts';
 import { icons, outcomeIcons } from './icons.ts';
 import { richText } from './markdown.ts';
 
@@ -30,6 +31,7 @@ export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeo
     <div class="prose">${richText(say(frame, text))}</div>
     <ol class="passes" aria-label=${t.exerciseScenes}>${scenes.map((scene, i) => sceneState(frame, scene, states[i] ?? 'none'))}${lab.searched ? searchState(frame) : nothing}</ol>
     ${allHold ? html`<p class="all-hold">${t.allHold}${lab.searched && !frame.exercise?.places ? ` ${t.tryPlaces}` : nothing}</p>` : nothing}
+    ${codeCoverage(frame)}
     <div class="actions">
       ${isSolved ? html`<vscode-button @click=${ask('next')}>${t.nextLab} ›</vscode-button>` : nothing}
       ${lab.searched ? html`<vscode-button appearance=${allHold && !isSolved ? 'primary' : 'secondary'} @click=${ask('break')}>${t.breakIt}</vscode-button>` : nothing}

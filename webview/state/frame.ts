@@ -1,7 +1,7 @@
 /** The input for one render of the panel. It is rebuilt for each frame and does not change during rendering. */
 
 import { codeChoices } from '../../src/protocol/client-choices.ts';
-import type { ExerciseProgress, FromPanel } from '../../src/protocol/panel-messages.ts';
+import type { ExerciseProgress, FromPanel, SearchCoverage } from '../../src/protocol/panel-messages.ts';
 import type { View } from '../../src/protocol/panel-state.ts';
 import type { Language, Text } from '../../src/protocol/text.ts';
 import { fileName } from '../model/format.ts';
@@ -38,6 +38,7 @@ export interface Frame {
   readonly view: View;
   /** The learner's progress in the current lab, or undefined until the host sends it. */
   readonly exercise: ExerciseProgress | undefined;
+  readonly coverage: SearchCoverage | undefined;
   readonly model: RunModel | undefined;
   /** Other runs of the same scene that are available for comparison. Empty during a live run. */
   readonly others: readonly RunModel[];

@@ -3,7 +3,7 @@
  * keeps a model of each run.
  */
 import type { HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
-import type { ExerciseProgress, ToPanel } from '../../src/protocol/panel-messages.ts';
+import type { ExerciseProgress, SearchCoverage, ToPanel } from '../../src/protocol/panel-messages.ts';
 import { applyChange, type Change, emptyView, type View, type ViewMessage } from '../../src/protocol/panel-state.ts';
 import type { Language } from '../../src/protocol/text.ts';
 import { withMoney } from '../model/money.ts';
@@ -15,6 +15,7 @@ export class Store {
   view: View = emptyView;
   language: Language = 'en';
   #exercise: ExerciseProgress | undefined;
+  #coverage: SearchCoverage | null = null;
   /** The displayed run: the latest run, or an earlier run of the selected scene and client. */
   model: RunModel | undefined;
   /** The view's current run, which grows while it is live. */
@@ -43,6 +44,10 @@ export class Store {
       this.#exercise = message;
       return;
     }
+    if (message.type === 'coverage') {
+      this.#coverage = message.coverage;
+      return;
+    }
     if (message.type === 'chosen') {
       this.#change({ type: 'standing', standing: message.chosen });
       return;
@@ -67,6 +72,11 @@ export class Store {
   /** The learner's progress in the current lab. */
   get exercise(): ExerciseProgress | undefined {
     return this.#exercise?.lab === this.view.lab?.id ? this.#exercise : undefined;
+  }
+
+  /** The code coverage of the last fault search, if that search tested the selected file. */
+  get coverage(): SearchCoverage | undefined {
+    return this.#coverage?.mine === this.view.mine ? this.#coverage : undefined;
   }
 
   /** Whether a run is in progress. */

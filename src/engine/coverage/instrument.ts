@@ -141,7 +141,7 @@ function isInert(node: Node): boolean {
   if ('exportKind' in node && node.exportKind === 'type') return true;
   if ('declaration' in node) return node.declaration ? isInert(node.declaration) : false;
   // A probe inside a type-only namespace would turn the namespace into a value.
-  if (node.type === 'TSModuleDeclaration') return isInert(node.body);
+  if (node.type === 'TSModuleDeclaration') return !node.body || isInert(node.body);
   if (node.type === 'TSModuleBlock') return node.body.every(isInert);
   return node.type === 'EmptyStatement' || (node.type.startsWith('TS') && !executableTypeScript.test(node.type));
 }

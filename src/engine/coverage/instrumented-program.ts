@@ -10,7 +10,7 @@ import type { SourceLine } from '../../protocol/history.ts';
 import type { Probe } from './instrument.ts';
 
 /** A branch and its source line. `file` has the same form as in a history. */
-export interface Branch extends Probe, SourceLine {
+export interface Branch extends Probe, Readonly<SourceLine> {
   /** The same in every run and process, as long as the code does not change. */
   readonly id: string;
 }

@@ -3,12 +3,14 @@ import * as v from 'valibot';
 import * as vscode from 'vscode';
 import { withSearchPass } from '../../course/exercises/progress.ts';
 import { mine } from '../../protocol/catalogue.ts';
+import { coverageToShow } from '../../protocol/code-coverage.ts';
 import type { SourceLine } from '../../protocol/history.ts';
 import { isFullyTested } from '../../protocol/injection-results.ts';
 import { publishedCaseNames } from '../../protocol/published-faults.ts';
 import type { SearchResult } from '../../protocol/search-result.ts';
-import { searchSceneId, searchSeconds, searchSummary } from '../../protocol/search-result.ts';
+import { isComplete, searchSceneId, searchSeconds, searchSummary } from '../../protocol/search-result.ts';
 import { commands, section } from '../manifest-ids.ts';
+import { withEditorPaths } from '../search/coverage-paths.ts';
 import { localize, showingErrors } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';
 import type { Host, Target } from './host.ts';
@@ -32,6 +34,7 @@ export async function breakMyCode(host: Host, target: Target, ask: boolean): Pro
   await selectExercise(host, lab);
   await host.starter.open(lab);
   const exercise = await prepareExercise(host, lab);
+  host.coverage.beginSearch();
   const title = vscode.l10n.t('Searching for faults');
   const answer = await withProgress(title, vscode.ProgressLocation.Notification, (options) =>
     host.process.request(
@@ -42,6 +45,7 @@ export async function breakMyCode(host: Host, target: Target, ask: boolean): Pro
   const result = (await import('../processes/message-validation.ts')).readSearchResult(answer);
   const { found, places } = result;
   host.faultMap.show(exercise.mine, places ?? [], blamedBy(result));
+  await showCoverage(host, result, exercise.mine);
   if (result.found) await setLatestHistory(host, result.file);
   showResult(result, host);
   if (!found && places !== undefined && isFullyTested(places)) {
@@ -80,6 +84,11 @@ function isDuration(value: string, most: number): boolean {
 
 function blamedBy(result: SearchResult): SourceLine | undefined {
   return result.found ? (result.verdict.line ?? result.verdict.places?.[0]?.line) : undefined;
+}
+
+async function showCoverage({ coverage }: Host, result: SearchResult, file: string): Promise<void> {
+  const report = coverageToShow(result);
+  if (report) coverage.show({ mine: file, complete: isComplete(result), report: await withEditorPaths(report, file) });
 }
 
 function showResult(result: SearchResult, { viewer, session, log }: Host): void {

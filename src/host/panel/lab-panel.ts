@@ -86,10 +86,10 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
   }
 
   /**
-   * Sends the learner's progress or earlier runs to the page. If the page is still loading, the message is dropped and
-   * the page requests the data later.
+   * Sends the learner's progress, code coverage or earlier runs to the page. If the page is still loading, the message
+   * is dropped and the page requests the data later.
    */
-  send(message: Extract<ToPanel, { type: 'exercise' | 'past' }>): void {
+  send(message: Extract<ToPanel, { type: 'exercise' | 'coverage' | 'past' }>): void {
     if (this.page.listening) this.#post(message);
   }
 

@@ -57,6 +57,11 @@ export class SearchDecorations implements vscode.Disposable {
     this.#paint();
   }
 
+  /** @param line a zero-based line number */
+  hasMarker(file: vscode.Uri, line: number): boolean {
+    return file.toString() === this.#file?.toString() && this.#marks.some((mark) => mark.line === line);
+  }
+
   /** Moves each marker along with its line, or removes it if the line itself was edited. */
   #edited({ document, contentChanges }: vscode.TextDocumentChangeEvent): void {
     if (contentChanges.length === 0 || document.uri.toString() !== this.#file?.toString()) return;
@@ -83,10 +88,15 @@ export class SearchDecorations implements vscode.Disposable {
   }
 }
 
-function decorationOf({ line, places, short }: LineResult, document: vscode.TextDocument): vscode.DecorationOptions {
+/** Returns the range of a zero-based line, without its indentation. */
+export function codeRange(document: vscode.TextDocument, line: number): vscode.Range {
   const { range, firstNonWhitespaceCharacterIndex: character } = document.lineAt(line);
+  return range.with({ start: range.start.with({ character }) });
+}
+
+function decorationOf({ line, places, short }: LineResult, document: vscode.TextDocument): vscode.DecorationOptions {
   return {
-    range: range.with({ start: range.start.with({ character }) }),
+    range: codeRange(document, line),
     hoverMessage: places.map(hoverFor),
     ...(short ? { renderOptions: { after: { contentText: `← ${localize(short)}` } } } : {}),
   };
@@ -123,7 +133,7 @@ function hoverFor({ place, process, trials, behind, ...where }: NumberedPoint): 
 }
 
 /** Creates a gutter icon from a single SVG path. */
-function gutterIcon(path: string, color: string): vscode.Uri {
+export function gutterIcon(path: string, color: string): vscode.Uri {
   const stroke = `fill="none" stroke="${color}" stroke-width="2" stroke-linecap="round" stroke-linejoin="round"`;
   const svg = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><path ${stroke} d="${path}"/></svg>`;
   return vscode.Uri.parse(`data:image/svg+xml;base64,${Buffer.from(svg).toString('base64')}`);

@@ -3,8 +3,10 @@
  * and `release` operations.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { skippedTime } from '../../instrumentation/skipped-time.ts';
 import type { Outcome } from '../../instrumentation/tracer.ts';
 import type { LockFactory, LockLease, Tools, WritingLock } from '../../learner-api/api.ts';
+import { createPause } from '../time/client-clock.ts';
 import { connectTools, guardMissingTools } from './lock-tools.ts';
 import { InvalidClientError, type Role, type RoleContext } from './role.ts';
 
@@ -16,7 +18,7 @@ export async function lockRole({ code, links, name, tracer }: RoleContext): Prom
   if (typeof factory !== 'function')
     throw new InvalidClientError('The file must have a function as its default export.');
   const tools = await connectTools({ links, tracer });
-  const own = { name, pause: tracer.pause, refusal: (why: string) => new Refusal(why) };
+  const own = { name, pause: createPause(tracer), refusal: (why: string) => new Refusal(why) };
   const lock = factory(guardMissingTools({ ...tools, ...own })) as WritingLock;
   const methods = 'postgres' in tools ? (['acquire', 'release', 'write'] as const) : (['acquire', 'release'] as const);
   for (const method of methods) {
@@ -44,7 +46,7 @@ export async function lockRole({ code, links, name, tracer }: RoleContext): Prom
       const from =
         lease?.validUntil === undefined
           ? Math.max(began, tracer.lastSent)
-          : tracer.now() + (lease.validUntil - performance.now()) * 1e6 - length;
+          : tracer.now() + (lease.validUntil - skippedTime.now()) * 1e6 - length;
       return {
         type: 'ok',
         lease: {

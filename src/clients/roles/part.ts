@@ -10,6 +10,7 @@ import { isDatabase } from '../../protocol/server-kinds.ts';
 import { connectPostgresDatabase } from '../../servers/postgres/connector.ts';
 import { maxBodyBytes, toBoundedJson } from '../json-body.ts';
 import { loadConnector } from '../load-connector.ts';
+import { createPause } from '../time/client-clock.ts';
 import { InvalidClientError, type Role, type RoleContext } from './role.ts';
 
 type Members = Readonly<Record<string, unknown>>;
@@ -23,7 +24,7 @@ export async function partRole(
   if (typeof factory !== 'function')
     throw new InvalidClientError(`The file does not export the part '${part}' as a function.`);
   const tools = await connectServers(context);
-  const instance = factory({ ...tools, name, call, pause: context.tracer.pause });
+  const instance = factory({ ...tools, name, call, pause: createPause(context.tracer) });
   const role: Record<string, Role[string]> = {};
   for (const operation of operations) {
     const act = instance?.[operation];

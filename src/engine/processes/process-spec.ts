@@ -39,6 +39,8 @@ export interface ProcessLayout {
   readonly sharing?: readonly (readonly string[])[] | undefined;
   /** Disables hang detection. Set this option if processes intentionally block their main thread. */
   readonly allowBlocking?: boolean | undefined;
+  /** Whether the workload may skip time. If so, the clients' clocks and timers are replaced before their code loads. */
+  readonly skipsTime?: boolean | undefined;
   /**
    * The folder that contains the trusted code. In a history, paths to trusted source files are relative to this folder.
    */

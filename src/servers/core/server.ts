@@ -2,6 +2,7 @@ import type { Text } from '../../protocol/text.ts';
 import type { ServerAdmin } from './admin.ts';
 import type { ContainerFactory } from './container.ts';
 import type { ServerExecutable } from './executable.ts';
+import type { TimeSkipSupport } from './time-skip.ts';
 
 /** Defines a server type. The `server.ts` file in each server's folder exports its definition as `server`. */
 export interface ServerDefinition<Admin extends ServerAdmin = ServerAdmin> {
@@ -11,6 +12,8 @@ export interface ServerDefinition<Admin extends ServerAdmin = ServerAdmin> {
   readonly executable: ServerExecutable;
   /** Creates the server's container configuration. */
   readonly container: ContainerFactory;
+  /** Absent if a time skip changes nothing on the server. */
+  readonly timeSkip?: TimeSkipSupport;
   /**
    * Downloads additional files, unless they are cached.
    * @throws HumanError 'not-fetched' if a download fails.

@@ -1,0 +1,81 @@
+/** Skips time on all of a run's servers. */
+import { ExternalNode } from '../../runtimes/external/external-runtime.ts';
+import type { ServerClock } from '../../servers/core/time-skip.ts';
+import { servers } from '../../servers/registry.ts';
+import type { RunningServer, RunServers, ServerSpec } from '../servers/server-spec.ts';
+
+/** Adapts a server's setup statements for a run that may skip time. */
+export function withSkippableContent(server: ServerSpec & RunningServer): ServerSpec & RunningServer {
+  const { kind, content, node } = server;
+  if (content === undefined || node instanceof ExternalNode) return server;
+  return { ...server, content: servers[kind].timeSkip?.prepare?.(content) ?? content };
+}
+
+interface ServerClocksOptions {
+  readonly servers: RunServers;
+  /** Whether the clients' clocks advance. */
+  readonly movesClocks: boolean;
+  /** Returns whether a client has stored an expression that reads the server's clock. */
+  hasStoredClock(id: string): boolean;
+  isDown(id: string): boolean;
+}
+
+export class ServerClocks {
+  readonly #options: ServerClocksOptions;
+  readonly #open = new Map<string, ServerClock>();
+  /** The servers whose setup statements read the clock. */
+  readonly #prepared: ReadonlySet<string>;
+
+  constructor(options: ServerClocksOptions) {
+    this.#options = options;
+    const prepared = [...options.servers.values()].filter(
+      (spec) => withSkippableContent(spec).content !== spec.content,
+    );
+    this.#prepared = new Set(prepared.map(({ id }) => id));
+  }
+
+  /**
+   * Whether every clock that must advance can be reached. Data on an unreachable server merely expires later, but a clock
+   * that stayed behind would make new rows look old.
+   */
+  get canSkip(): boolean {
+    return ![...this.#options.servers.keys()].some((id) => this.#hasClock(id) && this.#options.isDown(id));
+  }
+
+  /** See {@link ServerClock.horizon}. */
+  async horizon(): Promise<number> {
+    return Math.max(0, ...(await this.#each((clock) => clock.horizon())));
+  }
+
+  /** See {@link ServerClock.skip}. */
+  async skip(ms: number, total: number): Promise<boolean> {
+    return (await this.#each((clock) => clock.skip(ms, total))).includes(true);
+  }
+
+  close(): void {
+    for (const clock of this.#open.values()) clock.close();
+  }
+
+  #hasClock(id: string): boolean {
+    return this.#options.movesClocks && (this.#prepared.has(id) || this.#options.hasStoredClock(id));
+  }
+
+  async #each<T>(use: (clock: ServerClock) => Promise<T>): Promise<T[]> {
+    const { isDown } = this.#options;
+    const results: T[] = [];
+    const all = [...this.#options.servers.values()].map(async ({ id, kind, node }) => {
+      const support = servers[kind].timeSkip;
+      if (!support || isDown(id) || (support.moves === 'clock' && !this.#hasClock(id))) return;
+      const clock = this.#open.get(id) ?? support.open(node.endpoint);
+      this.#open.set(id, clock);
+      try {
+        results.push(await use(clock));
+      } catch (error) {
+        // A fault can hit the server during the skip.
+        if (support.moves === 'clock' || !isDown(id)) throw error;
+      }
+    });
+    await Promise.all(all).finally(() => Promise.allSettled(all));
+    return results;
+  }
+}

@@ -1,0 +1,49 @@
+/** Messages and display text for time skips, which make a run behave as if time had passed. */
+import * as v from 'valibot';
+import { type Text, text } from './text.ts';
+
+/** The target of a `time-skip` fault, which affects the whole system. */
+export const wholeSystem = '*';
+
+/**
+ * How code depends on time. 'clock': it reads a clock that skips advance. 'stored-clock': it stored an expression that
+ * reads the clock, such as a column default. 'fixed-clock': it uses a clock that skips cannot advance.
+ */
+const timeUses = ['clock', 'stored-clock', 'fixed-clock'] as const;
+export type TimeUse = (typeof timeUses)[number];
+
+export type TimeRequest =
+  /**
+   * Waits up to `patience` ms for commands in flight, then responds with `timers`. With `hold`, no timer fires from then
+   * until the next `skip-to`.
+   */
+  | { readonly type: 'settle'; readonly id: number; readonly patience: number; readonly hold: boolean }
+  /** Sets the total time skipped in this run, in milliseconds, and fires the timers that are due. */
+  | { readonly type: 'skip-to'; readonly skipped: number };
+
+const milliseconds = v.pipe(v.number(), v.finite(), v.minValue(0));
+
+export const timeReports = [
+  /** The time left on the first and last pending timers, if there are any. */
+  v.object({ type: v.literal('timers'), id: v.number(), left: v.array(milliseconds) }),
+  /** Sent on first use, so that the information survives a crash. */
+  v.object({ type: v.literal('time-use'), use: v.picklist(timeUses), service: v.optional(v.string()) }),
+] as const;
+export type TimeReport = v.InferOutput<(typeof timeReports)[number]>;
+
+const units = [
+  [86_400e9, 'd', '天'],
+  [3600e9, 'h', '小时'],
+  [60e9, 'min', '分钟'],
+  [1e9, 's', '秒'],
+  [1e6, 'ms', '毫秒'],
+] as const;
+
+/** Describes a skip of `length` nanoseconds, such as '1 h passes'. */
+export function describeTimeSkip(length?: number): Text {
+  if (length === undefined) return text('Time passes', '时间流逝');
+  const [size, en, zh] = units.find(([one]) => length >= one) ?? units[4];
+  const count = Number((length / size).toFixed(1));
+  if (en === 'd') return text(count === 1 ? '1 day passes' : `${count} days pass`, `过了 ${count} ${zh}`);
+  return text(`${count} ${en} passes`, `过了 ${count} ${zh}`);
+}

@@ -1,0 +1,25 @@
+/** The server's side of a time skip. It is used only on servers that Distributed Lab started. */
+import type { Endpoint } from './admin.ts';
+
+/** Skips time on one server for the duration of a run. All times are in milliseconds. */
+export interface ServerClock {
+  /** Returns how long the server's data keeps changing with time: 0 if it never does, or Infinity if that is unknown. */
+  horizon(): Promise<number>;
+  /**
+   * @param total the time skipped in this run, including `ms`
+   * @returns whether observers must read the server again
+   */
+  skip(ms: number, total: number): Promise<boolean>;
+  close(): void;
+}
+
+export interface TimeSkipSupport {
+  /**
+   * 'data' ages what is stored, and works for clients in any language. 'clock' advances the clock that stored
+   * expressions read, and is consistent only if the clients' clocks advance too.
+   */
+  readonly moves: 'data' | 'clock';
+  /** Adapts a lab's setup statements. Returns them unchanged if they do not read the clock. */
+  prepare?(content: string): string;
+  open(endpoint: Endpoint): ServerClock;
+}

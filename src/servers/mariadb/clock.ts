@@ -1,0 +1,20 @@
+/** Makes MariaDB statements see skipped time. No stored data changes. */
+import { skippedTime } from '../../instrumentation/skipped-time.ts';
+import type { TimeUse } from '../../protocol/time-skips.ts';
+
+export function mariaDbTimeUse(statement: string): TimeUse | undefined {
+  if (/\bsysdate\s*\(|\btrx_started\b/i.test(statement)) return 'fixed-clock';
+  return /\b(now|curdate|curtime)\s*\(|timestamp\b|\b(current|utc)_(date|time)\b/i.test(statement)
+    ? 'clock'
+    : undefined;
+}
+
+/**
+ * Sets the statement's clock, which also applies to column defaults and triggers. SYSDATE() ignores the setting, so the
+ * change journal keeps real time.
+ */
+export function withSkippedTime(statement: string): string {
+  const { total } = skippedTime;
+  if (total === 0 || /^\s*(xa|set|begin|start|commit|rollback)\b/i.test(statement)) return statement;
+  return `SET STATEMENT timestamp = UNIX_TIMESTAMP(SYSDATE(6)) + ${total / 1000} FOR ${statement}`;
+}

@@ -3,7 +3,9 @@
  * waits. Everything else in the client keeps running.
  */
 import type { Boundary } from '../protocol/client-messages.ts';
+import { isStatement } from '../protocol/command-classification.ts';
 import type { CommandBoundary, SourceLine } from '../protocol/history.ts';
+import { dialectOf, matchesPhrase } from '../protocol/sql-statements.ts';
 
 interface Armed {
   readonly boundary: Boundary;
@@ -89,8 +91,15 @@ function matches(boundary: Boundary, at: CommandAtBoundary): boolean {
   return (
     (['side', 'operation', 'service', 'during'] as const).every((name) => (boundary[name] ?? at[name]) === at[name]) &&
     (line === undefined || (line.file === at.line?.file && line.line === at.line.line)) &&
-    (words === undefined || commandText(at.args).toLowerCase().includes(words.toLowerCase()))
+    (words === undefined || matchesWords(at, words))
   );
+}
+
+/** Matches SQL by meaning if `words` names a command or a write. Otherwise, searches the command's text. */
+function matchesWords({ operation, args }: CommandAtBoundary, words: string): boolean {
+  const sql: unknown = isStatement(operation) && Array.isArray(args) ? args[0] : undefined;
+  const byMeaning = typeof sql === 'string' ? matchesPhrase(sql, words, dialectOf(operation)) : undefined;
+  return byMeaning ?? commandText(args).toLowerCase().includes(words.toLowerCase());
 }
 
 /** Formats a statement, a request or a command's arguments as a single line. */

@@ -1,5 +1,7 @@
 /** Classifies the commands in a history, independently of any lab. */
 import type { Completion, HistoryEvent } from './history.ts';
+import type { SqlDialect } from './sql-literals.ts';
+import { dialectOf, statementsOf } from './sql-statements.ts';
 
 const preparing: ReadonlySet<string> = new Set(
   ['subscribe', 'psubscribe', 'ssubscribe', 'script', 'function', 'client', 'time', 'ping'].map(
@@ -19,11 +21,9 @@ export function isPreparation(operation: string): boolean {
 /** Returns whether an operation, such as 'postgres.query', is a SQL statement. */
 export const isStatement = (operation: string): boolean => operation.endsWith('.query');
 
-const verb = /^\s*((?:commit|rollback)\s+prepared|prepare\s+transaction|xa\s+[a-z]+|[a-z]+)/i;
-
-/** Returns a SQL statement's command name, such as 'UPDATE', 'COMMIT PREPARED' or 'XA COMMIT'. */
-export function verbOf(statement: string): string {
-  return (verb.exec(statement)?.[1] ?? '').toUpperCase().replace(/\s+/g, ' ');
+/** Returns a SQL statement's standard command name, such as 'UPDATE', 'COMMIT PREPARED' or 'XA COMMIT'. */
+export function verbOf(statement: string, dialect?: SqlDialect): string {
+  return statementsOf(statement, dialect)[0]?.verb ?? '';
 }
 
 /**
@@ -31,9 +31,10 @@ export function verbOf(statement: string): string {
  * transaction.
  */
 export function leavesTransactionOpen(statement: string, wasOpen: boolean): boolean {
-  const does = verbOf(statement);
-  if (/;\s*\S/.test(statement) || /COMMIT|ROLLBACK|PREPARE|^END/.test(does)) return false;
-  return wasOpen || /BEGIN|START/.test(does);
+  const [first, ...others] = statementsOf(statement);
+  if (others.length > 0) return false;
+  if (!first || /^rollback\s+(\w+\s+)?to\b/i.test(first.shape)) return wasOpen;
+  return !/COMMIT|ROLLBACK|PREPARE/.test(first.verb) && (wasOpen || /BEGIN|START/.test(first.verb));
 }
 
 const reading = /^(redis\.(get|exists|p?ttl|hget|hgetall|hexists|time)|zookeeper\.(get|exists|children))$/;
@@ -41,12 +42,15 @@ const reading = /^(redis\.(get|exists|p?ttl|hget|hgetall|hexists|time)|zookeeper
 /**
  * Classifies a command's effect on shared state. A command is treated as a write unless it is known to be read-only.
  * Even a SELECT can acquire locks or call a function that modifies data.
- * @param words The command's text, on one line.
+ * @param words The command's text.
  */
 export function effectOf(operation: string, words: string): 'none' | 'reads' | 'writes' {
   if (!isStatement(operation)) return reading.test(operation) ? 'reads' : 'writes';
-  if (/^\s*begin\s*$/i.test(words)) return 'none';
-  return verbOf(words) === 'SELECT' && !/[(;…]|\b(for|into|lock)\b/i.test(words) ? 'reads' : 'writes';
+  const [first, ...others] = statementsOf(words, dialectOf(operation));
+  // The missing part of a truncated statement could do anything.
+  if (!first || others.length > 0 || words.includes('…')) return 'writes';
+  if (first.verb === 'BEGIN' && !/\b(snapshot|atomic)\b/i.test(first.shape)) return 'none';
+  return first.verb === 'SELECT' && !/[(…]|\b(for|into|lock)\b/i.test(first.shape) ? 'reads' : 'writes';
 }
 
 /** Returns whether a command calls a script by hash, and therefore depends on the server's script cache. */

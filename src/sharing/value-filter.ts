@@ -10,7 +10,7 @@ import type {
   TransactionRecord,
 } from '../protocol/inspector/records.ts';
 import { changeOf, type RecordChange } from '../protocol/inspector/state.ts';
-import { withoutLiterals } from './sql-literals.ts';
+import { withoutLiterals } from '../protocol/sql-literals.ts';
 
 const actorFields = ['client', 'task', 'session', 'since', 'line'] as const;
 

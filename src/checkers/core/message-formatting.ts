@@ -2,6 +2,7 @@
 import { isStatement, verbOf } from '../../protocol/command-classification.ts';
 import type { Invoke } from '../../protocol/history.ts';
 import { serverName } from '../../protocol/server-kinds.ts';
+import { dialectOf } from '../../protocol/sql-statements.ts';
 import { type Text, text } from '../../protocol/text.ts';
 
 /** Returns a command's display name, such as DEL for 'redis.del'. Names of client operations are unchanged. */
@@ -9,11 +10,11 @@ export function commandName(operation: string): string {
   return operation.includes('.') ? operation.slice(operation.lastIndexOf('.') + 1).toUpperCase() : operation;
 }
 
-/** Returns a command's display name or, for a SQL statement, its leading keywords, such as 'COMMIT PREPARED'. */
+/** Returns a command's display name or, for a SQL statement, its command name, such as 'COMMIT PREPARED'. */
 export function commandPhrase({ operation, value }: Pick<Invoke, 'operation' | 'value'>): string {
   const [statement] = Array.isArray(value) ? value : [];
   if (!isStatement(operation) || typeof statement !== 'string') return commandName(operation);
-  return verbOf(statement);
+  return verbOf(statement, dialectOf(operation));
 }
 
 /** Formats names as a list, such as 'orders, inventory and accounts'. */

@@ -2,6 +2,7 @@
  * Extracts table names, global transaction IDs and advisory lock calls from Postgres statements. This is not a full
  * parser, so the Inspector relies on samples to correct the results.
  */
+import { writesIn } from '../../protocol/sql-statements.ts';
 import { abbreviateText } from '../abbreviate.ts';
 import type { Command } from '../traffic.ts';
 
@@ -13,13 +14,9 @@ export const statementText = ({ args }: Pick<Command, 'args'>): string =>
 /** Strips a statement's literals and comments, so that executions with different values compare equal. */
 export const shapeOf = (sql: string): string => sql.replace(/'(?:[^']|'')*'?|\/\*.*?\*\/|--[^\n]*|\b\d+\b/gs, '?');
 
-const write =
-  /\b(?:(?<!\b(?:for|key|do|on)\s+)update|insert\s+into|delete\s+from|merge\s+into)\s+(?:only\s+)?(?:(?:"[^"]+"|[\p{L}\w]+)\.)?(?:"([^"]+)"|([\p{L}\w]+))/iu;
-
 /** Returns the first table that the statement modifies, without its schema. */
 export function writtenTableOf(sql: string): string | undefined {
-  const match = write.exec(shapeOf(sql));
-  return match?.[1] ?? match?.[2]?.toLowerCase();
+  return writesIn(shapeOf(sql))[0]?.table;
 }
 
 export const mentionsTable = (sql: string, table: string): boolean =>

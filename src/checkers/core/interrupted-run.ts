@@ -16,6 +16,29 @@ const irreversibleViolations: ReadonlySet<string> = new Set([
   'reservation-overdrawn',
 ]);
 
+/** Violations that are inferred from the final state, which retries or recovery could still have changed. */
+const finalStateViolations: ReadonlySet<string> = new Set([
+  'missing-effect',
+  'left-open',
+  'half-done',
+  'false-success',
+  'false-refusal',
+  'never-succeeded',
+  'order-forgotten',
+  'money-lost',
+  'money-from-nowhere',
+  'stock-miscounted',
+  'services-disagree',
+  'last-change-lost',
+  'poison-blocks-others',
+  'poison-dropped',
+]);
+
+/** Returns whether a violation is proven only if the workload ran to its end. */
+export function needsFinishedRun({ name }: CheckResult): boolean {
+  return finalStateViolations.has(name);
+}
+
 /**
  * Returns the result for a run that was killed. The result is inconclusive unless the partial history already shows an
  * irreversible violation.

@@ -5,7 +5,11 @@ import type { ClientGroup } from '../processes/client-group.ts';
 import type { Operation } from './operation.ts';
 
 /** Selects the nth matching command boundary, by default the first. */
-export type CrashPointFilter = Omit<Boundary, 'nth'> & Partial<Pick<Boundary, 'nth'>>;
+export type CrashPointFilter = Omit<Boundary, 'nth'> &
+  Partial<Pick<Boundary, 'nth'>> & {
+    /** Set if only faulty code is expected to reach the point, so that the scene is complete without it. */
+    readonly optional?: true;
+  };
 
 export class CrashPoint {
   /** Resolves when the process reaches the crash point. Has no timeout. */
@@ -13,6 +17,7 @@ export class CrashPoint {
   readonly #onHit: () => void;
   #disarm: () => void = () => {};
   #resume: (() => void) | undefined;
+  #isRemoved = false;
 
   constructor() {
     const { promise, resolve } = Promise.withResolvers<true>();
@@ -26,7 +31,7 @@ export class CrashPoint {
    */
   static async arm(
     process: string,
-    where: CrashPointFilter,
+    { optional: _, ...where }: CrashPointFilter,
     group: ClientGroup,
     faults: ActiveFaults | undefined,
   ): Promise<CrashPoint> {
@@ -46,12 +51,17 @@ export class CrashPoint {
   async reached(during: Operation): Promise<boolean> {
     const over = during.done.then(() => false);
     const reached = await Promise.race([this.hit, over]);
-    if (!reached) this.#disarm();
+    if (!reached) this.release();
     return reached;
+  }
+
+  get isRemoved(): boolean {
+    return this.#isRemoved;
   }
 
   /** Removes the crash point and resumes the process if it is paused there. */
   release(): void {
+    this.#isRemoved = true;
     this.#disarm();
     this.#resume?.();
   }

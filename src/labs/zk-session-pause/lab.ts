@@ -6,6 +6,7 @@ import { checkWrites } from '../../checkers/locks/fencing/stale-writes.ts';
 import { checkLock } from '../../checkers/locks/granted-and-released.ts';
 import { checkKeptAfterReconnect } from '../../checkers/locks/sessions/kept-after-reconnect.ts';
 import { checkStoppedBeforeExpiry } from '../../checkers/locks/sessions/stopped-before-expiry.ts';
+import { checkStoppedWhenSuspended } from '../../checkers/locks/sessions/stopped-when-suspended.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
@@ -34,6 +35,11 @@ const sessionScene = { watch: [key, orderTables], processes: clients('lock', 'A'
 
 function checkStore(events: readonly HistoryEvent[]): CheckResult {
   return checkWrites(events, key, protectedOrder);
+}
+
+function checkStopped(events: readonly HistoryEvent[]): CheckResult {
+  const result = checkStoppedBeforeExpiry(events, key, 'A');
+  return result.outcome === 'violated' ? result : (checkStoppedWhenSuspended(events, key, sessionTimeout) ?? result);
 }
 
 const frozenHolder: Scene = {
@@ -86,12 +92,7 @@ const cutOff: Scene = {
     await b.invoke('work', key, taskLength).ok();
     await b.invoke('release', key).ok();
   },
-  check: (events) =>
-    checkLock(
-      events,
-      key,
-      inSequence(checkStore, (seen) => checkStoppedBeforeExpiry(seen, key, 'A')),
-    ),
+  check: (events) => checkLock(events, key, inSequence(checkStore, checkStopped)),
 };
 
 const blink: Scene = {

@@ -1,6 +1,6 @@
 /** Helpers for making payments and tracking the resulting notifications in both databases. */
 
-import { isCompletion, type Stage } from '../../engine/stage/stage.ts';
+import { isCompletion, type Operation, type Stage } from '../../engine/stage/stage.ts';
 import type { Unrecorded } from '../../protocol/history.ts';
 import { ServiceHarness } from '../../workloads/services/service-harness.ts';
 import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
@@ -13,9 +13,14 @@ export const link = `${sender}>${receiver}`;
 /** The operation name that identifies notification attempts in a history. */
 export const notifyCall = 'call notify';
 
+/** A sender that makes no attempt for this many milliseconds is done. The exercise's longest backoff is 400 ms. */
+const quietPeriod = 1500;
+
 export class NotificationHarness extends ServiceHarness {
   /** Operation IDs of the notifications that the receiver is currently handling. */
   readonly #handling = new Set<number>();
+  #usesTable = false;
+  #isSenderRunning = false;
 
   constructor(stage: Stage) {
     super(stage);
@@ -23,7 +28,15 @@ export class NotificationHarness extends ServiceHarness {
       if (event.type === 'invoke' && event.process === receiver && event.operation === 'notify')
         this.#handling.add(event.op);
       if (isCompletion(event)) this.#handling.delete(event.op);
+      this.#usesTable ||= event.type === 'state' && event.key.startsWith('notification/');
+      if ('op' in event && event.process === sender && event.operation === 'run')
+        this.#isSenderRunning = event.type === 'invoke';
     });
+  }
+
+  override startService(process: string): Operation {
+    this.#isSenderRunning ||= process === sender;
+    return super.startService(process);
   }
 
   /** Kills and restarts the sender, which loses all of its in-memory state. */
@@ -52,10 +65,16 @@ export class NotificationHarness extends ServiceHarness {
   }
 
   /**
-   * Waits until the `notification` table has no pending rows. Resolves immediately for code that does not use the
-   * table.
+   * Waits until the `notification` table has no pending rows. If the sender keeps its backlog elsewhere, waits until it
+   * stops making attempts.
    */
-  settled(): Promise<void> {
+  async settled(): Promise<void> {
+    const deadline = performance.now() + this.stage.bounds.limit;
+    const hasPayments = this.rows('payment').length > 0;
+    while (hasPayments && !this.#usesTable && this.#isSenderRunning && performance.now() < deadline) {
+      const isQuiet = await Promise.race([this.waitForAttempts(), this.sleep(quietPeriod).then(() => true)]);
+      if (isQuiet) break;
+    }
     const isSettled = (): boolean =>
       this.rows<{ state: string }>('notification').every((row) => row.state !== 'pending');
     return this.waitUntil(isSettled, 'no notification is pending');

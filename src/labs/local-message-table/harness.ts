@@ -15,6 +15,9 @@ interface Group {
   readonly pending: readonly { readonly id: string }[];
 }
 
+/** How long a consumer gets to finish with a message after its effect is visible, in milliseconds. */
+const gracePeriod = 1500;
+
 /** Reads the order ID and attempt count from the row of a parked message. */
 export function parked(state: ServerState): { id: string; tries: number } | undefined {
   const row = rowOf<{ payload: string; tries: number; parked: boolean }>('inbox_trouble', state);
@@ -24,6 +27,8 @@ export function parked(state: ServerState): { id: string; tries: number } | unde
 export class OutboxHarness extends ServiceHarness {
   /** The content of each stream entry, by entry ID. A consumer may delete an entry before the observer reports it. */
   readonly #added = new Map<string, string>();
+  /** How the consumer reads the stream. The exercise does not require a consumer group. */
+  #reads: 'with-group' | 'without-group' | undefined;
 
   constructor(stage: Stage) {
     super(stage);
@@ -33,6 +38,10 @@ export class OutboxHarness extends ServiceHarness {
         this.#added.set(event.key.slice(stream.length + 1), event.value);
       if (event.type === 'invoke' && event.operation === 'redis.xadd' && event.key === stream)
         adding.set(event.op, JSON.stringify(event.value));
+      if (event.type === 'invoke' && event.process === 'stock-service') {
+        if (event.operation === 'redis.xreadgroup') this.#reads = 'with-group';
+        if (/^redis\.(xread|xrange)$/.test(event.operation)) this.#reads ??= 'without-group';
+      }
       const content = event.type === 'ok' && adding.get(event.op);
       if (content && /^\d+-\d+$/.test(`${event.value}`)) this.#added.set(`${event.value}`, content);
     });
@@ -49,6 +58,26 @@ export class OutboxHarness extends ServiceHarness {
    */
   async reachesCrashPoint(point: CrashPoint, running: Operation, over: () => boolean, what: string): Promise<boolean> {
     const isReached = await Promise.race([point.reached(running), this.waitUntil(over, what).then(() => false)]);
+    if (!isReached) point.release();
+    return isReached;
+  }
+
+  /**
+   * Starts the consumer, and returns whether it pauses before or after a COMMIT while it handles the order.
+   * @param ordering the request that places the order
+   */
+  async pauseConsumer(side: 'before' | 'after', one: Order, ordering: Operation): Promise<boolean> {
+    const point = await this.stage.crashPoint('stock-service', { side, service: 'inventory', words: 'commit' });
+    this.startService('stock-service');
+    await ordering.ok();
+    const what = `${one.id} is handled`;
+    const handled = Promise.race([
+      // An acknowledgment alone does not prove that the message was processed. If the consumer acknowledges too early
+      // and then crashes, the message is lost.
+      this.waitUntil(() => this.isAcknowledged(one) && (side === 'after' || this.isWithdrawn(one)), what),
+      this.waitUntil(() => this.isWithdrawn(one), what).then(() => this.sleep(gracePeriod)),
+    ]);
+    const isReached = await Promise.race([point.hit, handled.then(() => false)]);
     if (!isReached) point.release();
     return isReached;
   }
@@ -76,8 +105,17 @@ export class OutboxHarness extends ServiceHarness {
 
   /** Places a final order, and waits until it and all earlier orders have been processed. */
   async settle(last: Order): Promise<void> {
-    await this.placeOrder(last).ok();
-    await this.waitUntil(() => this.isSettled(last), `${last.id} and all earlier orders are handled`);
+    let placed = last;
+    await this.retryUntilOk(this.placeOrder(last), (nth) => {
+      // Each retry is a new order, because the order service does not have to be idempotent.
+      placed = { ...last, id: `${last.id}-retry-${nth}` };
+      return this.placeOrder(placed);
+    });
+    const what = `${placed.id} and all earlier orders are handled`;
+    await this.waitUntil(() => this.#hasTakenEffect(placed), what);
+    // Acknowledgments are optional, so they only shorten the wait for earlier messages.
+    const timeout = this.#isAllHandled ? gracePeriod : this.stage.bounds.limit / 2;
+    await Promise.race([this.waitUntil(() => this.isSettled(placed), what), this.sleep(timeout)]);
   }
 
   /** Returns whether the order has been committed to the database. */
@@ -99,9 +137,9 @@ export class OutboxHarness extends ServiceHarness {
     return this.rows<{ sent_at: string | null }>('outbox').every(({ sent_at }) => sent_at !== null);
   }
 
-  /** Returns whether a stream entry for the order has been delivered. */
+  /** Returns whether a stream entry for the order has been delivered or, without a consumer group, requested. */
   isDelivered({ id }: Order): boolean {
-    return this.#handedOut(id).length > 0;
+    return (this.#reads === 'without-group' ? this.#entries(id) : this.#handedOut(id)).length > 0;
   }
 
   /** Returns whether an entry for the order has been delivered, and its consumer group has no pending entries. */
@@ -120,7 +158,18 @@ export class OutboxHarness extends ServiceHarness {
    * order.
    */
   isSettled(last: Order): boolean {
-    return this.isOrdered(last) && this.isWithdrawn(last) && this.isAllSent && this.isAcknowledged(last);
+    return (
+      this.#hasTakenEffect(last) && (this.#reads === 'with-group' ? this.isAcknowledged(last) : this.#isAllHandled)
+    );
+  }
+
+  #hasTakenEffect(one: Order): boolean {
+    return this.isOrdered(one) && this.isWithdrawn(one) && this.isAllSent;
+  }
+
+  /** Whether the message of every committed order has been applied or parked. */
+  get #isAllHandled(): boolean {
+    return this.rows<Order>('orders').every((one) => this.isWithdrawn(one) || this.isParked(one));
   }
 
   /** Waits for the next `times + 1` statement failures in the inventory database. */

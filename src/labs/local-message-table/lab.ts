@@ -5,7 +5,7 @@ import { part } from '../../engine/processes/process-spec.ts';
 import type { CrashPoint, CrashPointFilter } from '../../engine/stage/crash-point.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
 import { text } from '../../protocol/text.ts';
-import { order, orderBranches, withdrawalIn } from '../../workloads/messaging/stock-withdrawals.ts';
+import { committedOrders, order, orderBranches, withdrawalIn } from '../../workloads/messaging/stock-withdrawals.ts';
 import { checkDelivery } from './checker.ts';
 import { OutboxHarness, parked } from './harness.ts';
 import { messageTableSearch } from './search.ts';
@@ -37,9 +37,7 @@ async function crashAt(stage: Stage, filters: readonly CrashPointFilter[]): Prom
   const points: CrashPoint[] = [];
   for (const where of filters) points.push(await stage.crashPoint('order-service', where));
   const first = harness.placeOrder(order(1));
-  const there = points.map((point) => point.reached(first));
-  const one = await Promise.race(there);
-  if (one || (await Promise.all(there)).includes(true)) await harness.restart('order-service');
+  if (await harness.reachesAny(points, first)) await harness.restart('order-service');
   await first.done;
   await harness.settle(order(2));
 }
@@ -88,14 +86,7 @@ const diesBeforeAcknowledging: Scene = {
     const ordering = harness.placeOrder(first);
     // The consumer crashes once before its COMMIT and once after, and receives the same message after each restart.
     for (const side of ['before', 'after'] as const) {
-      const point = await stage.crashPoint('stock-service', { side, service: 'inventory', words: 'commit' });
-      // An acknowledgment alone does not prove that the message was processed. If the consumer acknowledges too early
-      // and then crashes, the message is lost.
-      const handled = (): boolean => harness.isAcknowledged(first) && (side === 'after' || harness.isWithdrawn(first));
-      const running = harness.startService('stock-service');
-      await ordering.ok();
-      if (!(await harness.reachesCrashPoint(point, running, handled, `${first.id} is handled`)))
-        return harness.settle(order(2));
+      if (!(await harness.pauseConsumer(side, first, ordering))) return harness.settle(order(2));
       await harness.restart('stock-service');
     }
     harness.startService('stock-service');
@@ -117,14 +108,13 @@ const poison: Scene = {
     harness.startService('stock-service');
     const [third, last] = others;
     for (const one of [map, behind, third]) await harness.placeOrder(one).ok();
-    const isUnblocked = (): boolean => harness.isWithdrawn(third) && harness.isEntryAcknowledged(map);
+    const isUnblocked = (): boolean =>
+      harness.isWithdrawn(third) && (harness.isParked(map) || harness.isEntryAcknowledged(map));
     const handled = (): boolean => harness.isWithdrawn(last);
-    const parked = harness
-      .waitUntil(isUnblocked, `${map.id} is acknowledged and ${third.id} is handled`)
-      .then(async () => {
-        await harness.placeOrder(last).ok();
-        await harness.waitUntil(handled, `${last.id} is handled`);
-      });
+    const parked = harness.waitUntil(isUnblocked, `${map.id} is parked and ${third.id} is handled`).then(async () => {
+      await harness.placeOrder(last).ok();
+      await harness.waitUntil(handled, `${last.id} is handled`);
+    });
     await Promise.race([parked, harness.waitForFailures(maxFailures)]);
   },
   check: (events) =>
@@ -132,7 +122,10 @@ const poison: Scene = {
       effect: withdrawalIn,
       poison: map.id,
       behind: [behind.id],
-      others: others.map(({ id }) => id),
+      // The last order is never placed if the consumer stays blocked.
+      others: committedOrders(events)
+        .map(({ id }) => id)
+        .filter((id) => others.some((one) => one.id === id)),
       parked,
     }),
 };

@@ -42,10 +42,7 @@ export class MessageHarness extends ServiceHarness {
   async crashAt(one: Order, filters: readonly CrashPointFilter[]): Promise<void> {
     const points = await Promise.all(filters.map((where) => this.stage.crashPoint('order-service', where)));
     const ordering = this.placeOrder(one);
-    const there = points.map((point) => point.reached(ordering));
-    // Wait until the operation either reaches a crash point or completes.
-    const died = (await Promise.race(there)) || (await Promise.all(there)).includes(true);
-    if (died) await this.restart('order-service');
+    if (await this.reachesAny(points, ordering)) await this.restart('order-service');
     await ordering.done;
   }
 
@@ -65,7 +62,8 @@ export class MessageHarness extends ServiceHarness {
       const isDenied = (await Promise.race([answered, checking.done])) === 'rolled-back';
       await meanwhile?.();
       const late =
-        isDenied && (await this.stage.crashPoint('order-service', { side: 'before', operation: 'call commit' }));
+        isDenied &&
+        (await this.stage.crashPoint('order-service', { side: 'before', operation: 'call commit', optional: true }));
       point.release();
       if (late && (await late.reached(ordering))) await this.restart('order-service');
       await ordering.done;
@@ -78,7 +76,8 @@ export class MessageHarness extends ServiceHarness {
    * Places a final order, resolves the remaining half messages, and waits until all delivered messages are consumed.
    */
   async settle(number: number): Promise<void> {
-    await this.placeOrder(order(number)).ok();
+    // Each retry is a new order, because the producer does not have to be idempotent.
+    await this.retryUntilOk(this.placeOrder(order(number)), (nth) => this.placeOrder(order(number + nth)));
     await this.checkBack().ok();
     await this.waitUntilConsumed();
   }

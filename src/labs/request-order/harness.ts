@@ -3,6 +3,7 @@
 import type { CrashPoint } from '../../engine/stage/crash-point.ts';
 import { isCompletion, type Operation, type Stage } from '../../engine/stage/stage.ts';
 import type { Unrecorded } from '../../protocol/history.ts';
+import { statementsOf } from '../../protocol/sql-statements.ts';
 import { ServiceHarness } from '../../workloads/services/service-harness.ts';
 import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
 import { type Instance, instances, queue, sender } from './cart.ts';
@@ -20,7 +21,7 @@ export type CrashPoints = readonly { readonly instance: Instance; readonly point
 /** Describes the condition that a scene waits for before it ends. */
 export const queuesDrained = 'all queued changes have been applied';
 
-/** SQL fragments that identify a write to the cart. */
+/** The statements that write to the cart. */
 const writes = ['into entry', 'update entry'] as const;
 
 /**
@@ -37,9 +38,18 @@ function idle(): Busy {
   return { inFlight: new Map(), open: 0, written: 0 };
 }
 
+/** Returns the number of transactions that the SQL begins, minus the number that it ends. */
+function openedBy(sql: string): number {
+  const statements = statementsOf(sql);
+  const ends = statements.filter(({ verb, shape }) => /^(COMMIT|ROLLBACK)$/.test(verb) && !/\bto\b/i.test(shape));
+  return statements.filter(({ verb }) => verb === 'BEGIN').length - ends.length;
+}
+
 export class CartHarness extends ServiceHarness {
   /** Each instance's database activity. */
   readonly #busy: Readonly<Record<Instance, Busy>> = { 'service-1': idle(), 'service-2': idle() };
+  /** The change that each request carries. */
+  readonly #changes = new Map<Operation, Change>();
 
   constructor(stage: Stage) {
     super(stage);
@@ -54,7 +64,16 @@ export class CartHarness extends ServiceHarness {
 
   /** Makes the shop send a change. */
   send(change: Change): Operation {
-    return this.stage.client(sender).ask('send', change);
+    const sending = this.stage.client(sender).ask('send', change);
+    this.#changes.set(sending, change);
+    return sending;
+  }
+
+  /** Waits until the requests have succeeded and the queues are drained. Resends changes that a fault made fail. */
+  async finish(sent: readonly Operation[]): Promise<void> {
+    const requests = [...this.#changes].filter(([sending]) => sent.includes(sending));
+    await Promise.all(requests.map(([sending, change]) => this.retryUntilOk(sending, () => this.send(change))));
+    await this.settled();
   }
 
   /** Sets crash points that pause each instance just before it writes to the cart. */
@@ -134,14 +153,14 @@ export class CartHarness extends ServiceHarness {
     if (event.type === 'invoke' && event.service === 'carts') {
       const statement = String((event.value as readonly unknown[] | undefined)?.[0]);
       busy?.inFlight.set(event.op, statement);
-      if (busy && /^BEGIN\b[^;]*$/i.test(statement)) busy.open += 1;
+      if (busy && openedBy(statement) > 0) busy.open += 1;
     }
     if (!busy || !isCompletion(event)) return;
     const statement = busy.inFlight.get(event.op);
     busy.inFlight.delete(event.op);
-    if (statement?.includes('entry')) busy.written += 1;
+    if (statement?.toLowerCase().includes('entry')) busy.written += 1;
     // If a statement's outcome is unknown, the connection was lost, so its transaction has ended too.
-    if (/^(COMMIT|ROLLBACK)$/i.test(statement ?? '') || event.type === 'info') busy.open = Math.max(0, busy.open - 1);
+    if (openedBy(statement ?? '') < 0 || event.type === 'info') busy.open = Math.max(0, busy.open - 1);
   }
 
   /** Whether all queued changes have been applied, according to the latest server state. */

@@ -44,7 +44,7 @@ const onTheWay: Scene = {
     const removing = harness.send(removeBook);
     await Promise.race([harness.waitForCall(removing, first), harness.waitUntilApplied(removing)]);
     await stage.heal('cut', link);
-    await finish(harness, [adding, removing]);
+    await harness.finish([adding, removing]);
   },
 };
 
@@ -66,7 +66,7 @@ const stalled: Scene = {
     // Wait until the other instance applies the change, rejects it as out of sequence, or blocks.
     await Promise.race([removing.done, ...others.map((other) => harness.waitForResponse(removing, other)), ...waiting]);
     paused?.point.release();
-    await finish(harness, [adding, removing]);
+    await harness.finish([adding, removing]);
   },
 };
 
@@ -95,8 +95,8 @@ const frozen: Scene = {
       const idle = harness.waitUntilIdle(instance);
       await stage.heal('freeze', instance);
       await idle;
-      await finish(harness, [adding, removing]);
-    } else await finish(harness, [adding, harness.send(removeBook)]);
+      await harness.finish([adding, removing]);
+    } else await harness.finish([adding, harness.send(removeBook)]);
   },
 };
 
@@ -108,7 +108,7 @@ const sentAgain: Scene = {
   async run(stage) {
     const harness = new CartHarness(stage).startInstances();
     // The shop resends the first change, as if it had missed the acknowledgment.
-    for (const change of [addBook, removeBook, addBook]) await finish(harness, [harness.send(change)]);
+    for (const change of [addBook, removeBook, addBook]) await harness.finish([harness.send(change)]);
   },
 };
 
@@ -140,12 +140,6 @@ const cost: Scene = {
   },
   check: (events) => checkWithCost(events, measured),
 };
-
-/** Waits until all requests have succeeded and the server state shows that the queues are drained. */
-async function finish(harness: CartHarness, sent: readonly { ok(): Promise<unknown> }[]): Promise<void> {
-  await Promise.all(sent.map((sending) => sending.ok()));
-  await harness.settled();
-}
 
 export const requestOrder: Lab = defineLab({
   id: 'request-order',

@@ -29,7 +29,7 @@ export class BrokerHarness extends ServiceHarness {
   async pauseAt(one: Order, where: CrashPointFilter): Promise<{ ordering: Operation; point?: CrashPoint }> {
     const point = await this.stage.crashPoint(producer, { ...where, during: 'order' });
     const ordering = this.placeOrder(one);
-    if (await point.reached(ordering)) return { ordering, point };
+    if (await this.reachesAny([point], ordering)) return { ordering, point };
     await ordering.ok();
     return { ordering };
   }
@@ -46,7 +46,7 @@ export class BrokerHarness extends ServiceHarness {
   async resumeAndCrash(ordering: Operation, point?: CrashPoint): Promise<void> {
     const committed = await this.stage.crashPoint(producer, beforeBrokerCommit);
     point?.release();
-    if (await committed.reached(ordering)) {
+    if (await this.reachesAny([committed], ordering)) {
       await this.restart(producer);
       this.startService(producer);
     }

@@ -3,9 +3,18 @@
  * server.
  */
 
+import { setTimeout as delay } from 'node:timers/promises';
+import type { CrashPoint } from '../../engine/stage/crash-point.ts';
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
 import type { ServerState } from '../../protocol/history.ts';
 import { rowOf } from './table-rows.ts';
+
+/** How long to wait for a command that an operation sends after it has returned, in milliseconds. */
+const backgroundDelay = 500;
+/** The maximum number of retries after a fault. Each broken connection in a pool can fail one request. */
+const maxRetries = 8;
+/** The delay before a retry, in milliseconds. */
+const retryDelay = 100;
 
 export class ServiceHarness {
   protected readonly stage: Stage;
@@ -13,10 +22,12 @@ export class ServiceHarness {
   protected readonly latestStates = new Map<string, ServerState>();
   /** Running services, by process name. */
   readonly #running = new Map<string, Operation>();
+  #hadFault = false;
 
   constructor(stage: Stage) {
     this.stage = stage;
     stage.listen((event) => {
+      this.#hadFault ||= event.type === 'fault';
       if (event.type === 'state') this.latestStates.set(`${event.service} ${event.key}`, event as ServerState);
     });
   }
@@ -38,6 +49,37 @@ export class ServiceHarness {
     this.#running.delete(process);
     await this.stage.fault('kill', process);
     await this.stage.heal('kill', process);
+  }
+
+  /**
+   * Returns whether an operation reaches any of the crash points, either before it returns or in the background shortly
+   * afterward. If it does not, the points are removed.
+   */
+  async reachesAny(points: readonly CrashPoint[], during: Operation): Promise<boolean> {
+    const over = during.done.then(() => this.sleep(this.stage.faultless ? 0 : backgroundDelay)).then(() => false);
+    const isReached = await Promise.race([...points.map(({ hit }) => hit), over]);
+    if (!isReached) for (const point of points) point.release();
+    return isReached;
+  }
+
+  /**
+   * Waits for a request to succeed. After a fault, a failed request is retried, because even correct code finds out
+   * that a connection is broken only by using it.
+   * @param retry sends the nth retry, starting at 1
+   * @throws HumanError if the last attempt fails.
+   */
+  protected async retryUntilOk(first: Operation, retry: (nth: number) => Operation): Promise<void> {
+    let attempt = first;
+    for (let nth = 1; nth <= maxRetries && (await attempt.done).type !== 'ok' && this.#hadFault; nth++) {
+      await this.sleep(retryDelay);
+      attempt = retry(nth);
+    }
+    await attempt.ok();
+  }
+
+  /** Waits without keeping the process alive after the run. Rejects if the run is aborted. */
+  protected sleep(ms: number): Promise<void> {
+    return delay(ms, undefined, { signal: this.stage.signal, ref: false });
   }
 
   /**

@@ -3,7 +3,7 @@ import { formatDuration } from '../../src/protocol/duration.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { replyText, rowText, shorten } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
-import { pauseLabel, type Strings, stopLabel } from '../strings/strings.ts';
+import { pauseLabel, type Strings, stopLabel, withErrorCode } from '../strings/strings.ts';
 import { operationTitle } from './tooltip-content.ts';
 
 /** Returns the client or server that an event is about. */
@@ -50,7 +50,7 @@ export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): 
       return t.watchTold(event.event, event.key);
     case 'fault': {
       const words = event.target.includes('>') || model.client(event.target) ? t.linkFaults : t.serverFaults;
-      const word = event.at ? stopLabel(t, event.at) : words[event.fault];
+      const word = event.at ? stopLabel(t, event.at) : withErrorCode(words[event.fault], event);
       return event.phase === 'begin' ? word : t.over(word);
     }
     case 'state':

@@ -5,7 +5,7 @@ import type { SourceLine } from '../../src/protocol/history.ts';
 import { commandText, formatTime, replyText, rowText, shorten, sourceLineText } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan, Operation } from '../model/run-types.ts';
-import { pauseLabel, type Strings, stopLabel } from '../strings/strings.ts';
+import { pauseLabel, type Strings, stopLabel, withErrorCode } from '../strings/strings.ts';
 import { violationText } from './violation-label.ts';
 
 export interface TooltipContent {
@@ -152,7 +152,8 @@ function stretchFacts(
   const rows: [string, string][] = [[t.facts.from, formatTime(from)]];
   rows.push([t.facts.heldFor, to === undefined ? t.stillOpen : formatDuration(to - from)]);
   if (by) rows.push([t.facts.by, by === 'scene' ? t.byScene : t.byLearner]);
-  return { title: t.speaksOf(target, kind === 'pause' ? pause : describe(kind)), process, rows, line: undefined };
+  const label = kind === 'pause' ? pause : withErrorCode(describe(kind), stretch);
+  return { title: t.speaksOf(target, label), process, rows, line: undefined };
 }
 
 /** Returns the source line of the command that acquired a lock. */

@@ -175,8 +175,8 @@ export class RunModel {
       }
       return;
     }
-    const { id, fault: kind, target, by, at, time: from } = event;
-    const stretch: FaultSpan = { id, kind, target, by, at, from, to: undefined };
+    const { id, fault: kind, target, by, at, error, time: from } = event;
+    const stretch: FaultSpan = { id, kind, target, by, at, ...(error && { error }), from, to: undefined };
     this.faults.push(stretch);
     if (service && faults[kind].server?.silences) service.down.push(stretch);
     else if (client && event.target.includes('>')) client.links.push(stretch);

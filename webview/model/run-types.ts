@@ -53,6 +53,7 @@ export interface FaultSpan {
   readonly by: Fault['by'] | undefined;
   /** The crash point, if the client was stopped between two commands. */
   readonly at?: CommandBoundary | undefined;
+  readonly error?: Fault['error'];
   readonly from: number;
   to: number | undefined;
 }

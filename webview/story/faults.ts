@@ -87,7 +87,7 @@ function isAlike(model: RunModel, a: FaultSpan, b: FaultSpan): boolean {
   const isServer = ({ target }: FaultSpan): boolean => model.service(target) !== undefined;
   const sender = ({ target }: FaultSpan): string => (target.includes('>') ? (target.split('>')[0] ?? '') : target);
   const alike = isServer(a) ? isServer(b) : a.target.includes('>') && sender(a) === sender(b);
-  return a.kind === b.kind && a.target !== b.target && b.from - a.from < mergeWindow && alike;
+  return a.kind === b.kind && a.error === b.error && a.target !== b.target && b.from - a.from < mergeWindow && alike;
 }
 
 /** Maximum time that the database observer needs to detect a prepared transaction, in nanoseconds. */
@@ -114,7 +114,7 @@ export function preparedBefore({ events }: RunModel, time: number): number[] {
 }
 
 function beatOf(model: RunModel, group: readonly FaultSpan[]): StoryEvent {
-  const [{ kind, target, from }] = group as readonly [FaultSpan, ...FaultSpan[]];
+  const [{ kind, target, from, error }] = group as readonly [FaultSpan, ...FaultSpan[]];
   const targets = [...new Set(group.map((fault) => fault.target))];
   const [sender = '', receiver] = target.split('>');
   const targetKind = receiver !== undefined ? 'link' : model.client(target) ? 'client' : 'server';
@@ -133,7 +133,7 @@ function beatOf(model: RunModel, group: readonly FaultSpan[]): StoryEvent {
       if (kind === 'pause' && target === model.header.debugged) return t.atBreakpoint(target);
       const who = targetKind === 'server' ? t.join(targets.map(serverName)) : sender;
       const to = t.join(targets.map((link) => serverName(link.split('>')[1] ?? '')));
-      return t.say(describe({ who, to, many: targets.length > 1 }));
+      return t.say(describe({ who, to, many: targets.length > 1, error }));
     },
   };
 }

@@ -1,5 +1,5 @@
 /** The panel's UI strings in English and Chinese. All other displayed text comes from labs and runs. */
-import type { CommandBoundary } from '../../src/protocol/history.ts';
+import type { CommandBoundary, Fault } from '../../src/protocol/history.ts';
 import type { Language } from '../../src/protocol/text.ts';
 import { truncate } from '../model/format.ts';
 import { en } from './en.ts';
@@ -17,6 +17,11 @@ const maxStatementLength = 40;
 export function stopLabel(t: Strings, { side, operation, service, words }: CommandBoundary): string {
   const command = operation.startsWith('call ') ? operation : words;
   return t.stoppedAt(side, truncate(command, maxStatementLength), service);
+}
+
+/** Adds the code of an injected server error, if any, to a fault's label. */
+export function withErrorCode(label: string, { error }: Pick<Fault, 'error'>): string {
+  return error ? `${label} ${error}` : label;
 }
 
 /**

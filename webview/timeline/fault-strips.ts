@@ -3,7 +3,7 @@ import { type SVGTemplateResult, svg } from 'lit';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import { refs } from '../descriptions/tooltip-content.ts';
 import type { FaultSpan } from '../model/run-types.ts';
-import { stopLabel } from '../strings/strings.ts';
+import { stopLabel, withErrorCode } from '../strings/strings.ts';
 import type { Picture } from './drawing-context.ts';
 import type { Candidate } from './labels.ts';
 import type { ClientRow } from './layout.ts';
@@ -81,7 +81,7 @@ function stripsOf(t: Picture['frame']['t'], { header }: Picture['model'], { lane
   const links = lane.links.map(
     (stretch, i): Strip => ({
       stretch,
-      words: stretch.kind === 'pause' ? '' : t.linkFaults[stretch.kind],
+      words: stretch.kind === 'pause' ? '' : withErrorCode(t.linkFaults[stretch.kind], stretch),
       kind: 'link',
       ref: refs.link(lane.process, i),
     }),

@@ -17,6 +17,7 @@ import { partRole } from './roles/part.ts';
 import { InvalidClientError, type Role, type RoleContext } from './roles/role.ts';
 import { createCall } from './rpc/call.ts';
 import { serveCalls } from './rpc/serve.ts';
+import { ClientClock } from './time/client-clock.ts';
 import { reportBranches } from './typescript/branch-reporting.ts';
 import { registerTypeScriptLoader } from './typescript/loader.ts';
 import { waitUntilIdle } from './wait-until-idle.ts';
@@ -75,6 +76,8 @@ function send(message: FromClient, sent?: () => void): void {
   if (message.type === 'done' || (message.type === 'event' && message.event.type === 'ok')) start.warm?.();
 }
 
+const clock = new ClientClock(send);
+
 /** Monitors event loop lag once the run has begun. */
 let lagMonitor: LagMonitor | undefined;
 
@@ -96,6 +99,8 @@ async function load(message: Extract<ToClient, { type: 'load' }>): Promise<void>
     { name, labs: message.labs, ordinal: message.ordinal, firstCommand: message.firstCommand },
     send,
   );
+  tracer.onSend = clock.track;
+  if (message.skipped !== undefined) clock.enable(message.labs, message.skipped);
   const member = { tracer, role: {} as Role };
   // Each client gets its own module instance, so that module-level state is not shared. Built-in clients keep no state
   // between runs, so their instances can be reused.
@@ -162,8 +167,10 @@ function freeze(): void {
   Atomics.store(shared, 0, 1);
   signalPrograms('SIGSTOP');
   writeSync(descriptors.control, `${controlLine.frozen}\n`);
+  const line = Buffer.alloc(64);
   // End of file means that the lab process has exited.
-  if (readSync(descriptors.control, Buffer.alloc(64)) === 0) process.kill(process.pid, 'SIGKILL');
+  if (readSync(descriptors.control, line) === 0) process.kill(process.pid, 'SIGKILL');
+  clock.skipTo(Number(/\d+/.exec(line.toString())));
   signalPrograms('SIGCONT');
   Atomics.store(shared, 0, 0);
   lagMonitor?.reset();
@@ -177,6 +184,7 @@ async function leave(): Promise<void> {
   lagMonitor?.end();
   lagMonitor = undefined;
   setClockSkew(0);
+  clock.reset();
   await waitUntilIdle();
   send({ type: 'left' });
 }
@@ -208,6 +216,10 @@ function receive(message: ToClient): void {
       break;
     case 'clock':
       setClockSkew(message.ahead);
+      break;
+    case 'settle':
+    case 'skip-to':
+      void clock.receive(message);
       break;
     case 'freeze':
       freeze();

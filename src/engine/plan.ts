@@ -4,6 +4,7 @@ import type { HistoryEvent } from '../protocol/history.ts';
 import type { ProcessLayout } from './processes/process-spec.ts';
 import type { ServerSpec } from './servers/server-spec.ts';
 import type { Stage } from './stage/stage.ts';
+import { withoutTimeSkips } from './time/checked-history.ts';
 
 export interface TestPlan extends ProcessLayout {
   readonly servers: readonly ServerSpec[];
@@ -34,7 +35,8 @@ export type Checker<Result = CheckResult> = (events: readonly HistoryEvent[]) =>
  * Runs the checkers and returns the first violation. If there is no violation, returns the first inconclusive result.
  * If every check passes, returns the first checker's result.
  */
-export function runCheckers([first, ...others]: TestPlan['checkers'], events: readonly HistoryEvent[]): CheckResult {
+export function runCheckers([first, ...others]: TestPlan['checkers'], history: readonly HistoryEvent[]): CheckResult {
+  const events = withoutTimeSkips(history);
   let result = first(events);
   for (const checker of others) {
     if (result.outcome === 'violated') break;

@@ -63,6 +63,8 @@ export class Tracer {
   readonly #current = new AsyncLocalStorage<Current>();
   /** This client's crash points. */
   readonly points: CrashPoints;
+  /** Called with every connection attempt and command, including those that are not recorded. */
+  onSend: ((work: Promise<unknown>, command?: Command<unknown>) => void) | undefined;
   #commands: number;
   #lastSent = 0;
   #isOver = false;
@@ -110,18 +112,13 @@ export class Tracer {
 
   /** Calls `act`, or returns a promise that never settles if the run has ended. */
   unlessEnded<T>(act: () => Promise<T>): Promise<T> {
-    return this.#isOver ? never() : act();
+    return this.#isOver ? never() : this.#watched(act());
   }
 
-  /** Resolves after `ms` milliseconds. Never resolves if the run ends first. */
-  readonly pause = (ms: number): Promise<void> =>
-    new Promise((resolve) => {
-      const timer = setTimeout(() => {
-        forget();
-        resolve();
-      }, ms);
-      const forget = this.onEnd(() => clearTimeout(timer));
-    });
+  #watched<T>(work: Promise<T>, command?: Command<T>): Promise<T> {
+    this.onSend?.(work, command);
+    return work;
+  }
 
   /** Returns the time since the start of the run, in nanoseconds. */
   now(): number {
@@ -194,8 +191,9 @@ export class Tracer {
    * Records a command and its response, pausing before or after the command if a crash point matches. Commands outside
    * an operation, such as a library's handshake, are not recorded.
    */
-  command<T>(command: Command<T>, send: (onWatch: WatchListener, op?: number) => Promise<T>): Promise<T> {
+  command<T>(command: Command<T>, write: (onWatch: WatchListener, op?: number) => Promise<T>): Promise<T> {
     if (this.#isOver) return never();
+    const send: typeof write = (onWatch, op) => this.#watched(write(onWatch, op), command);
     const current = this.#current.getStore();
     if (current === undefined) return send(() => {});
     const { op: parent, operation: during } = current;

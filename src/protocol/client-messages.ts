@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import type { InstrumentedSources } from './coverage-probes.ts';
 import { completion, invoke, passed, type SourceLine, sourceLine, watch } from './history.ts';
+import { type TimeRequest, timeReports } from './time-skips.ts';
 
 const { index: _i, ...invokeFields } = invoke.entries;
 const { index: _j, ...completionFields } = completion.entries;
@@ -79,6 +80,8 @@ export type ToClient =
       readonly labs: string;
       readonly links: Readonly<Record<string, ClientLink>>;
       readonly calling: PeerCalls;
+      /** The milliseconds skipped so far. Present only if the run may skip time. */
+      readonly skipped?: number | undefined;
       /** Present if the run measures the coverage of this client's code. */
       readonly instrumented?: InstrumentedSources | undefined;
     }
@@ -99,6 +102,7 @@ export type ToClient =
   | { readonly type: 'go'; readonly name: string; readonly id: number }
   /** Sets the clock skew in milliseconds. A negative value sets the clock back. */
   | { readonly type: 'clock'; readonly ahead: number }
+  | TimeRequest
   | { readonly type: 'freeze' }
   /** Ends the run and prepares the process for reuse. */
   | { readonly type: 'leave' };
@@ -138,6 +142,7 @@ export const fromClient = v.variant('type', [
   /** The client is waiting at a crash point. */
   v.object({ type: v.literal('crash-point'), ...sender, id: v.number(), at: passed }),
   v.object({ type: v.literal('thawed') }),
+  ...timeReports,
   /** The process has executed a branch for the first time in this run. */
   v.object({ type: v.literal('branch'), index: v.number() }),
   /** Acknowledges `leave`, once all activity from the run has stopped. */

@@ -1,6 +1,7 @@
 /** Defines each fault's targets, duration and display text. `src/engine/faults/effects.ts` implements the faults. */
 import { type ServerErrorCode, serverErrorName } from './server-errors.ts';
 import { type Language, type Text, text } from './text.ts';
+import { describeTimeSkip } from './time-skips.ts';
 
 /** The kinds of fault target: a client ('A'), a server ('redis') or a link ('A>redis'). */
 export const targetKinds = ['client', 'server', 'link'] as const;
@@ -14,6 +15,8 @@ export interface TargetNames {
   readonly to: string;
   /** Whether the fault has more than one target. */
   readonly many: boolean;
+  /** The length of a 'time-skip' fault, in nanoseconds. */
+  readonly length?: number | undefined;
   /** The error that a 'reject' fault injects. */
   readonly error?: ServerErrorCode | undefined;
 }
@@ -28,10 +31,10 @@ export interface FaultBehavior {
    */
   readonly duration: 'heals' | 'instant' | 'stays';
   /**
-   * Set if the fault requires a server cluster ('group') or a crash point. Faults with either requirement are
+   * Set if the fault requires a server cluster ('group'), a crash point or a search. Such faults are
    * unavailable in workspace labs.
    */
-  readonly needs?: 'group' | 'crash-point';
+  readonly needs?: 'group' | 'crash-point' | 'search';
   /** Set if the fault can make a client or server unresponsive. */
   readonly silences?: true;
   /** Set if the fault slows a run down but is rarely the cause of a failure. */
@@ -214,6 +217,16 @@ const entries = {
   },
   'clock-ahead': clockSkew('ahead', '快'),
   'clock-behind': clockSkew('behind', '慢'),
+  'time-skip': {
+    action: () => text('Let time pass', '让时间流逝'),
+    client: {
+      about: 'Makes all clients and servers behave as if time had passed. Its target is `*`.',
+      duration: 'instant',
+      needs: 'search',
+      label: describeTimeSkip(),
+      describe: ({ length }) => describeTimeSkip(length),
+    },
+  },
 } as const satisfies Readonly<Record<string, FaultDefinition>>;
 
 export type FaultKind = keyof typeof entries;

@@ -191,6 +191,8 @@ export const fault = v.object({
   by: v.picklist(['scene', 'learner']),
   /** The crash point where the client paused. Present only for `stop` faults. */
   at: v.optional(passed),
+  /** The time skipped, in nanoseconds. Present only on the `end` event of a `time-skip` fault. */
+  length: v.optional(time),
   /** The code of the error that the server returns. Present only for `reject` faults. */
   error: v.optional(v.picklist(serverErrorCodes)),
 });

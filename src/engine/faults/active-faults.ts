@@ -90,6 +90,11 @@ export class ActiveFaults {
     this.#record(active, 'begin');
   }
 
+  /** Reserves an ID for a fault that the caller records. */
+  nextId(): number {
+    return this.#ids++;
+  }
+
   /** Heals a fault. Does nothing if the fault is not active or cannot be healed. */
   async end(fault: FaultKind, target: string): Promise<void> {
     const active = this.#find(fault, target);

@@ -60,6 +60,8 @@ const onClient: Effects<'client', ClientProcess> = {
   }),
   // This fault is not injected directly. It begins when the client reaches a crash point.
   stop: () => undefined,
+  // This fault affects the whole system, so `TimeSkipper` injects it.
+  'time-skip': () => undefined,
   'clock-ahead': (client) => clockSkew(client, clockSkewMinutes),
   'clock-behind': (client) => clockSkew(client, -clockSkewMinutes),
 };

@@ -10,6 +10,7 @@ import { text } from '../../protocol/text.ts';
 import { PendingOperations } from '../recording/pending-operations.ts';
 import type { Recorder } from '../recording/recorder.ts';
 import { ValueOwners } from '../recording/value-owners.ts';
+import { ClientClocks } from '../time/client-clocks.ts';
 import { ArmedCrashPoints } from './armed-crash-points.ts';
 import { debugTimeout, type LoadOptions, loadMessage, sourceRootOf } from './client-config.ts';
 import { type ClientFailure, clientError } from './client-errors.ts';
@@ -44,6 +45,7 @@ const buildTimeout = 100_000;
 
 export class ClientGroup {
   readonly clients = new Map<string, ClientProcess>();
+  readonly clocks = new ClientClocks(this.clients);
   readonly owners: ValueOwners;
   /** The driver library that clients reported using, by server ID. */
   readonly libraries = new Map<string, string>();
@@ -196,7 +198,8 @@ export class ClientGroup {
       this.clients.set(name, forked);
       this.#loaded.delete(name);
       const firstCommand = this.#operations.nextCommand(name);
-      forked.send(loadMessage(participant, this.#options, { token: this.#token, firstCommand }));
+      const skipped = this.#options.plan.skipsTime ? this.clocks.skipped : undefined;
+      forked.send({ ...loadMessage(participant, this.#options, { token: this.#token, firstCommand }), skipped });
     }
   }
 
@@ -239,6 +242,10 @@ export class ClientGroup {
         break;
       case 'late':
         this.#options.onLate(message.late);
+        break;
+      case 'timers':
+      case 'time-use':
+        this.clocks.receive(name, message);
         break;
       case 'armed':
       case 'crash-point':

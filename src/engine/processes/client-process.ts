@@ -73,6 +73,7 @@ export class ClientProcess {
   #isFrozen = false;
   /** Whether the main thread has acknowledged a freeze and not yet resumed. */
   #freezeAcknowledged = false;
+  #skipped = 0;
   #killed = false;
   #excess: ExceededLimit | undefined;
   #events: ClientEvents | undefined;
@@ -200,6 +201,7 @@ export class ClientProcess {
   join(events: ClientEvents): void {
     this.#events = events;
     this.#left = undefined;
+    this.#skipped = 0;
     this.#lines = 0;
     this.#written = 0;
   }
@@ -241,6 +243,12 @@ export class ClientProcess {
     this.send({ type: 'clock', ahead });
   }
 
+  /** Sets the total skipped time in milliseconds. A frozen process learns it as it thaws, before any of its code runs. */
+  skipTo(skipped: number): void {
+    this.#skipped = skipped;
+    this.send({ type: 'skip-to', skipped });
+  }
+
   /** Returns the line of client code being executed, even in an infinite loop, or undefined if it is unknown. */
   async currentLine(sourceRoot: string): Promise<SourceLine | undefined> {
     // SIGUSR1 activates Node's inspector in the client. Source: https://nodejs.org/api/process.html#signal-events
@@ -258,7 +266,7 @@ export class ClientProcess {
         resolve();
       };
       if (this.#child.exitCode !== null || this.#child.signalCode !== null) resolve();
-      else this.#control.write(`${controlLine.thaw}\n`);
+      else this.#control.write(`${controlLine.thaw} ${this.#skipped}\n`);
     });
   }
 

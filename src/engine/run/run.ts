@@ -28,6 +28,8 @@ import { resetServer } from '../servers/reset-server.ts';
 import type { ServerSet } from '../servers/server-set.ts';
 import type { RunningServer, RunServers, ServerSpec } from '../servers/server-spec.ts';
 import { Stage } from '../stage/stage.ts';
+import { withSkippableContent } from '../time/server-clocks.ts';
+import { TimeSkipper } from '../time/time-skipper.ts';
 import { outcomeOf } from './outcome.ts';
 
 /** The time limit of a run, in milliseconds. */
@@ -69,6 +71,7 @@ export class Run {
   readonly #stopped = new AbortController();
   #recorder: Recorder | undefined;
   #faults: ActiveFaults | undefined;
+  #time: TimeSkipper | undefined;
   readonly #links = new Map<string, Link>();
   /** This run's claims on external servers, by server ID. */
   readonly #claimed = new Map<string, ClaimedRun>();
@@ -160,6 +163,14 @@ export class Run {
         },
         recorder,
       );
+      this.#time = await TimeSkipper.create({
+        plan,
+        servers: services,
+        clocks: group.clocks,
+        faults: this.#faults,
+        recorder,
+        look: () => this.#look(),
+      });
       await unlessAborted(signal, this.#runWorkload(group, recorder, signal));
       await unlessAborted(signal, this.#look());
     } catch (error) {
@@ -170,6 +181,7 @@ export class Run {
       this.#turns?.end();
       clearTimeout(overdue);
       await this.#faults?.endAll().catch((error) => log(`Could not heal a fault: ${error}`));
+      await this.#time?.close();
       // Stop the clients and close the links in the same tick. A pooled client sends requests to close its sessions
       // when it stops, and those requests must not reach a server.
       await Promise.all([group.stop(), ...[...links.values()].map((link) => link.close())]);
@@ -199,6 +211,7 @@ export class Run {
     const stage = new Stage({
       group,
       faults: faultless ? undefined : this.#faults,
+      time: this.#time,
       recorder,
       signal,
       look: () => this.#look(),
@@ -231,7 +244,9 @@ export class Run {
       if (kind !== 'process') link.interceptor = errorInjectorFor(this.#servers.get(to)?.node);
       this.#links.set(name, link);
     }
-    const prepared = [...this.#servers.values()].map((server) => this.#prepare(server));
+    const prepared = [...this.#servers.values()].map((server) =>
+      this.#prepare(this.#options.plan.skipsTime ? withSkippableContent(server) : server),
+    );
     // If preparing one server fails, wait for the remaining servers before cleaning up the run.
     await Promise.all(prepared).finally(() => Promise.allSettled(prepared));
   }

@@ -1,13 +1,14 @@
 /** The API that workloads and fault injectors use to invoke operations, inject faults and wait for events. */
 
 import type { FaultKind } from '../../protocol/faults.ts';
-import type { Invoke, ServerState, Unrecorded } from '../../protocol/history.ts';
+import type { HistoryEvent, Invoke, ServerState, Unrecorded } from '../../protocol/history.ts';
 import type { Rejection } from '../../protocol/server-errors.ts';
 import type { ActiveFaults } from '../faults/active-faults.ts';
 import { debugTimeout } from '../processes/client-config.ts';
 import type { ClientGroup } from '../processes/client-group.ts';
 import type { Recorder, WaitBounds } from '../recording/recorder.ts';
 import { stateEvent } from '../recording/state-event.ts';
+import type { FastForwardOptions, SkipOptions, TimeSkipper } from '../time/time-skipper.ts';
 import { ClientHandle } from './client-handle.ts';
 import { CrashPoint, type CrashPointFilter } from './crash-point.ts';
 import { isCompletion, type Operation } from './operation.ts';
@@ -22,6 +23,7 @@ export interface StageOptions {
   readonly group: ClientGroup;
   /** Undefined if the scene runs without faults. */
   readonly faults: ActiveFaults | undefined;
+  readonly time?: TimeSkipper | undefined;
   readonly recorder: Recorder;
   readonly signal: AbortSignal;
   /** Records the current state of every server. */
@@ -41,9 +43,10 @@ export class Stage {
   readonly #recorder: Recorder;
   readonly #faults: ActiveFaults | undefined;
   readonly #group: ClientGroup;
+  readonly #time: TimeSkipper | undefined;
   readonly #actors: ReadonlyMap<string, ClientHandle>;
 
-  constructor({ group, faults, recorder, signal, look, debugging, debugged }: StageOptions) {
+  constructor({ group, faults, time, recorder, signal, look, debugging, debugged }: StageOptions) {
     this.#look = look;
     this.signal = signal;
     this.debugged = debugged;
@@ -51,6 +54,7 @@ export class Stage {
     this.#recorder = recorder;
     this.#faults = faults;
     this.#group = group;
+    this.#time = time;
     this.#actors = new Map(
       [...group.clients.keys()].map((name) => [name, new ClientHandle(name, group, this, recorder)]),
     );
@@ -84,6 +88,21 @@ export class Stage {
 
   async heal(kind: FaultKind, target: string): Promise<void> {
     await this.#faults?.end(kind, target);
+  }
+
+  /** See {@link TimeSkipper.skip}. Returns 0 if nothing depends on time, or if a skip would be inconsistent. */
+  async skipTime(options: SkipOptions): Promise<number> {
+    return (await this.#time?.skip(options)) ?? 0;
+  }
+
+  /** See {@link TimeSkipper.fastForward}. */
+  async fastForward(options: FastForwardOptions): Promise<number> {
+    return (await this.#time?.fastForward(options)) ?? 0;
+  }
+
+  /** See {@link TimeSkipper.canSkipTimers}. */
+  get canSkipTimers(): boolean {
+    return this.#time?.canSkipTimers ?? false;
   }
 
   /** Lets the run continue after the process's next crash. See {@link ClientGroup.tolerateCrash}. */
@@ -214,6 +233,11 @@ export class Stage {
       (event) => event.type === 'state' && event.service === service && event.key === key,
     );
     return last?.type === 'state' ? last.value : null;
+  }
+
+  /** Returns the events so far, sorted by time. */
+  history(): readonly HistoryEvent[] {
+    return this.#recorder.sorted();
   }
 
   /** Calls `listener` with each new event. Returns a function that unsubscribes. */

@@ -13,9 +13,9 @@ import type { Code } from './lookup.ts';
 
 /** @param code runs in every process that has no file of its own */
 function planOf(lab: Lab, scene: Scene, code: Code): TestPlan {
-  const { watch, sharing, allowBlocking, injectors = [] } = scene;
+  const { watch, sharing, allowBlocking, content } = scene;
   return {
-    servers: lab.services,
+    servers: lab.services.map((one) => (content && one.content ? { ...one, content: content(one.content) } : one)),
     watch,
     processes: scene.processes.map((process) => {
       const fixture = process.file !== undefined;
@@ -26,7 +26,7 @@ function planOf(lab: Lab, scene: Scene, code: Code): TestPlan {
     allowBlocking,
     sourceRoot: labsFolder,
     workload: (stage) => scene.run(stage),
-    faults: injectors,
+    faults: [],
     checkers: [(events) => scene.check(events)],
   };
 }
@@ -36,13 +36,18 @@ export function runRequestOf(lab: Lab, scene: Scene, code: Code, faultless?: boo
   return {
     plan: planOf(lab, scene, code),
     label: { lab: lab.id, scene: scene.id, client: code.id },
+    scripted: scene.id !== searchSceneId,
     isExpected: (outcome) => isExpected(scene, { client: code.id, faultless }, outcome),
     faultless,
   };
 }
 
 export function searchPlanOf(lab: Lab, search: LabSearch, code: Code): SearchPlan {
-  return { ...planOf(lab, scheduledScene(search), code), workload: search.run, space: search };
+  return {
+    ...planOf(lab, scheduledScene(search), code),
+    workload: workloadOf(search),
+    space: search.workload ? search : { ...search, generateScripts: false },
+  };
 }
 
 /**
@@ -50,8 +55,9 @@ export function searchPlanOf(lab: Lab, search: LabSearch, code: Code): SearchPla
  * pass.
  */
 export function scheduledScene(search: LabSearch, schedule: Schedule = { seed: 0, faults: [] }): Scene {
-  const { processes, sharing, watch, run, check } = search;
-  const parts = applySchedule({ workload: run, faults: [], checkers: [check], space: search }, schedule);
+  const { processes, sharing, watch, content, check } = search;
+  const tested = processes.flatMap(({ name, file }) => (file === undefined ? name : []));
+  const parts = applySchedule({ workload: workloadOf(search), checkers: [check], space: search }, tested, schedule);
   return {
     id: searchSceneId,
     processes,
@@ -59,7 +65,19 @@ export function scheduledScene(search: LabSearch, schedule: Schedule = { seed: 0
     watch,
     expect: {},
     run: parts.workload,
-    injectors: parts.faults,
+    content,
     check: (events) => runCheckers(parts.checkers, events),
   };
+}
+
+/** Adapts a search that does not declare its workload yet. */
+function workloadOf({ workload, run }: LabSearch): SearchPlan['workload'] {
+  return (
+    workload ?? {
+      inputs: { ordinary: { description: { en: '', 'zh-cn': '' }, generate: (n) => n } },
+      horizon: 0,
+      contract: {},
+      start: ({ stage, random, faults }) => ({ send: async (n) => n === 1 && run?.(stage, random, faults) }),
+    }
+  );
 }

@@ -53,7 +53,10 @@ export interface Boundary {
   readonly operation?: string;
   /** The server or process that the command is sent to. */
   readonly service?: string;
-  /** Case-insensitive text that the statement, arguments or request must contain, such as 'commit prepared'. */
+  /**
+   * A SQL command ('commit prepared') or write ('update account'), which is matched by meaning. Any other text must
+   * occur in the statement, arguments or request. Case is ignored.
+   */
   readonly words?: string;
   /** The operation that issues the command, such as 'release'. */
   readonly during?: string;

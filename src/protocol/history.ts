@@ -282,6 +282,12 @@ export const verdict = v.object({
    * histories.
    */
   name: v.optional(v.string()),
+  /**
+   * Present if a scene did not run as planned. `reason` is `"fault-not-injected"` if the checks passed but the code
+   * never triggered a planned fault, so the run is not evidence of correctness. It is `"cut-short"` if an error or a
+   * timeout ended the scene early. `note` explains what was not tested.
+   */
+  incomplete: v.optional(v.object({ reason: v.picklist(['fault-not-injected', 'cut-short']), note: bilingual })),
   /** Whether the lab expects this outcome for this client. */
   expected: v.boolean(),
   /** A plain-language summary of the result. */

@@ -1,12 +1,14 @@
 /** Determines a run's outcome, which is either the checkers' result or the reason why the run could not be checked. */
 import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { needsFinishedRun } from '../../checkers/core/interrupted-run.ts';
 import { type HumanError, reportOf } from '../../protocol/errors.ts';
 import type { Verdict } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { ClientError } from '../processes/client-errors.ts';
 import { maxLag } from '../scheduling/concurrency-limit.ts';
+import { cutShort, faultNotInjected } from '../stage/incomplete-scene.ts';
 
-type Outcome = Omit<CheckResult, 'outcome' | 'name'> & Pick<Verdict, 'outcome' | 'name' | 'reason'>;
+type Outcome = Omit<CheckResult, 'outcome' | 'name'> & Pick<Verdict, 'outcome' | 'name' | 'reason' | 'incomplete'>;
 
 /**
  * Errors that can result from an earlier invariant violation. If the history proves a violation, the verdict reports
@@ -24,12 +26,14 @@ const afterMissedEvents = [...consequences, 'timeout'];
  * @param failure The error that ended the run early, if any.
  * @param late The run's worst scheduling lag, in milliseconds.
  * @param missedEvents Why the history is incomplete. An incomplete history is not checked.
+ * @param scene Present if the run is a scripted scene. `missedFault` explains a fault that was not injected.
  */
 export function outcomeOf(
   check: () => CheckResult,
   failure: unknown,
   late: number,
   missedEvents?: HumanError,
+  scene?: { readonly missedFault: Text | undefined },
 ): Outcome {
   const timedOut = failure instanceof Error && failure.name === 'TimeoutError';
   if (missedEvents && (failure === undefined || timedOut || afterMissedEvents.includes(reportOf(failure).code))) {
@@ -38,18 +42,25 @@ export function outcomeOf(
   if (timedOut) return starved(slowServer);
   const isDisturbed = failure === undefined || disturbances.includes(reportOf(failure).code);
   if (isDisturbed && late > maxLag) return starved(waited(late));
-  return failure === undefined ? check() : abortedOutcome(failure, check);
+  if (failure !== undefined) return abortedOutcome(failure, check, scene !== undefined);
+  const result = check();
+  const missed = result.outcome === 'holds' && scene?.missedFault;
+  return missed ? { ...result, incomplete: faultNotInjected(missed) } : result;
 }
 
 /** Returns the outcome of a run that ended early. */
-function abortedOutcome(failure: unknown, check: () => CheckResult): Outcome {
+function abortedOutcome(failure: unknown, check: () => CheckResult, isScene = false): Outcome {
   const { code: reason, text: sentence, next: cause } = reportOf(failure);
-  if (consequences.includes(reason)) {
-    const result = check();
-    if (result.outcome === 'violated') return result;
-  }
   const line = failure instanceof ClientError ? failure.line : undefined;
-  return { outcome: 'aborted', reason, sentence, cause, operations: [], line };
+  const aborted: Outcome = { outcome: 'aborted', reason, sentence, cause, operations: [], line };
+  if (!consequences.includes(reason)) return aborted;
+  const result = check();
+  const isViolated = result.outcome === 'violated';
+  if (!isScene) return isViolated ? result : aborted;
+  if (isViolated && !needsFinishedRun(result)) return { ...result, incomplete: cutShort() };
+  // The state is not proof, but after a long wait it often shows why the code made no progress.
+  const explainsWait = isViolated && (reason === 'hung' || reason === 'scene-stuck');
+  return { ...aborted, incomplete: cutShort(explainsWait ? result.sentence : undefined) };
 }
 
 /**

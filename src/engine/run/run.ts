@@ -46,6 +46,8 @@ export interface RunRequest extends Pick<ProcessOptions, 'signal' | 'debug'> {
     readonly events: readonly HistoryEvent[];
     readonly verdict: Unrecorded<Verdict>;
   }): Unrecorded<Verdict>;
+  /** Whether the plan is a scripted scene, whose verdict must report any fault or step that did not happen. */
+  readonly scripted?: boolean | undefined;
   /** Whether to run the plan without injecting faults. Use this option to check whether the faults cause a failure. */
   readonly faultless?: boolean | undefined;
   /** Whether the plan runner measures which branches of the code under test execute. */
@@ -78,6 +80,7 @@ export class Run {
   #observers: Observers | undefined;
   readonly #leaders: Failover;
   readonly #logins: Logins;
+  #planned: Stage['planned'] | undefined;
   #over = false;
   #turns: LagMonitor | undefined;
   /** The worst scheduling lag so far, in milliseconds. */
@@ -218,6 +221,7 @@ export class Run {
       debugging: debug !== undefined,
       debugged: debug?.process,
     });
+    if (!faultless) this.#planned = stage.planned;
     const injectors: { stop(): Promise<void> }[] = [];
     try {
       for (const start of plan.faults) injectors.push(await start(stage));
@@ -326,7 +330,8 @@ export class Run {
     const recorder = this.#recorder ?? (await this.#begin(undefined));
     const events = recorder.sorted();
     const missed = this.#observers?.missedEvents(events);
-    const result = outcomeOf(() => runCheckers(plan.checkers, events), failure, this.#late, missed);
+    const scene = this.#options.scripted ? { missedFault: this.#planned?.missed } : undefined;
+    const result = outcomeOf(() => runCheckers(plan.checkers, events), failure, this.#late, missed, scene);
     const expected = isExpected?.(result.outcome) ?? result.outcome === 'holds';
     const places = sourceLinesOf(events, result.operations);
     const verdict = { type: 'verdict', time: recorder.now(), expected, ...result, places } as const;

@@ -12,6 +12,7 @@ import type { FastForwardOptions, SkipOptions, TimeSkipper } from '../time/time-
 import { ClientHandle } from './client-handle.ts';
 import { CrashPoint, type CrashPointFilter } from './crash-point.ts';
 import { isCompletion, type Operation } from './operation.ts';
+import { PlannedFaults } from './planned-faults.ts';
 
 // Re-exported so that scenes only need to import this file.
 export { type ClientHandle, isCompletion, type Operation };
@@ -38,6 +39,7 @@ export class Stage {
   readonly signal: AbortSignal;
   /** The name of the client being debugged. The other clients keep running while the user steps through it. */
   readonly debugged: string | undefined;
+  readonly planned: PlannedFaults = new PlannedFaults();
   readonly #limit: number;
   readonly #look: () => Promise<void>;
   readonly #recorder: Recorder;
@@ -83,7 +85,7 @@ export class Stage {
    * filter counts matches starting from the time of this call.
    */
   async crashPoint(process: string, where: CrashPointFilter): Promise<CrashPoint> {
-    return CrashPoint.arm(process, where, this.#group, this.#faults);
+    return this.planned.add(await CrashPoint.arm(process, where, this.#group, this.#faults), process, where);
   }
 
   async heal(kind: FaultKind, target: string): Promise<void> {
@@ -176,6 +178,7 @@ export class Stage {
     await this.fault('hold', target);
     while (link) {
       const over = await Promise.race([pending.done.then(() => true), link.held('replies').then(() => false)]);
+      if (over) this.planned.missResponse(pending.process, service);
       // Stop holding responses, so that later operations are unaffected.
       if (over) return this.heal('hold', target);
       await this.#look();

@@ -2,12 +2,15 @@
 import { commandName, commandPhrase } from '../../checkers/core/message-formatting.ts';
 import type { Boundary } from '../../protocol/client-messages.ts';
 import {
+  effectOf,
   isCallByHash,
   isStatement,
   isUnknownScript,
   leavesTransactionOpen,
 } from '../../protocol/command-classification.ts';
 import type { HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../protocol/history.ts';
+import { possibleErrors, type ServerErrorCode } from '../../protocol/server-errors.ts';
+import { dialectOf, statementPhrase } from '../../protocol/sql-statements.ts';
 
 /** The prefix of commands that call another process. */
 const callPrefix = 'call ';
@@ -31,6 +34,15 @@ export interface InjectionPoint {
   readonly uncommitted?: true;
   /** Set if the code reached this point only after Redis returned NOSCRIPT. */
   readonly scriptUnknown?: true;
+  /** Set if the command is known not to write. */
+  readonly effect?: 'none' | 'reads';
+  /** The errors that a real server can return for the command. */
+  readonly errors?: readonly ServerErrorCode[];
+}
+
+/** Returns whether the point follows a command whose effect survives a crash. */
+export function hasEffect({ side, uncommitted, effect, command }: InjectionPoint): boolean {
+  return side === 'after' && !uncommitted && !effect && command !== 'ROLLBACK';
 }
 
 /** Selects a process's injection points by operation and by server. An omitted list matches everything. */
@@ -38,6 +50,8 @@ export interface PointFilter {
   readonly process: string;
   readonly during?: readonly string[];
   readonly services?: readonly string[];
+  /** Set if the process only calls the code under test. Its recovery paths are not explored. */
+  readonly caller?: boolean;
 }
 
 /**
@@ -48,38 +62,64 @@ export function findPoints(
   events: readonly HistoryEvent[],
   visited: readonly PointFilter[],
 ): readonly InjectionPoint[] {
-  const operations = new Map(events.flatMap((event) => (event.type === 'invoke' ? [[event.op, event]] : [])));
   const points = new Map<string, InjectionPoint>();
   const begun = new Set<string>();
-  const over = new Set<number>();
-  const uncommitted = uncommittedOf(operations.values());
-  /**
-   * The `refused` set contains the operations that received a NOSCRIPT error. The `usual` set contains the injection
-   * points that are reachable without a NOSCRIPT error.
-   */
-  const [refused, usual] = [new Set<number | undefined>(), new Set<string>()];
-  for (const event of events) {
-    if (isUnknownScript(event)) refused.add(event.parent);
-    if (event.type !== 'invoke' && 'op' in event) over.add(event.op);
-    if (event.type !== 'invoke' || event.service === undefined || event.parent === undefined) continue;
-    const during = operations.get(event.parent)?.operation;
-    const after = during === undefined ? undefined : pointAfter(event, during);
-    if (!after || !visited.some((one) => includes(one, after))) continue;
-    const operation = `${event.process} ${during}`;
-    const before = { ...after, side: 'before' as const };
-    for (const point of begun.has(operation) ? [after] : [before, after]) {
+  /** The injection points that are reachable without a NOSCRIPT error. */
+  const usual = new Set<string>();
+  const commands = commandsOf(events, visited);
+  for (const [i, { point: after, invoke, parent, afterNoScript }] of commands.entries()) {
+    const operation = `${after.process} ${after.during}`;
+    for (const point of begun.has(operation) ? [after] : [{ ...after, side: 'before' as const }, after]) {
       const name = pointKey(point);
-      if (!refused.has(event.parent) || isCallByHash(event.operation)) usual.add(name);
+      if (!afterNoScript || isCallByHash(point.operation)) usual.add(name);
       if (points.has(name)) continue;
-      points.set(name, {
-        ...point,
-        ...(over.has(event.parent) && { background: true }),
-        ...(uncommitted.has(event.op) && { uncommitted: true }),
-      });
+      const earlier = commands
+        .slice(0, i)
+        .filter((one) => one.parent === parent && one.point.service === point.service);
+      const errors = possibleErrors(
+        invoke,
+        earlier.map((one) => one.invoke),
+      );
+      points.set(name, errors.length > 0 ? { ...point, errors } : point);
     }
     begun.add(operation);
   }
   return [...points].map(([name, point]) => (usual.has(name) ? point : { ...point, scriptUnknown: true }));
+}
+
+interface SentCommand {
+  readonly invoke: Invoke;
+  readonly parent: number;
+  /** The injection point after the command. */
+  readonly point: InjectionPoint;
+  /** Whether the operation had already received a NOSCRIPT error. */
+  readonly afterNoScript: boolean;
+}
+
+/** Returns every command that the selected processes sent, in order. */
+export function commandsOf(events: readonly HistoryEvent[], visited: readonly PointFilter[]): SentCommand[] {
+  const operations = new Map(events.flatMap((event) => (event.type === 'invoke' ? [[event.op, event]] : [])));
+  const uncommitted = uncommittedOf(operations.values());
+  const [over, refused] = [new Set<number>(), new Set<number | undefined>()];
+  const commands: SentCommand[] = [];
+  for (const event of events) {
+    if (isUnknownScript(event)) refused.add(event.parent);
+    if (event.type !== 'invoke' && 'op' in event) over.add(event.op);
+    if (event.type !== 'invoke' || event.service === undefined || event.parent === undefined) continue;
+    const { parent } = event;
+    const during = operations.get(parent)?.operation;
+    const after = during === undefined ? undefined : pointAfter(event, during);
+    if (!after || !visited.some((one) => includes(one, after))) continue;
+    const effect = effectOf(event.operation, String([event.value].flat()[0]));
+    const point: InjectionPoint = {
+      ...after,
+      ...(over.has(parent) && { background: true }),
+      ...(uncommitted.has(event.op) && { uncommitted: true }),
+      ...(effect !== 'writes' && { effect }),
+    };
+    commands.push({ invoke: event, parent, point, afterNoScript: refused.has(parent) });
+  }
+  return commands;
 }
 
 /** Returns the IDs of the statements that leave their operation's transaction open. */
@@ -97,11 +137,11 @@ function uncommittedOf(commands: Iterable<Invoke>): ReadonlySet<number> {
 }
 
 /**
- * Returns whether the event is a disruptive fault. Waiting at a crash point is recorded as a fault, but is not
- * disruptive.
+ * Returns whether the event is a disruptive fault. Time skips and waits at a crash point are recorded as faults, but
+ * are not disruptive.
  */
 export function isDisruptive(event: HistoryEvent): boolean {
-  return event.type === 'fault' && event.fault !== 'stop';
+  return event.type === 'fault' && event.fault !== 'stop' && event.fault !== 'time-skip';
 }
 
 function includes({ process, during, services }: PointFilter, point: InjectionPoint): boolean {
@@ -115,9 +155,15 @@ export function isCommandOf(point: InjectionPoint, command: Unrecorded<Invoke>):
   return pointKey({ ...pointAfter(command, point.during), side: point.side }) === pointKey(point);
 }
 
+/** Names a command. Without a source line, only the table distinguishes statements that have the same verb. */
+function nameOf({ operation, value, line }: Unrecorded<Invoke>): string {
+  if (line || !isStatement(operation) || !Array.isArray(value)) return commandPhrase({ operation, value });
+  return statementPhrase(String(value[0]), dialectOf(operation));
+}
+
 function pointAfter(command: Unrecorded<Invoke>, during: string): InjectionPoint {
   const { process, operation, service = '', line } = command;
-  const phrase = isCall(operation) ? operation.slice(callPrefix.length) : commandPhrase(command);
+  const phrase = isCall(operation) ? operation.slice(callPrefix.length) : nameOf(command);
   return { process, during, side: 'after', operation, service, command: phrase, ...(line ? { line } : {}) };
 }
 

@@ -1,6 +1,7 @@
 /** Skips time on all of a run's servers. */
+import type { TimeUse } from '../../protocol/time-skips.ts';
 import { ExternalNode } from '../../runtimes/external/external-runtime.ts';
-import type { ServerClock } from '../../servers/core/time-skip.ts';
+import type { ServerClock, TimeSkipSupport } from '../../servers/core/time-skip.ts';
 import { servers } from '../../servers/registry.ts';
 import type { RunningServer, RunServers, ServerSpec } from '../servers/server-spec.ts';
 
@@ -15,8 +16,8 @@ interface ServerClocksOptions {
   readonly servers: RunServers;
   /** Whether the clients' clocks advance. */
   readonly movesClocks: boolean;
-  /** Returns whether a client has stored an expression that reads the server's clock. */
-  hasStoredClock(id: string): boolean;
+  /** Returns whether a client has used the server's clock in this way. */
+  hasUsed(id: string, use: TimeUse): boolean;
   isDown(id: string): boolean;
 }
 
@@ -57,22 +58,30 @@ export class ServerClocks {
   }
 
   #hasClock(id: string): boolean {
-    return this.#options.movesClocks && (this.#prepared.has(id) || this.#options.hasStoredClock(id));
+    return this.#options.movesClocks && (this.#prepared.has(id) || this.#options.hasUsed(id, 'stored-clock'));
+  }
+
+  /** Chooses one method for the whole run, so that nothing ages twice. */
+  #method(id: string, support: TimeSkipSupport | undefined): TimeSkipSupport['advanceClock'] {
+    const { movesClocks, hasUsed } = this.#options;
+    if (!support?.advanceClock) return support?.ageData;
+    if (movesClocks) return this.#hasClock(id) ? support.advanceClock : undefined;
+    return hasUsed(id, 'clock') || hasUsed(id, 'stored-clock') ? support.ageData : undefined;
   }
 
   async #each<T>(use: (clock: ServerClock) => Promise<T>): Promise<T[]> {
     const { isDown } = this.#options;
     const results: T[] = [];
     const all = [...this.#options.servers.values()].map(async ({ id, kind, node }) => {
-      const support = servers[kind].timeSkip;
-      if (!support || isDown(id) || (support.moves === 'clock' && !this.#hasClock(id))) return;
-      const clock = this.#open.get(id) ?? support.open(node.endpoint);
+      const open = this.#method(id, servers[kind].timeSkip);
+      if (!open || isDown(id)) return;
+      const clock = this.#open.get(id) ?? open(node.endpoint);
       this.#open.set(id, clock);
       try {
         results.push(await use(clock));
       } catch (error) {
         // A fault can hit the server during the skip.
-        if (support.moves === 'clock' || !isDown(id)) throw error;
+        if (this.#hasClock(id) || !isDown(id)) throw error;
       }
     });
     await Promise.all(all).finally(() => Promise.allSettled(all));

@@ -9,7 +9,7 @@ import { isModule } from '../../platform/programming-languages.ts';
 import { serialQueue } from '../../platform/serial-queue.ts';
 import { wholeSystem } from '../../protocol/time-skips.ts';
 import { ExternalNode } from '../../runtimes/external/external-runtime.ts';
-import { mentionsRedisClock } from '../../servers/redis/clock.ts';
+import { servers as definitions } from '../../servers/registry.ts';
 import type { ActiveFaults } from '../faults/active-faults.ts';
 import { namesOf, type ProcessLayout } from '../processes/process-spec.ts';
 import type { Recorder } from '../recording/recorder.ts';
@@ -72,7 +72,7 @@ export class TimeSkipper {
     this.#servers = new ServerClocks({
       servers,
       movesClocks: this.canSkipTimers,
-      hasStoredClock: (id) => clocks.uses.some(({ use, service }) => use === 'stored-clock' && service === id),
+      hasUsed: (id, how) => clocks.uses.some(({ use, service }) => use === how && service === id),
       isDown: (id) => faults.isSilenced(id),
     });
   }
@@ -190,10 +190,11 @@ export class TimeSkipper {
   }
 }
 
-/** Looks for Redis's clock in the source, because the code might not use it until after the skip. */
+/** Looks for a server clock that cannot advance, because the code might not use it until after the skip. */
 async function mentionsFixedClock({ plan, servers }: TimeSkipperOptions): Promise<boolean> {
-  if (![...servers.values()].some(({ kind }) => kind === 'redis')) return false;
+  const checks = [...servers.values()].flatMap(({ kind }) => definitions[kind].timeSkip?.usesFixedClock ?? []);
+  if (checks.length === 0) return false;
   const files = [...new Set(plan.processes.map(({ file }) => file))];
   const sources = await Promise.all(files.map((file) => readUserFile(file).then(decodeSource, () => '')));
-  return sources.some(mentionsRedisClock);
+  return checks.some((check) => sources.some(check));
 }

@@ -14,12 +14,12 @@ export interface ServerClock {
 }
 
 export interface TimeSkipSupport {
-  /**
-   * 'data' ages what is stored, and works for clients in any language. 'clock' advances the clock that stored
-   * expressions read, and is consistent only if the clients' clocks advance too.
-   */
-  readonly moves: 'data' | 'clock';
+  /** Returns whether source code uses a server clock that skips cannot advance. */
+  usesFixedClock?(source: string): boolean;
   /** Adapts a lab's setup statements. Returns them unchanged if they do not read the clock. */
   prepare?(content: string): string;
-  open(endpoint: Endpoint): ServerClock;
+  /** Ages the stored data, which works for clients in any language. */
+  ageData(endpoint: Endpoint): ServerClock;
+  /** Advances the clock that stored expressions read. Replaces `ageData` if the clients' clocks advance too. */
+  advanceClock?(endpoint: Endpoint): ServerClock;
 }

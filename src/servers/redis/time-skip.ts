@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import type { Endpoint } from '../core/admin.ts';
 import type { ServerClock, TimeSkipSupport } from '../core/time-skip.ts';
+import { mentionsRedisClock } from './clock.ts';
 import { connectRedis } from './connection.ts';
 
 /**
@@ -76,4 +77,7 @@ class RedisClock implements ServerClock {
   }
 }
 
-export const redisTimeSkip: TimeSkipSupport = { moves: 'data', open: (endpoint) => new RedisClock(endpoint) };
+export const redisTimeSkip: TimeSkipSupport = {
+  usesFixedClock: mentionsRedisClock,
+  ageData: (endpoint) => new RedisClock(endpoint),
+};

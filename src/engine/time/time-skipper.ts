@@ -11,10 +11,10 @@ import { wholeSystem } from '../../protocol/time-skips.ts';
 import { ExternalNode } from '../../runtimes/external/external-runtime.ts';
 import { servers as definitions } from '../../servers/registry.ts';
 import type { ActiveFaults } from '../faults/active-faults.ts';
+import type { ClientClocks } from '../processes/client-clocks.ts';
 import { namesOf, type ProcessLayout } from '../processes/process-spec.ts';
 import type { Recorder } from '../recording/recorder.ts';
 import type { RunServers } from '../servers/server-spec.ts';
-import type { ClientClocks } from './client-clocks.ts';
 import { ServerClocks } from './server-clocks.ts';
 
 /** How far a skip goes past the last deadline, in milliseconds. */

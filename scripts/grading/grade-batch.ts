@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { Lab } from '../../src/course/lab.ts';
+import { HumanError } from '../../src/protocol/errors.ts';
 import type { SearchCase } from '../../test/support/search-cases.ts';
 import { withLabs } from '../../test/support/with-labs.ts';
 import { type GradeOptions, gradeSolution } from './grade-solution.ts';
@@ -57,9 +58,16 @@ export async function gradeBatch(
         results.push(result);
         console.log(`[${results.length}/${keyed.length}] ${formatResult(result)}`);
       }
-    });
+    }).catch(exitWithMessage);
   }
   return results;
+}
+
+/** Reports an expected error, such as an interruption, without a stack trace. */
+function exitWithMessage(error: unknown): never {
+  if (!(error instanceof HumanError)) throw error;
+  console.error(error.message);
+  process.exit(2);
 }
 
 function keyOf({ lab, id, file }: Submission, options: GradeOptions): string {

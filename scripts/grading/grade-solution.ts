@@ -1,12 +1,14 @@
 /** Grades one solution like a learner's exercise: the scenes run first, followed by a complete systematic search. */
 import { formatLines } from '../../src/cli/output/output.ts';
+import { formatScene } from '../../src/cli/output/scene-result.ts';
 import { formatSearch } from '../../src/cli/output/search-result.ts';
 import { hardestFirst, type Lab } from '../../src/course/lab.ts';
 import type { SavedRun } from '../../src/course/session/run-presenter.ts';
-import { isFailure } from '../../src/engine/search/schedule-runner.ts';
 import { HumanError } from '../../src/protocol/errors.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
+import { isUntested } from '../../src/protocol/scene-evidence.ts';
 import { isComplete, searchSeconds } from '../../src/protocol/search-result.ts';
+import { isInfrastructureFailure } from '../../test/support/infrastructure-retry.ts';
 import type { SearchCase } from '../../test/support/search-cases.ts';
 import { type OpenLab, runSearch, withCode } from '../../test/support/search-runs.ts';
 
@@ -65,8 +67,9 @@ export async function gradeSolution(
 }
 
 /**
- * Runs the exercise's scenes in parallel, and cancels the remaining scenes after a failure.
- * @throws HumanError if the code cannot be loaded.
+ * Runs the exercise's scenes in parallel, and cancels the remaining scenes after a failure. A timeout or an
+ * unknown outcome counts as a failure, because it keeps the exercise from being solved.
+ * @throws HumanError if the code cannot be loaded or a server stops.
  */
 export function gradeScenes({ session, signal }: OpenLab, lab: Lab, subject: SearchCase): Promise<Grade> {
   return withCode(lab, subject, signal, async (code): Promise<Grade> => {
@@ -83,12 +86,17 @@ export function gradeScenes({ session, signal }: OpenLab, lab: Lab, subject: Sea
         const { verdict } = run;
         const { reason = '' } = verdict;
         runs++;
-        if (verdict.outcome === 'holds') continue;
-        if (loadErrors.includes(reason)) throw new HumanError(reason, verdict.sentence, verdict.cause);
-        const report = sceneReport(scene, run);
-        if (isFailure(verdict)) return { ...failureOf(`scene:${scene}`, run), runs, report, inconclusive };
-        inconclusive.push(report);
-        complete = false;
+        if ([...loadErrors, 'service-down'].includes(reason))
+          throw new HumanError(reason, verdict.sentence, verdict.cause);
+        const { lines = [] } = formatScene(
+          { lab: lab.id, scene, client: subject.id, runtime: 'processes', page: undefined },
+          run,
+        );
+        const report = formatLines(lines).trimEnd();
+        if (isInfrastructureFailure(verdict)) complete = false;
+        else if (verdict.outcome !== 'holds')
+          return { ...failureOf(`scene:${scene}`, run), runs, report, inconclusive };
+        if (isInfrastructureFailure(verdict) || isUntested(verdict)) inconclusive.push(report);
       }
       return { verdict: complete ? 'passed' : 'incomplete', runs, report: '', inconclusive };
     } finally {
@@ -96,11 +104,6 @@ export function gradeScenes({ session, signal }: OpenLab, lab: Lab, subject: Sea
       await settled;
     }
   });
-}
-
-function sceneReport(scene: string, { verdict, file }: SavedRun): string {
-  const { sentence, cause, line } = verdict;
-  return [scene, sentence.en, cause?.en, line && `${line.file}:${line.line}`, file].filter(Boolean).join('\n    ');
 }
 
 async function gradeSearch(

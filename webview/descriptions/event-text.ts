@@ -1,6 +1,7 @@
 /** One-line event descriptions for the readout below the timeline and for screen readers. */
 import { formatDuration } from '../../src/protocol/duration.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
+import { describeTimeSkip } from '../../src/protocol/time-skips.ts';
 import { replyText, rowText, shorten } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { pauseLabel, type Strings, stopLabel, withErrorCode } from '../strings/strings.ts';
@@ -10,6 +11,7 @@ import { operationTitle } from './tooltip-content.ts';
 export function subjectOf(event: HistoryEvent): string {
   switch (event.type) {
     case 'fault':
+      if (event.fault === 'time-skip') return '';
       return event.target.split('>')[0] ?? event.target;
     case 'state':
       return event.service;
@@ -49,6 +51,7 @@ export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): 
     case 'watch':
       return t.watchTold(event.event, event.key);
     case 'fault': {
+      if (event.fault === 'time-skip') return t.story.say(describeTimeSkip(event.length));
       const words = event.target.includes('>') || model.client(event.target) ? t.linkFaults : t.serverFaults;
       const word = event.at ? stopLabel(t, event.at) : withErrorCode(words[event.fault], event);
       return event.phase === 'begin' ? word : t.over(word);

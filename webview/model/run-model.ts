@@ -172,6 +172,7 @@ export class RunModel {
       for (const list of [this.faults, client?.frozen, client?.links, service?.down]) {
         const stretch = list?.findLast((s) => s.id === event.id && s.kind === event.fault);
         if (stretch && stretch.to === undefined) stretch.to = event.time;
+        if (stretch && event.length !== undefined) stretch.length = event.length;
       }
       return;
     }

@@ -54,6 +54,8 @@ export interface FaultSpan {
   /** The crash point, if the client was stopped between two commands. */
   readonly at?: CommandBoundary | undefined;
   readonly error?: Fault['error'];
+  /** The time skipped, in nanoseconds. */
+  length?: number;
   readonly from: number;
   to: number | undefined;
 }

@@ -114,7 +114,7 @@ export function preparedBefore({ events }: RunModel, time: number): number[] {
 }
 
 function beatOf(model: RunModel, group: readonly FaultSpan[]): StoryEvent {
-  const [{ kind, target, from, error }] = group as readonly [FaultSpan, ...FaultSpan[]];
+  const [{ kind, target, from, error, length }] = group as readonly [FaultSpan, ...FaultSpan[]];
   const targets = [...new Set(group.map((fault) => fault.target))];
   const [sender = '', receiver] = target.split('>');
   const targetKind = receiver !== undefined ? 'link' : model.client(target) ? 'client' : 'server';
@@ -127,13 +127,13 @@ function beatOf(model: RunModel, group: readonly FaultSpan[]): StoryEvent {
     time: from,
     seen: Math.max(...group.map((fault) => fault.from), ...preparedBefore(model, from), death?.time ?? 0),
     weight,
-    who: [...new Set(targets.flatMap((one) => one.split('>')))],
+    who: kind === 'time-skip' ? [] : [...new Set(targets.flatMap((one) => one.split('>')))],
     fault: `${kind} ${targets.join()}`,
     describe: (t) => {
       if (kind === 'pause' && target === model.header.debugged) return t.atBreakpoint(target);
       const who = targetKind === 'server' ? t.join(targets.map(serverName)) : sender;
       const to = t.join(targets.map((link) => serverName(link.split('>')[1] ?? '')));
-      return t.say(describe({ who, to, many: targets.length > 1, error }));
+      return t.say(describe({ who, to, many: targets.length > 1, error, length }));
     },
   };
 }

@@ -10,6 +10,7 @@ import {
 import type { Tracer } from '../../instrumentation/tracer.ts';
 import type { Database } from '../../learner-api/api.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
+import { withSkippedTime } from './clock.ts';
 
 /**
  * The server status flag that indicates an open transaction. MariaDB includes status flags in every response that has
@@ -46,7 +47,7 @@ function runStatement<Row>(
     async () => {
       // MariaDB has no connection names, so the observer uses this comment to identify clients that are waiting for
       // locks.
-      const tagged = `/* ${tracer.name} */ ${statement}`;
+      const tagged = `/* ${tracer.name} */ ${withSkippedTime(statement)}`;
       const [response] = await client.query<RowDataPacket[] | ResultSetHeader>(tagged, [...values] as string[]);
       if (Array.isArray(response)) return { rows: response as Row[], rowCount: response.length, command: '' };
       const { serverStatus = 0, affectedRows } = response as ResultSetHeader & { readonly serverStatus?: number };

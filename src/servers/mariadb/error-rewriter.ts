@@ -38,8 +38,10 @@ export class MariaDbErrorRewriter implements ErrorRewriter {
       throw new Error('The connection is compressed or encrypted.');
     this.#isHandshake = false;
     if (packet[headerLength - 1] !== 0 || packet[headerLength] !== comQuery) return packet;
-    // The connector puts the client's name in a comment before each statement.
-    const sql = packet.toString('utf8', headerLength + 1).replace(/^\/\*.*?\*\//, '');
+    // The connector prefixes each statement with the client's name and, after a time skip, with the current time.
+    const sql = packet
+      .toString('utf8', headerLength + 1)
+      .replace(/^\/\*.*?\*\/( SET STATEMENT timestamp .*? FOR )?/, '');
     const error = this.#take([verbOf(sql)], () => mariaDbErrors(sql));
     return error ? query(`KILL ${serverErrors[error].fatal ? 'CONNECTION' : 'QUERY'} CONNECTION_ID()`) : packet;
   }

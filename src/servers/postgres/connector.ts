@@ -10,6 +10,7 @@ import {
 import { isRefusal, type Tracer } from '../../instrumentation/tracer.ts';
 import type { Database, Postgres } from '../../learner-api/api.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
+import { withSkippedTime } from './clock.ts';
 
 /**
  * Connects to Postgres through the lab's link. The client does not reconnect, so once the connection breaks, all later
@@ -48,7 +49,7 @@ function runStatement<Row>(
   return tracer.command<StatementResult<Row>>(
     { operation: 'postgres.query', service, args: [statement, ...values], line, told: recordedRows, refused },
     async () => {
-      const response: QueryResult | QueryResult[] = await client.query(statement, [...values]);
+      const response: QueryResult | QueryResult[] = await client.query(withSkippedTime(statement, client), [...values]);
       const results = [response].flat();
       // Use the last result that has a row count, so that the empty result of a trailing COMMIT is ignored.
       const { rows = [], rowCount } = results.findLast((result) => result.rowCount !== null) ?? {};

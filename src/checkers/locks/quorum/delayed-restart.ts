@@ -2,9 +2,16 @@ import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
 import { text } from '../../../protocol/text.ts';
 import type { CheckResult } from '../../core/check-result.ts';
+import { statesOf } from '../../core/operations.ts';
 import { checkExclusion } from '../exclusion/mutual-exclusion.ts';
 
-/** Checks mutual exclusion on `key` when a server loses all its data, and reports how long the server stayed down. */
+/** How far apart the same lease may expire on different servers, in ns. */
+const slack = 100e6;
+
+/**
+ * Checks mutual exclusion on `key` when a server loses all its data. If the server stayed down until the lease expired,
+ * the result gives the downtime as the cause.
+ */
 export function checkDelayedRestart(events: readonly HistoryEvent[], key: string): CheckResult {
   const result = checkExclusion(events, key);
   if (result.outcome !== 'holds') return result;
@@ -16,7 +23,10 @@ export function checkDelayedRestart(events: readonly HistoryEvent[], key: string
     (event) =>
       event.fault === 'kill' && event.phase === 'begin' && event.target === target && event.time <= restart.time,
   );
-  const downtime = formatDuration(restart.time - (gone?.time ?? restart.time));
+  if (!gone) return result;
+  const lease = statesOf(events, key).findLast(({ value, time }) => value !== null && time <= gone.time);
+  if (lease?.left == null || restart.time + slack < lease.time + lease.left) return result;
+  const downtime = formatDuration(restart.time - gone.time);
   return {
     ...result,
     name: 'delayed-restart',

@@ -7,12 +7,14 @@ import { operationsNamed, operationsOf } from '../../core/operations.ts';
 
 /**
  * Checks that `process` kept using its lock on `key` after reconnecting to the same session. Every write by the process
- * must succeed. The result is inconclusive if the workload requested no writes.
+ * must succeed. The result is inconclusive if the workload requested no writes or a write's outcome is unknown.
  */
 export function checkKeptAfterReconnect(events: readonly HistoryEvent[], key: string, process: string): CheckResult {
   const operations = operationsOf(events);
   const writes = operationsNamed(operations, 'write', key).filter(({ invoke }) => invoke.process === process);
-  const skipped = writes.find(({ completion }) => completion?.type === 'ok' && completion.value === false);
+  const skipped = writes.find(
+    ({ completion }) => completion?.type === 'fail' || (completion?.type === 'ok' && completion.value === false),
+  );
   if (skipped) {
     const { op, time } = skipped.invoke;
     return {
@@ -31,6 +33,11 @@ export function checkKeptAfterReconnect(events: readonly HistoryEvent[], key: st
   if (!first) {
     const nothing = text(`${process} was never asked to write.`, `没有要求 ${process} 写入。`);
     return inconclusive('nothing-written', nothing);
+  }
+  const unsure = writes.find(({ completion }) => completion?.type !== 'ok');
+  if (unsure) {
+    const unknown = text(`The outcome of ${process}'s write is unknown.`, `${process} 的写入结果未知。`);
+    return inconclusive('write-outcome-unknown', unknown, [unsure.invoke.op]);
   }
   const delay = formatDuration((first.completion?.time ?? first.invoke.time) - first.invoke.time);
   const sentence = text(

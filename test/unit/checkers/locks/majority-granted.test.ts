@@ -136,6 +136,18 @@ describe('the quorum checker with five masters', () => {
     assert.equal(verdictName(result), 'held-by-two');
   });
 
+  it('does not credit the downtime when the master returned before the lease expired', () => {
+    const builder = new HistoryBuilder('delayed-restart', 'mine', ['A', 'B']);
+    builder.operation('A', 'acquire', [100, 110], { args: 300 });
+    votes(builder, 'A', [1, 2, 3], 105, 300);
+    builder.fault('kill', 'redis-3', 150, 170);
+    builder.fault('restart-empty', 'redis-3', 160, 170);
+    builder.operation('A', 'release', [200, 210], { reply: true });
+    const { outcome, cause } = checkDelayedRestart(builder.history().events, lockKey);
+    assert.equal(outcome, 'holds');
+    assert.doesNotMatch(cause?.en ?? '', /long enough/);
+  });
+
   it('passes when the master that lost its data stayed down for the lease duration', () => {
     const builder = new HistoryBuilder('delayed-restart', 'mine', ['A', 'B']);
     builder.operation('A', 'acquire', [100, 110], { args: 300 });

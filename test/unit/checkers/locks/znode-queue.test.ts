@@ -341,6 +341,16 @@ describe('checkKeptAfterReconnect', () => {
     assert.equal(verdictName(result), 'kept-its-lock');
   });
 
+  it('does not pass a write that failed, threw or never completed', () => {
+    const outcomes = (['fail', 'info', undefined] as const).map((type) => {
+      const script = reconnected(undefined);
+      const write = script.invoke(100, 'A', 'write', { line: 30 });
+      if (type) script.end(150, write, type);
+      return checkKeptAfterReconnect(script.events, key, 'A').outcome;
+    });
+    assert.deepEqual(outcomes, ['violated', 'unknown', 'unknown']);
+  });
+
   it('fails when the holder gives up, and is inconclusive when no write was attempted', () => {
     const { outcome, line } = checkKeptAfterReconnect(reconnected(false).events, key, 'A');
     assert.deepEqual([outcome, line?.line], ['violated', 30]);

@@ -24,11 +24,11 @@ export async function search(
   { lab, code, values, ...limits }: SearchRequest,
   report: Report,
 ): Promise<void> {
-  const { seed = newSeed(), 'require-complete': requireComplete } = values;
+  const { seed = newSeed(), strict } = values;
   const subject = { lab, client: clientLabel(values), runtime: runtime() };
   const onAborted = (partial: SearchResult): void =>
-    report(formatSearch({ ...subject, interrupted: true }, partial, requireComplete));
+    report(formatSearch({ ...subject, interrupted: true }, partial, strict));
   progress.step(text(`Searching for faults with --seed ${seed}`, `正在搜索故障（--seed ${seed}）`));
   const result = await session.search(code, { ...limits, seed, onAborted }, signal, progress.update);
-  report(formatSearch(subject, result, requireComplete));
+  report(formatSearch(subject, result, strict));
 }

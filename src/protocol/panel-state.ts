@@ -28,6 +28,8 @@ export const result = v.object({
   /** The reason the run was aborted. */
   reason: v.optional(v.string()),
   expected: v.boolean(),
+  /** Set if the checks passed, but one of the scene's faults was not injected. */
+  untested: v.optional(v.boolean()),
   /** The measurements from the verdict. */
   figures: v.optional(v.record(v.string(), v.number())),
   /** The absolute path of the run's history file. */

@@ -19,6 +19,8 @@ export function mapData(event: HistoryEvent, change: (text: string) => string): 
   for (const field of event.type === 'verdict' ? ['sentence', 'cause'] : dataFields) {
     if (field in copy) copy[field] = mapStrings(copy[field], change);
   }
+  if (event.type === 'verdict' && event.incomplete)
+    copy.incomplete = { ...event.incomplete, note: mapStrings(event.incomplete.note, change) };
   return copy as HistoryEvent;
 }
 

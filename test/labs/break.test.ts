@@ -115,13 +115,13 @@ describe('dlab break', function () {
     return [code, ...lines.map((line) => JSON.parse(line))];
   }
 
-  it('starts a search with run --places only if the scenes pass', async () => {
+  it('starts a search with run --places unless a scene fails unexpectedly', async () => {
     const file = join(folder, 'lonely.ts');
     await writeFile(file, overwritingLock);
     const [code, sceneResult, searched] = await runWithSearch('lost-reply', file);
     assert.deepEqual([code, sceneResult?.verdict, searched?.found, searched?.verdict], [1, 'holds', true, 'violated']);
-    const [expected, ...lines] = await runWithSearch('lost-reply', 'naive');
-    assert.deepEqual([expected, lines.map(({ verdict }) => verdict)], [0, ['violated']]);
+    const [failed, , skipped] = await runWithSearch('one-at-a-time', file);
+    assert.deepEqual([failed, skipped?.skipped, skipped?.complete], [1, true, false]);
   });
 
   // The default suite skips this test, because `e2e/break.test.ts` already tests every injection point.

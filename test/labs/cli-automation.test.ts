@@ -167,6 +167,17 @@ describe('dlab in scripts and CI', function () {
       assert.partialDeepStrictEqual(records(out).at(-1), { found: false, complete: false, seed: 7 });
   });
 
+  it('searches after a scene that is expected to fail, and fails an unfinished search with --strict', async () => {
+    const { code, out } = await dlab(
+      `run redlock --client reference --scene restarted-empty --places --seconds 1 --strict --json ${reported}`,
+    );
+    assert.partialDeepStrictEqual(records(out), [
+      { verdict: 'violated', expected: true },
+      { found: false, complete: false },
+    ]);
+    assert.deepEqual([code, await statuses()], [1, ['passed', 'failure']]);
+  });
+
   itInFullSuite('passes a finished search with --require-complete', async () => {
     await writeFile(join(folder, 'short.json'), JSON.stringify({ 'distributedLab.search.seconds': 5 }));
     const { code, out } = await dlab(

@@ -1,9 +1,11 @@
 /** The panel's header, with the lab's title, scene results and servers. */
+
 import { html, type TemplateResult } from 'lit';
 import type { LabInfo, SceneInfo } from '../../src/protocol/catalogue.ts';
 import { codeChoices } from '../../src/protocol/client-choices.ts';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import type { LabServerStatus, View } from '../../src/protocol/panel-state.ts';
+import { shownOutcome } from '../../src/protocol/scene-evidence.ts';
 import { serverName } from '../../src/protocol/server-kinds.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { clientTitle, type Frame, say } from '../state/frame.ts';
@@ -44,10 +46,10 @@ function dot(frame: Frame, lab: LabInfo, scene: SceneInfo, index: number): Templ
   const summaries = choices.map((client, i) => `${say(frame, client.title)}: ${resultText(frame, results[i])}`);
   const label = `${index + 1} · ${say(frame, scene.title)}\n${summaries.join('\n')}`;
   return html`<li>
-    <button class="dot ${shown?.outcome ?? 'none'}" aria-current=${current ? 'step' : 'false'} title=${label}
+    <button class="dot ${shown ? shownOutcome(shown) : 'none'}" aria-current=${current ? 'step' : 'false'} title=${label}
       aria-label=${`${t.scenes} ${label.replaceAll('\n', '. ')}`} ?disabled=${view.phase === 'running' || view.phase === 'stopping'}
-      @click=${() => act.post({ type: 'choose', scene: scene.id })}>${shown ? outcomeIcons[shown.outcome] : index + 1}</button>
-    <span class="pips" aria-hidden="true">${results.map((r) => html`<i class=${r?.outcome ?? 'none'}></i>`)}</span>
+      @click=${() => act.post({ type: 'choose', scene: scene.id })}>${shown ? outcomeIcons[shownOutcome(shown)] : index + 1}</button>
+    <span class="pips" aria-hidden="true">${results.map((r) => html`<i class=${r ? shownOutcome(r) : 'none'}></i>`)}</span>
   </li>`;
 }
 
@@ -61,6 +63,7 @@ function shownAtAll({ client, results }: View, id: string): boolean {
 
 function resultText({ t }: Frame, result: Result | undefined): string {
   if (!result) return t.sceneStates.none;
+  if (result.untested) return t.sceneStates.untested;
   return `${t.sceneStates[result.outcome]}, ${result.expected ? t.asExpected : t.notAsExpected}`;
 }
 

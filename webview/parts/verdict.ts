@@ -2,8 +2,10 @@
 
 import { html, nothing, type TemplateResult } from 'lit';
 import { mine } from '../../src/protocol/catalogue.ts';
+import { diagnosisRows } from '../../src/protocol/diagnosis.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
 import { libraryIn } from '../../src/protocol/library-list.ts';
+import { isUntested } from '../../src/protocol/scene-evidence.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { storyOf } from '../story/story.ts';
 import { outcomeIcons } from './icons.ts';
@@ -17,20 +19,29 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
     // Use a static dot. A spinner would repaint the page twice as often as events arrive.
     return html`<section class="verdict pending"><span class="recording" aria-hidden="true"></span><p>${t.judging}</p></section>`;
   }
-  const why =
-    verdict.outcome === 'holds' && frame.model?.header.client === 'reference' ? frame.view.lab?.why : undefined;
+  const shown = isUntested(verdict) ? 'unknown' : verdict.outcome;
+  const why = shown === 'holds' && frame.model?.header.client === 'reference' ? frame.view.lab?.why : undefined;
   const cause = verdict.cause ?? why;
   const remark = why && verdict.expected ? undefined : remarkOn(frame, verdict);
   const reason = verdict.reason === undefined ? undefined : t.abortReasons[verdict.reason];
-  return html`<section class="verdict ${verdict.outcome} ${verdict.expected ? 'expected' : 'unexpected'}">
-    <span class="sign" role="img" aria-label=${t.outcomes[verdict.outcome]}>${outcomeIcons[verdict.outcome]}</span>
+  return html`<section class="verdict ${shown} ${verdict.expected ? 'expected' : 'unexpected'}">
+    <span class="sign" role="img" aria-label=${t.outcomes[shown]}>${outcomeIcons[shown]}</span>
     <div>
       <h3>${inline(say(frame, verdict.sentence))}</h3>
       ${cause ? html`<p>${inline(say(frame, cause))}</p>` : nothing}
+      ${verdict.incomplete ? html`<p class="incomplete">${say(frame, verdict.incomplete.note)}</p>` : nothing}
       ${reason === undefined ? nothing : html`<p class="dim">${reason}</p>`}
       &ensp;<div class="verdict-links">${links(frame, verdict)}${remark ? html`<span class="remark">${remark}</span>` : nothing}</div>
+      ${diagnosisList(frame, verdict)}
     </div>
   </section>`;
+}
+
+function diagnosisList(frame: Frame, { diagnosis }: Verdict): TemplateResult | typeof nothing {
+  if (!diagnosis) return nothing;
+  return html`<dl class="diagnosis">${diagnosisRows(diagnosis).map(
+    ({ label, value }) => html`<div><dt>${say(frame, label)}</dt><dd>${inline(say(frame, value))}</dd></div>`,
+  )}</dl>`;
 }
 
 function links(frame: Frame, { line, interval }: Verdict): TemplateResult[] {
@@ -42,7 +53,8 @@ function links(frame: Frame, { line, interval }: Verdict): TemplateResult[] {
   return made;
 }
 
-function remarkOn({ t, model, view }: Frame, { outcome, expected }: Verdict): string | undefined {
+function remarkOn({ t, model, view }: Frame, { outcome, expected, incomplete }: Verdict): string | undefined {
+  if (isUntested({ incomplete })) return t.sceneStates.untested;
   // Labs define no expected outcome for third-party libraries.
   if (model && libraryIn(model.header.lab, model.header.client)) return undefined;
   const own = model?.header.client === mine;

@@ -42,10 +42,12 @@ export const en = {
     violated: 'failed',
     unknown: 'inconclusive',
     aborted: 'aborted',
+    untested: 'fault not injected',
     passed: 'passed earlier',
     marked: 'marked as done',
     none: 'not run yet',
   },
+  noneFails: 'Your code fails no scene, but it does not trigger every planned fault.',
   allHold: 'Your code passes every scene.',
   /** The suggested next step after every scene passes. */
   tryPlaces: 'Next, test it with faults injected between its commands.',

@@ -74,20 +74,20 @@ export const commands = {
       places: {
         requires: ['client', 'command'],
         help: text(
-          'If the scenes pass, also run a fault search that tests every injection point.',
-          '场景全部通过后，再运行故障搜索，测试每个注入点。',
+          'Also run a fault search, unless a scene fails unexpectedly.',
+          '只要没有场景意外失败，就接着运行故障搜索。',
         ),
       },
       seconds: {
         ...searchOptions.seconds,
         requires: ['places'],
         help: text(
-          'Time limit for the search, in seconds. By default, the search runs past the configured limit if necessary to test every injection point and, with --require-complete, every interleaving.',
-          '搜索的时间上限（秒）。默认会在必要时超出设置的时长，直到测完所有注入点；指定 --require-complete 时还会测完所有交错顺序。',
+          'Time limit for the search, in seconds. By default, the search runs past the configured limit if necessary to test every injection point and interleaving.',
+          '搜索的时间上限（秒）。默认会在必要时超出设置的时长，直到测完所有注入点和交错顺序。',
         ),
       },
       seed: { ...searchOptions.seed, requires: ['places'] },
-      'require-complete': { ...searchOptions['require-complete'], requires: ['places'] },
+      strict: { ...searchOptions.strict, requires: ['places'] },
       html: {
         value: '<file>',
         help: text(
@@ -107,13 +107,13 @@ export const commands = {
   break: {
     summary: text('Search for faults that break your code.', '搜索能攻破代码的故障。'),
     details: text(
-      'Injects faults between the commands your code sends, runs scripted scenarios, explores interleavings of concurrent clients, and then tries random fault schedules. Accepts code in any supported language. If the code fails, reports the smallest failing set of faults found and exits with code 1. An incomplete search exits with code 0 unless you specify --require-complete.',
-      '在代码发出的命令之间注入故障，运行预设场景，探索并发客户端的交错顺序，再尝试随机故障组合。代码可以使用任何受支持的语言。代码被攻破时，报告找到的最小故障组合，退出码为 1。搜索未完成时退出码为 0，除非指定了 --require-complete。',
+      'Injects faults between the commands your code sends, runs scripted scenarios, explores interleavings of concurrent clients, and then tries random fault schedules. Accepts code in any supported language. If the code fails, reports the smallest failing set of faults found and exits with code 1. An incomplete search exits with code 0 unless you specify --strict.',
+      '在代码发出的命令之间注入故障，运行预设场景，探索并发客户端的交错顺序，再尝试随机故障组合。代码可以使用任何受支持的语言。代码被攻破时，报告找到的最小故障组合，退出码为 1。搜索未完成时退出码为 0，除非指定了 --strict。',
     ),
     argument: { name: 'lab' },
     options: { ...clientOptions, ...searchOptions, junit, ...serverOptions },
     requires: ['client', 'command'],
-    examples: ['redis-lock --client mine', 'redis-lock --client lock.py --seed 7 --require-complete'],
+    examples: ['redis-lock --client mine', 'redis-lock --client lock.py --seed 7 --strict'],
   },
   check: {
     summary: text('Recheck a saved history or shared page.', '重新检查已保存的历史或分享的网页。'),
@@ -152,7 +152,7 @@ export const commands = {
       junit,
       ...serverOptions,
     },
-    examples: ['redis-lock --seconds 0', 'my-lab --require-complete --junit report.xml'],
+    examples: ['redis-lock --seconds 0', 'my-lab --strict --junit report.xml'],
   },
   up: {
     summary: text('Start a sandbox and show its locks and transactions.', '启动沙箱，显示其中的锁和事务。'),

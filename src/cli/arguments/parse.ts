@@ -101,7 +101,8 @@ function readOptions(
   const values: Values = {};
   for (const token of tokens) {
     if (token.kind !== 'option') continue;
-    const { name, value, inlineValue, index } = token;
+    const { value, inlineValue, index } = token;
+    const name = Object.keys(options).find((each) => options[each]?.alias === token.name) ?? token.name;
     const option = Object.hasOwn(options, name) ? options[name] : undefined;
     if (!option) {
       if (!command && commandNames.some((each) => Object.hasOwn(commands[each].options, name))) {

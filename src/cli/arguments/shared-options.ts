@@ -11,6 +11,8 @@ export interface Option {
    */
   readonly value?: string;
   readonly short?: string;
+  /** Another long name for a boolean flag. */
+  readonly alias?: string;
   /** The permitted values, in lower case. */
   readonly choices?: readonly string[];
   /** The inclusive range of an integer option. */
@@ -101,10 +103,11 @@ export const searchOptions = {
       '搜索的种子（默认随机）。种子相同，注入的故障及其顺序就相同。',
     ),
   },
-  'require-complete': {
+  strict: {
+    alias: 'require-complete',
     help: text(
-      'Exit with code 1 if a search leaves any injection point, scenario or interleaving untested.',
-      '搜索结束时仍有注入点、预设场景或交错顺序未测试，则以退出码 1 结束。',
+      'Exit with code 1 if a search leaves any injection point, scenario or interleaving untested. Alias: --require-complete.',
+      '搜索结束时仍有注入点、预设场景或交错顺序未测试，则以退出码 1 结束。别名：--require-complete。',
     ),
   },
 } as const satisfies Options;

@@ -14,7 +14,8 @@ import { language } from '../arguments/language-and-usage-error.ts';
 import { allLabs, labNamed } from '../find-labs.ts';
 import { collectResults, type Result } from '../output/collect-results.ts';
 import { indented } from '../output/output.ts';
-import { explanationLines, verdictJson, verdictSigns, verdictStatus } from '../output/verdict.ts';
+import { incompleteJson, sceneMarks } from '../output/scene-result.ts';
+import { explanationLines, verdictJson } from '../output/verdict.ts';
 
 /** `dlab check <file>` */
 export function check({ values, positionals: [file = ''] }: Arguments<'check'>): Promise<number> {
@@ -42,6 +43,8 @@ async function checkFile(file: string): Promise<Result> {
   const recorded = history.events.findLast((event) => event.type === 'verdict');
   const result = checkStored(file, () => checkScene(scene, history.events, recorded));
   const expected = isExpected(scene, history.header, result.outcome);
+  const incomplete = result.outcome === recorded?.outcome ? recorded.incomplete : undefined;
+  const { sign, status, note } = sceneMarks({ outcome: result.outcome, expected, incomplete });
   const name = `${sceneId} · ${client}`;
   const message = result.sentence[language];
   const truncation = text(
@@ -51,23 +54,33 @@ async function checkFile(file: string): Promise<Result> {
   return {
     suite: id,
     name,
-    status: verdictStatus(result.outcome, expected),
+    status,
     message,
-    json: { lab: id, scene: sceneId, client, ...verdictJson(result), expected, truncated, history: resolve(file) },
+    json: {
+      lab: id,
+      scene: sceneId,
+      client,
+      ...verdictJson(result),
+      ...incompleteJson({ incomplete }),
+      expected,
+      truncated,
+      history: resolve(file),
+    },
     lines: [
-      `${verdictSigns[result.outcome]} ${id} · ${name}`,
-      ...indented(message, ...explanationLines(result), truncated ? truncation[language] : undefined),
+      `${sign} ${id} · ${name}`,
+      ...indented(message, ...explanationLines(result), note, truncated ? truncation[language] : undefined),
     ],
   };
 }
 
-/** Rechecks a history. An aborted or size-limited history is missing events, so it keeps its recorded verdict. */
+/** Rechecks a history. An unfinished or size-limited history is missing events, so it keeps its recorded verdict. */
 function checkScene(
   scene: Scene,
   events: readonly HistoryEvent[],
   recorded: Verdict | undefined,
 ): CheckResult | Verdict {
-  if (recorded?.outcome === 'aborted' || recorded?.omittedEvents) return recorded;
+  if (recorded?.outcome === 'aborted' || recorded?.omittedEvents || recorded?.incomplete?.reason === 'cut-short')
+    return recorded;
   const result = scene.check(events);
   // A diagnosis depends on source files and other runs, so it cannot be derived again from the history.
   if (recorded?.diagnosis && recorded.name === result.name) return { ...recorded, ...result, line: recorded.line };

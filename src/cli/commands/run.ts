@@ -1,22 +1,23 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname, resolve, sep } from 'node:path';
 import { maskableWords } from '../../course/check-stored-run.ts';
-import type { Lab } from '../../course/lab.ts';
-import { idOf, noSearch } from '../../course/lookup.ts';
+import { isInExercise, type Lab, type Scene } from '../../course/lab.ts';
+import { findScene, idOf, noSearch } from '../../course/lookup.ts';
 import type { CodeChoice } from '../../course/session/lab-session.ts';
 import type { SavedRun } from '../../course/session/run-presenter.ts';
 import { readHistory } from '../../history/read.ts';
 import { labsFolder, pageFolder } from '../../platform/package-paths.ts';
 import { type LabInfo, mine } from '../../protocol/catalogue.ts';
+import type { Verdict } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { sharePage } from '../../sharing/run-page.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language, usageError } from '../arguments/language-and-usage-error.ts';
 import { allLabs, knownLab, unknownName } from '../find-labs.ts';
 import { collectResults, type Result } from '../output/collect-results.ts';
-import { indented, progress, verbatim, warn } from '../output/output.ts';
-import { searchStatus } from '../output/search-result.ts';
-import { explanationLines, verdictJson, verdictSigns, verdictStatus } from '../output/verdict.ts';
+import { progress } from '../output/output.ts';
+import { formatScene, untestedSign } from '../output/scene-result.ts';
+import { type SearchSubject, searchStatus } from '../output/search-result.ts';
 import { clientLabel, resolveClient } from '../resolve-client.ts';
 import { search } from '../run-search.ts';
 import { readSettings } from '../settings-file.ts';
@@ -50,9 +51,9 @@ export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promi
     }
     await withLabSession(all, settings, async (context) => {
       await context.session.open(id, context.signal, (step) => progress.update(step.text));
-      let allPassed = true;
+      const failed: string[] = [];
       for await (const [{ scene, client, mine: file }, result] of runScenes(context, planned)) {
-        allPassed &&= result.verdict.outcome === 'holds';
+        if (blocksSearch(findScene(lab, scene), result.verdict)) failed.push(scene);
         const subject = { lab: id, scene, client: client === mine ? label : client, runtime: context.runtime() };
         try {
           if (page) await writePage(result.file, page, lab, info, file);
@@ -63,8 +64,8 @@ export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promi
         report(formatScene({ ...subject, page }, result));
       }
       if (!values.places || !code) return;
-      if (allPassed) {
-        const unlimited = values['require-complete'] ? 'complete' : 'whole';
+      if (failed.length === 0) {
+        const unlimited = values.strict ? 'complete' : 'whole';
         const extent = values.seconds === undefined ? unlimited : undefined;
         return search(
           context,
@@ -72,12 +73,14 @@ export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promi
           report,
         );
       }
-      const reason = text('The search was skipped because a scene did not pass.', '有场景未通过，已跳过搜索。');
-      if (!values.json || values['require-complete']) warn(reason);
-      const status = searchStatus(false, false, values['require-complete']);
-      report({ suite: id, name: `search · ${label}`, status, message: reason[language] });
+      report(formatSkippedSearch({ lab: id, client: label, runtime: context.runtime() }, failed, values.strict));
     });
   });
+}
+
+/** Returns whether a scene revealed a problem that must be fixed before a search is worthwhile. */
+function blocksSearch(scene: Scene, { outcome, expected }: Verdict): boolean {
+  return isInExercise(scene) && outcome !== 'holds' && !expected;
 }
 
 /**
@@ -133,38 +136,17 @@ async function writePage(
   });
 }
 
-interface SceneSubject {
-  readonly lab: string;
-  readonly scene: string;
-  readonly client: string;
-  readonly runtime: string;
-  /** The file that `--html` wrote. */
-  readonly page: string | undefined;
-}
-
-function formatScene(subject: SceneSubject, { verdict, file, duration }: SavedRun): Result {
-  const { outcome, expected, places = [] } = verdict;
-  const name = `${subject.scene} · ${subject.client}`;
-  const message = verdict.sentence[language];
-  const remark = expected ? '' : text('  (not the expected result)', '  （与预期不符）')[language];
-  const sources = new Set([verdict, ...places].map(({ line }) => line && `${line.file}:${line.line}`));
+function formatSkippedSearch(subject: SearchSubject, failed: readonly string[], strict?: boolean): Result {
+  const message = text(
+    `The search was skipped because these scenes did not pass: ${failed.join(', ')}. To search anyway, use dlab break.`,
+    `以下场景未通过，已跳过搜索：${failed.join('、')}。如果仍要搜索，请使用 dlab break。`,
+  )[language];
   return {
     suite: subject.lab,
-    name,
-    status: verdictStatus(outcome, expected),
+    name: `search · ${subject.client}`,
+    status: searchStatus(false, false, strict),
     message,
-    ms: duration,
-    json: {
-      ...subject,
-      ...verdictJson(verdict),
-      expected,
-      ...(places.length > 0 ? { places } : {}),
-      duration,
-      history: file,
-    },
-    lines: [
-      `${verdictSigns[outcome]} ${name} · ${(duration / 1000).toFixed(1)} s${remark}`,
-      ...indented(message, ...explanationLines(verdict), ...[...sources, file, subject.page].map(verbatim)),
-    ],
+    json: { ...subject, complete: false, skipped: true, sentence: message },
+    lines: [`${untestedSign} ${message}`],
   };
 }

@@ -1,6 +1,7 @@
 import { idOf } from '../../course/lookup.ts';
 import type { Claim } from '../../course/verification/claim.ts';
 import { verifyLab } from '../../course/verification/verify-lab.ts';
+import { isUntested } from '../../protocol/scene-evidence.ts';
 import { type SearchResult, searchSummary } from '../../protocol/search-result.ts';
 import { text } from '../../protocol/text.ts';
 import { type Arguments, verifySeed } from '../arguments/command-definitions.ts';
@@ -8,6 +9,7 @@ import { language, usageError } from '../arguments/language-and-usage-error.ts';
 import { allLabs, knownLab, unknownName } from '../find-labs.ts';
 import { collectResults, type Result } from '../output/collect-results.ts';
 import { indented, progress, verbatim, warn } from '../output/output.ts';
+import { incompleteJson, untestedSign } from '../output/scene-result.ts';
 import { incompleteSearch, searchStatus } from '../output/search-result.ts';
 import { readSettings } from '../settings-file.ts';
 import { withLabSession } from '../with-lab-session.ts';
@@ -16,12 +18,12 @@ import { withLabSession } from '../with-lab-session.ts';
 export function verify({ values, positionals: [wanted] }: Arguments<'verify'>): Promise<number> {
   return collectResults('verify', values.junit, async (report) => {
     const settings = await readSettings(values.settings, values.runtime);
-    const { seconds = settings.search.seconds, seed = verifySeed, 'require-complete': requireComplete } = values;
-    if (requireComplete && seconds === 0) {
+    const { seconds = settings.search.seconds, seed = verifySeed, strict } = values;
+    if (strict && seconds === 0) {
       throw usageError(
         text(
-          '--require-complete needs a search, but --seconds 0 turns it off.',
-          '--require-complete 需要搜索，但 --seconds 0 关闭了搜索。',
+          '--strict needs a search, but --seconds 0 turns it off.',
+          '--strict 需要搜索，但 --seconds 0 关闭了搜索。',
         ),
       );
     }
@@ -41,7 +43,7 @@ export function verify({ values, positionals: [wanted] }: Arguments<'verify'>): 
         progress.step(text(`Verifying ${lab.id}`, `正在验证 ${lab.id}`));
         const { info } = knownLab(all, lab.id);
         for await (const claim of verifyLab(lab, info, session, signal, seconds, options)) {
-          report(formatClaim(lab.id, claim, requireComplete));
+          report(formatClaim(lab.id, claim, strict));
         }
       }
     });
@@ -53,19 +55,21 @@ function warnOfAbortedSearch(partial: SearchResult): void {
   warn(text(`Unfinished search (--seed ${partial.seed}): ${en}`, `未完成的搜索（--seed ${partial.seed}）：${zh}`));
 }
 
-function formatClaim(lab: string, claim: Claim, requireComplete?: boolean): Result {
+function formatClaim(lab: string, claim: Claim, strict?: boolean): Result {
   const { proven, complete = true, seed, history } = claim;
   const name = [claim.claim, claim.scene, claim.client].filter((part) => part !== undefined).join(' · ');
   const sentence = claim.sentence[language];
-  const caveat = complete ? undefined : incompleteSearch[language];
+  const caveat = (complete ? claim.incomplete?.note : incompleteSearch)?.[language];
+  const isSkipped = proven && isUntested(claim);
+  const sign = proven ? (complete ? '✓' : '?') : '✗';
   return {
     suite: lab,
     name,
-    status: searchStatus(!proven, complete, requireComplete),
-    message: caveat ?? sentence,
-    json: { lab, ...claim, sentence },
+    status: isSkipped ? 'skipped' : searchStatus(!proven, complete, strict),
+    message: ((isSkipped || !complete) && caveat) || sentence,
+    json: { lab, ...claim, ...incompleteJson(claim), sentence },
     lines: [
-      `${proven ? (complete ? '✓' : '?') : '✗'} ${lab} · ${name}`,
+      `${isSkipped ? untestedSign : sign} ${lab} · ${name}`,
       ...indented(
         sentence,
         caveat,

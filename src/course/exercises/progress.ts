@@ -39,7 +39,9 @@ const notArray = v.custom<object>((json) => !Array.isArray(json));
 const labProgress = v.looseObject({
   /** For each scene ID, the time when the learner's code first passed (ISO 8601), or {@link byHand}. */
   scenes: v.optional(v.pipe(notArray, v.record(v.string(), dateOrMark)), {}),
-  /** The time when the learner's code first passed the fault search at every injection point. */
+  /** The scenes whose faults the learner's code does not trigger. They are not required to solve the exercise. */
+  untested: v.optional(v.array(v.string())),
+  /** The time when the learner's code first passed a complete fault search. */
   places: v.optional(date),
   /** Number of hints revealed. */
   hints: v.optional(v.pipe(unquoted, v.number(), v.integer(), v.minValue(0)), 0),
@@ -65,6 +67,12 @@ export function withPass(lab: LabProgress, scene: string, at: Date): LabProgress
   const known = lab.scenes[scene];
   if (known !== undefined && known !== byHand) return lab;
   return { ...lab, scenes: { ...lab.scenes, [scene]: at.toISOString() } };
+}
+
+/** Returns the progress with the scene recorded as untested. A pass takes precedence over this record. */
+export function withUntested(lab: LabProgress, scene: string): LabProgress {
+  const { untested = [] } = lab;
+  return untested.includes(scene) ? lab : { ...lab, untested: [...untested, scene] };
 }
 
 /** Returns the progress with the fault search recorded as passed. The time of an earlier pass is preserved. */

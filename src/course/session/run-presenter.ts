@@ -9,6 +9,7 @@ import { HistoryWriter } from '../../history/write.ts';
 import type { FaultKind } from '../../protocol/faults.ts';
 import type { HistoryEvent, LogLine, Verdict } from '../../protocol/history.ts';
 import type { View } from '../../protocol/panel-state.ts';
+import { isUntested } from '../../protocol/scene-evidence.ts';
 import type { ViewPublisher } from './view-publisher.ts';
 
 export interface SavedRun {
@@ -129,13 +130,14 @@ export class RunPresenter {
   /** Returns the latest result for each scene and client, including this new result. */
   #results(
     { scene, client }: RunRequest['label'],
-    { outcome, reason, expected, figures }: Verdict,
+    { outcome, reason, expected, figures, incomplete }: Verdict,
     file: string,
   ): View['results'] {
     const { results } = this.#publisher.view;
     const last = results.find((known) => known.scene === scene && known.client === client);
     const before = last?.file === undefined ? {} : { before: last.file };
-    const more = { ...(reason ? { reason } : {}), ...(figures ? { figures } : {}), ...before };
+    const untested = isUntested({ incomplete }) ? { untested: true } : {};
+    const more = { ...untested, ...(reason ? { reason } : {}), ...(figures ? { figures } : {}), ...before };
     return [...results.filter((known) => known !== last), { scene, client, outcome, expected, ...more, file }];
   }
 }

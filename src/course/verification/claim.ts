@@ -1,5 +1,6 @@
 /** Defines the properties ("claims") that are checked when a lab is verified. */
 import { HumanError } from '../../protocol/errors.ts';
+import type { Verdict } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 
 export const claims = [
@@ -34,6 +35,8 @@ export interface Claim {
   /** Whether the fault search reached a conclusion. This field and `seed` are set only for claims about a search. */
   readonly complete?: boolean;
   readonly seed?: number;
+  /** Present if a scene that the claim relies on did not run as planned. */
+  readonly incomplete?: Verdict['incomplete'];
   readonly sentence: Text;
   /** Absolute path to the history file that provides the evidence for this result. */
   readonly history?: string;

@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { labsFolder } from '../../platform/package-paths.ts';
 import { type LabInfo, mine } from '../../protocol/catalogue.ts';
 import type { Verdict } from '../../protocol/history.ts';
+import { isUntested } from '../../protocol/scene-evidence.ts';
 import type { Text } from '../../protocol/text.ts';
 import { text } from '../../protocol/text.ts';
 import { hardestFirst, isInExercise, type Lab, type Scene } from '../lab.ts';
@@ -164,16 +165,19 @@ async function answer(
 ): Promise<Claim> {
   const about = { claim: 'answer', client: id } as const;
   const running = withAnswerFile(lab, file, async (runnable): Promise<Claim> => {
+    let untested: Pick<Claim, 'scene' | 'incomplete'> | undefined;
     for (const scene of hardestFirst(lab)) {
       const { verdict, file: history } = await run(scene, runnable);
+      if (isUntested(verdict)) untested ??= { scene: scene.id, ...caveatOf(verdict) };
       if (verdict.outcome === 'holds' || (kind === 'wrong' && verdict.outcome === 'unknown')) continue;
       const failed = verdict.outcome === 'violated' || unfinished.includes(verdict.reason ?? '');
       return { ...about, scene: scene.id, proven: kind === 'wrong' && failed, sentence: summarize(verdict), history };
     }
     return {
       ...about,
+      ...untested,
       proven: kind === 'right',
-      sentence: text('The sample solution does not fail any scene.', '每个场景它都守住了。'),
+      sentence: text('The sample solution does not fail any scene.', '它没有在任何场景中失败。'),
     };
   });
   return refuteIfPatchFails(about, running);
@@ -184,7 +188,7 @@ function solution(scene: Scene, { verdict, file }: SavedRun): Claim {
   const explanation = proven
     ? text(`The solution passes: ${verdict.sentence.en}`, `答案守住了：${verdict.sentence['zh-cn']}`)
     : text(`The solution does not pass: ${summarize(verdict).en}`, `答案没有守住：${summarize(verdict)['zh-cn']}`);
-  return { claim: 'solution', scene: scene.id, proven, sentence: explanation, history: file };
+  return { claim: 'solution', scene: scene.id, proven, sentence: explanation, history: file, ...caveatOf(verdict) };
 }
 
 function outcome(scene: Scene, client: string, expected: 'holds' | 'violated', { verdict, file }: SavedRun): Claim {
@@ -196,7 +200,15 @@ function outcome(scene: Scene, client: string, expected: 'holds' | 'violated', {
         `The client was expected to ${should.en}, but did not: ${summarize(verdict).en}`,
         `应当${should['zh-cn']}，实际没有：${summarize(verdict)['zh-cn']}`,
       );
-  return { claim: 'outcome', scene: scene.id, client, proven, sentence: explanation, history: file };
+  return {
+    claim: 'outcome',
+    scene: scene.id,
+    client,
+    proven,
+    sentence: explanation,
+    history: file,
+    ...caveatOf(verdict),
+  };
 }
 
 /**
@@ -232,6 +244,10 @@ function cause(scene: Scene, client: string, { verdict, file }: SavedRun): Claim
     proven: true,
     sentence: text('No invariant is violated when faults are disabled.', '不注入故障就不会出问题。'),
   };
+}
+
+function caveatOf({ incomplete }: Verdict): Pick<Claim, 'incomplete'> {
+  return incomplete ? { incomplete } : {};
 }
 
 /** Returns the verdict's sentence, with a prefix if the run was inconclusive. */

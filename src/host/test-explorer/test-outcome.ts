@@ -1,13 +1,14 @@
 /** Converts verdicts to Test Explorer outcomes, which `scene-tests.ts` reports to VS Code. */
 import { isAbsolute } from 'node:path';
 import type { LogLine, SourceLine, Verdict } from '../../protocol/history.ts';
+import { isUntested } from '../../protocol/scene-evidence.ts';
 import type { Language, Text } from '../../protocol/text.ts';
 import { text } from '../../protocol/text.ts';
 import { printable } from '../../redaction/control-characters.ts';
 import { redact } from '../../redaction/process-secrets.ts';
 
 export interface TestOutcome {
-  /** The test state. A canceled run is `skipped`. */
+  /** The test state. A run that was canceled or lacked its fault is `skipped`. */
   readonly state: 'passed' | 'failed' | 'errored' | 'skipped';
   /** The verdict and its cause. */
   readonly message: Text;
@@ -17,12 +18,14 @@ export interface TestOutcome {
 
 const states = { holds: 'passed', violated: 'failed', unknown: 'errored', aborted: 'errored' } as const;
 
-export function testOutcome({ outcome, reason, sentence, cause, line, expected }: Verdict): TestOutcome {
+export function testOutcome({ outcome, reason, sentence, cause, line, expected, incomplete }: Verdict): TestOutcome {
   // Report an expected failure as a passing test, because some scenes demonstrate failures that no code can prevent.
   const expectedFailure = outcome === 'violated' && expected;
-  const state =
-    outcome === 'aborted' && reason === 'cancelled' ? 'skipped' : expectedFailure ? 'passed' : states[outcome];
-  const message = cause ? text(`${sentence.en}\n${cause.en}`, `${sentence['zh-cn']}\n${cause['zh-cn']}`) : sentence;
+  const isSkipped = (outcome === 'aborted' && reason === 'cancelled') || isUntested({ incomplete });
+  const state = isSkipped ? 'skipped' : expectedFailure ? 'passed' : states[outcome];
+  const lines = (language: Language): string =>
+    [sentence, cause, incomplete?.note].flatMap((part) => part?.[language] ?? []).join('\n');
+  const message = text(lines('en'), lines('zh-cn'));
   return { state, message, ...(line && isAbsolute(line.file) ? { line } : {}) };
 }
 

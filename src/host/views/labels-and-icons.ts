@@ -2,6 +2,7 @@
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import { codeChoices } from '../../protocol/client-choices.ts';
 import type { LabServerStatus, LabState } from '../../protocol/panel-state.ts';
+import { shownOutcome } from '../../protocol/scene-evidence.ts';
 import type { Language, Text } from '../../protocol/text.ts';
 import { text } from '../../protocol/text.ts';
 import type { SceneResult } from '../labs/window-session.ts';
@@ -54,14 +55,14 @@ export function sceneLine(lab: LabInfo, scene: string, results: readonly SceneRe
   const own = results.filter((result) => result.scene === scene);
   const parts = codeChoices(lab).flatMap(({ id, title }) => {
     const result = own.find((candidate) => candidate.client === id);
-    return result ? [{ outcome: result.outcome, title }] : [];
+    return result ? [{ outcome: shownOutcome(result), title }] : [];
   });
   const short = (language: Language): string =>
     parts.map(({ outcome, title }) => `${outcomes[outcome].sign} ${title[language]}`).join(' · ');
   const spoken = (language: Language): string =>
     parts.map(({ outcome, title }) => `${title[language]}: ${outcomes[outcome].label[language]}`).join(', ');
   return {
-    icon: outcomeIcon(own.at(-1)?.outcome),
+    icon: outcomeIcon(own.map(shownOutcome).at(-1)),
     description: text(short('en'), short('zh-cn')),
     spoken: text(spoken('en'), spoken('zh-cn')),
   };
@@ -121,8 +122,8 @@ export function statusLine(labState: LabState, language: Language): { icon: stri
   const scene = lab.scenes.find(({ id }) => id === labState.scene);
   const result = labState.results.findLast((r) => r.scene === labState.scene && r.client === labState.client);
   const settled = phase === 'ready' && result;
-  const state = settled ? outcomes[result.outcome].label : phaseLabels[phase];
-  const icon = settled ? outcomeIcon(result.outcome).id : phase === 'ready' ? 'beaker' : 'sync~spin';
+  const state = settled ? outcomes[shownOutcome(result)].label : phaseLabels[phase];
+  const icon = settled ? outcomeIcon(shownOutcome(result)).id : phase === 'ready' ? 'beaker' : 'sync~spin';
   const words = [lab.title, scene?.title, state].filter((part) => part !== undefined).map((part) => part[language]);
   return { icon, text: words.join(' · ') };
 }

@@ -1,0 +1,67 @@
+/** Formats the result of a scene. */
+import type { SavedRun } from '../../course/session/run-presenter.ts';
+import type { Verdict } from '../../protocol/history.ts';
+import { isUntested } from '../../protocol/scene-evidence.ts';
+import { text } from '../../protocol/text.ts';
+import { language } from '../arguments/language-and-usage-error.ts';
+import type { Result } from './collect-results.ts';
+import { indented, verbatim } from './output.ts';
+import { explanationLines, verdictJson, verdictSigns, verdictStatus } from './verdict.ts';
+
+export const untestedSign = '–';
+
+export function incompleteJson({ incomplete }: Pick<Verdict, 'incomplete'>): object {
+  return incomplete ? { incomplete: { ...incomplete, note: incomplete.note[language] } } : {};
+}
+
+/** Returns how to present a verdict. A scene whose fault was not injected is skipped rather than passed. */
+export function sceneMarks(verdict: Pick<Verdict, 'outcome' | 'expected' | 'incomplete'>): {
+  sign: string;
+  status: Result['status'];
+  note: string | undefined;
+} {
+  const { outcome, expected, incomplete } = verdict;
+  return {
+    sign: isUntested(verdict) ? untestedSign : verdictSigns[outcome],
+    status: isUntested(verdict) && expected ? 'skipped' : verdictStatus(outcome, expected),
+    note: incomplete?.note[language],
+  };
+}
+
+interface SceneSubject {
+  readonly lab: string;
+  readonly scene: string;
+  readonly client: string;
+  readonly runtime: string;
+  /** The file that `--html` wrote. */
+  readonly page: string | undefined;
+}
+
+export function formatScene(subject: SceneSubject, { verdict, file, duration }: SavedRun): Result {
+  const { expected, places = [] } = verdict;
+  const { sign, status, note } = sceneMarks(verdict);
+  const name = `${subject.scene} · ${subject.client}`;
+  const message = verdict.sentence[language];
+  const remark = expected ? '' : text('  (not the expected result)', '  （与预期不符）')[language];
+  const sources = new Set([verdict, ...places].map(({ line }) => line && `${line.file}:${line.line}`));
+  return {
+    suite: subject.lab,
+    name,
+    status,
+    message: (status === 'skipped' && note) || message,
+    ms: duration,
+    json: {
+      ...subject,
+      ...verdictJson(verdict),
+      ...incompleteJson(verdict),
+      expected,
+      ...(places.length > 0 ? { places } : {}),
+      duration,
+      history: file,
+    },
+    lines: [
+      `${sign} ${name} · ${(duration / 1000).toFixed(1)} s${remark}`,
+      ...indented(message, ...explanationLines(verdict), note, ...[...sources, file, subject.page].map(verbatim)),
+    ],
+  };
+}

@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import type { CheckResult } from '../../../src/checkers/core/check-result.ts';
+import { outcomeOf } from '../../../src/engine/run/outcome.ts';
+import { HumanError } from '../../../src/protocol/errors.ts';
+import { text } from '../../../src/protocol/text.ts';
+
+const sentence = text('Text.', '文本。');
+const scene = { missedFault: sentence };
+const check =
+  (outcome: CheckResult['outcome'], name = '') =>
+  (): CheckResult => ({ outcome, name, sentence, operations: [] });
+
+describe('the outcome of a scene that did not run as planned', () => {
+  it('qualifies a pass without its fault, but not a violation', () => {
+    assert.equal(outcomeOf(check('holds'), undefined, 0, undefined, scene).incomplete?.reason, 'fault-not-injected');
+    assert.equal(outcomeOf(check('violated'), undefined, 0, undefined, scene).incomplete, undefined);
+  });
+
+  for (const reason of ['threw', 'hung', 'scene-stuck']) {
+    it(`reports '${reason}' instead of unfinished work, but keeps a proven violation`, () => {
+      const [unfinished, proven] = ['missing-effect', 'duplicate-effect'].map((name) =>
+        outcomeOf(check('violated', name), new HumanError(reason, sentence), 0, undefined, scene),
+      );
+      assert.partialDeepStrictEqual(unfinished, { outcome: 'aborted', reason, incomplete: { reason: 'cut-short' } });
+      assert.partialDeepStrictEqual(proven, { outcome: 'violated', incomplete: { reason: 'cut-short' } });
+    });
+  }
+});

@@ -1,9 +1,11 @@
 /** Formats the result of a fault search. */
+import { coverageToShow } from '../../protocol/code-coverage.ts';
 import { describePoint, describePrecondition, type PointResult } from '../../protocol/injection-results.ts';
 import { caseLabels } from '../../protocol/published-faults.ts';
 import { isComplete, type SearchResult, searchSummary } from '../../protocol/search-result.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
+import { coverageLines } from './code-coverage.ts';
 import type { Result } from './collect-results.ts';
 import { indented, type Line, verbatim } from './output.ts';
 import { explanationLines, verdictJson } from './verdict.ts';
@@ -47,6 +49,7 @@ export function formatSearch(subject: SearchSubject, result: SearchResult, requi
       `${found ? '✗' : complete ? '✓' : '?'} ${summary}`,
       ...indented(...explanationLines(found?.verdict), verbatim(line && `${line.file}:${line.line}`), caveat),
       ...pointLines(result.places),
+      ...coverageLines(coverageToShow(result), complete),
       ...indented(`--seed ${result.seed}`, verbatim(found?.file)),
     ],
   };
@@ -54,7 +57,15 @@ export function formatSearch(subject: SearchSubject, result: SearchResult, requi
 
 function searchJson(result: SearchResult): object {
   const { found, seed, tries, ms, orders } = result;
-  const common = { found, seed, tries, ms, orders, places: result.places?.map(pointJson) };
+  const common = {
+    found,
+    seed,
+    tries,
+    ms,
+    orders,
+    places: result.places?.map(pointJson),
+    coverage: coverageToShow(result),
+  };
   if (!result.found)
     return { ...common, untriedSituations: result.untriedSituations?.map((scenario) => scenario[language]) };
   const { verdict, shrunk, faults, playbacks, file } = result;

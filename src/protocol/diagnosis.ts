@@ -35,7 +35,7 @@ export function describeReplays({ of, failed }: Replays): Text {
 export function diagnosisRows({ fault, reaction, advice, replays }: VerdictDiagnosis): DiagnosisRow[] {
   return [
     { label: text('Fault', '故障'), value: fault },
-    { label: text('Your code', '代码行为'), value: reaction },
+    { label: text('Reaction', '代码行为'), value: reaction },
     ...(advice ? [{ label: text('Suggestion', '建议'), value: advice }] : []),
     { label: text('Replays', '重放'), value: describeReplays(replays) },
   ];

@@ -3,6 +3,7 @@
  * history.
  */
 import { rm } from 'node:fs/promises';
+import type { ObservedRun } from '../../engine/diagnosis/passing-runs.ts';
 import { namesOf } from '../../engine/processes/process-spec.ts';
 import type { PlanRunner } from '../../engine/run/plan-runner.ts';
 import type { InjectionCoverage } from '../../engine/search/injection-coverage.ts';
@@ -12,6 +13,7 @@ import type { SceneInfo } from '../../protocol/catalogue.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import { failureSceneInfo, type SearchResult, searchSceneId } from '../../protocol/search-result.ts';
 import { text } from '../../protocol/text.ts';
+import { explainVerdict } from '../explain-verdict.ts';
 import type { Lab, Scene } from '../lab.ts';
 import { runRequestOf, scheduledScene, searchPlanOf } from '../lab-plan.ts';
 import type { LabSearch } from '../lab-search.ts';
@@ -71,18 +73,35 @@ async function replay(
 ): Promise<SearchResult> {
   if (!report.found) return report;
   const { lab, search, code, signal, progress } = options;
-  const { minimized, run, ...result } = report;
+  const { minimized, run, passing, replays, ...result } = report;
   const scene = scheduledScene(search, minimized);
   options.onFound(scene, failureSceneInfo(namesOf(scene.processes), result.shrunk));
+  /** Diagnoses the run that is shown. Its replay count includes the replays that confirmed the failure. */
+  const explain = <Run extends ObservedRun>(shown: Run, of: number, failed: number): Run['verdict'] =>
+    explainVerdict(shown, scene, code, {
+      passing,
+      original: run,
+      replays: { of: replays.of + of, failed: replays.failed + failed },
+    });
   for (let of = 1; of <= times; of++) {
     progress?.(text(`Replaying the failure (attempt ${of}).`, `第 ${of} 次重放。`), 1);
-    const { verdict, file } = await presenter.runLive({ ...runRequestOf(lab, scene, code), signal });
+    const { verdict, file } = await presenter.runLive({
+      ...runRequestOf(lab, scene, code),
+      signal,
+      explain: (shown) => explain(shown, of, 1),
+    });
     if (!isFailure(verdict)) await rm(file, { force: true });
     signal.throwIfAborted();
     if (verdict.reason === 'cancelled') throw new HumanError('cancelled', verdict.sentence);
     if (isFailure(verdict)) return { ...result, playbacks: { of, failed: 1 }, verdict, file };
   }
-  presenter.show(run);
-  const { file } = await presenter.save(run);
-  return { ...result, playbacks: { of: times, failed: 0 }, verdict: run.verdict, file };
+  const verdict = explain(run, times, 0);
+  const explained = {
+    ...run,
+    verdict,
+    events: run.events.map((event) => (event.type === 'verdict' ? verdict : event)),
+  };
+  presenter.show(explained);
+  const { file } = await presenter.save(explained);
+  return { ...result, playbacks: { of: times, failed: 0 }, verdict, file };
 }

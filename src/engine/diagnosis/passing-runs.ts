@@ -1,10 +1,78 @@
-/** Keeps a bounded sample of a search's passing runs, to compare a failing run with. */
-import type { RunResult } from '../run/plan-runner.ts';
+/** Summarizes a search's passing runs in bounded memory, so that a failing run can be compared with them. */
+import type { HistoryEvent, Unrecorded, Verdict } from '../../protocol/history.ts';
+import type { RunCoverage } from '../coverage/run-coverage.ts';
+import { isBackground, type Step, type Task, tasksOf } from './trace.ts';
+
+/** The parts of a run's result that a diagnosis needs. */
+export interface ObservedRun {
+  readonly events: readonly HistoryEvent[];
+  readonly verdict: Unrecorded<Verdict>;
+  readonly coverage?: Pick<RunCoverage, 'branches' | 'hits'> | undefined;
+}
+
+/** One path through an operation. */
+interface Path {
+  readonly steps: readonly Step[];
+  readonly result: string;
+}
+
+const limits = { operations: 64, paths: 100, steps: 40 } as const;
 
 export class PassingRuns {
-  readonly runs: RunResult[] = [];
+  /** The distinct paths through each operation. */
+  readonly #paths = new Map<string, Map<string, Path>>();
+  readonly #branches = new Set<string>();
 
-  add(run: RunResult): void {
-    if (run.verdict.outcome === 'holds' && this.runs.length < 50) this.runs.push(run);
+  /** Ignores a run that did not pass. */
+  add({ events, verdict, coverage }: ObservedRun): void {
+    if (verdict.outcome !== 'holds') return;
+    for (const branch of coverage?.branches ?? []) this.#branches.add(branch);
+    for (const task of tasksOf(events)) {
+      const kind = kindOf(task);
+      if (!this.#paths.has(kind) && this.#paths.size < limits.operations) this.#paths.set(kind, new Map());
+      const paths = this.#paths.get(kind);
+      if (!paths || paths.size >= limits.paths || task.completion?.type === 'info') continue;
+      const path = pathOf(task);
+      paths.set(`${path.steps.map(keyOf)} ${path.result}`, path);
+    }
   }
+
+  /** Returns whether passing runs reported coverage and none of them executed the branch. */
+  neverExecuted(branch: string): boolean {
+    return this.#branches.size > 0 && !this.#branches.has(branch);
+  }
+
+  /**
+   * Returns the commands of the most similar passing execution of the same operation. If `task` returned a result, only
+   * executions with that result are considered, because a different result explains different commands.
+   */
+  nearest(task: Task): readonly Step[] | undefined {
+    const { steps, result } = pathOf(task);
+    const own = new Set(steps.flatMap((step) => [keyOf(step), step.signature]));
+    const similarity = (path: Path): number =>
+      path.steps
+        .flatMap((step) => [keyOf(step), step.signature])
+        .reduce((sum, key) => sum + (own.has(key) ? 1 : -0.1), 0);
+    return [...(this.#paths.get(kindOf(task))?.values() ?? [])]
+      .filter((path) => task.completion?.type !== 'ok' || path.result === result)
+      .sort((a, b) => similarity(b) - similarity(a))[0]?.steps;
+  }
+}
+
+const keyOf = ({ signature, outcome }: Step): string => `${signature} ${outcome}`;
+
+/** Processes such as A and B, or payments-1 and payments-2, run the same code. */
+const kindOf = ({ invoke }: Task): string => `${invoke.process.replace(/^[A-Z]$|-\d+$/, '')} ${invoke.operation}`;
+
+function pathOf({ commands, completion }: Task): Path {
+  const steps = new Map<string, Step>();
+  for (const command of commands) {
+    if (steps.size === limits.steps || isBackground(command)) break;
+    const { operation, name, code, signature, outcome, line } = command;
+    steps.set(keyOf(command), { operation, name, code, signature, outcome, line });
+  }
+  const value = JSON.stringify(completion?.value ?? null)
+    .replace(/\d+/g, '0')
+    .slice(0, 200);
+  return { steps: [...steps.values()], result: `${completion?.type} ${value}` };
 }

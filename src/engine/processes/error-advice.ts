@@ -10,9 +10,13 @@ const connectionErrors: readonly RegExp[] = [
   /(?:connection|\bconn|socket)[ _]?(?:is |was |has been )?(?:already )?(?:closed|lost|loss|reset|refused|aborted|terminated|broke|ended|error|exception|failed|timed out)/i,
   /(?:closed|lost|terminating|bad|invalid) (?:the |network )?connection|connection is in closed state/i,
   /broken pipe|socket hang up|fetch failed|i\/o timeout|(?:could not|unable to|failed to) connect|error \d+ connecting to/i,
-  /Stream isn't writeable|MaxRetriesPerRequestError|Unexpected end of stream|I\/O error occurred while sending/,
+  /Stream isn't writeable|MaxRetriesPerRequestError|max retries per request|Unexpected end of stream|I\/O error occurred while sending/,
   /\b(?:Connect|SocketTimeout|ClosedChannel)Exception\b|Communications link failure|no reply within \d+ ms/,
 ];
+
+export function isConnectionError(error: string): boolean {
+  return connectionErrors.some((pattern) => pattern.test(error));
+}
 
 export const memoryAdvice: Text = text(
   'Look for a list, map or buffer that grows without limit.',

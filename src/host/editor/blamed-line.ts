@@ -1,13 +1,14 @@
 /** Derives a source line and its messages from a verdict. `verdict-diagnostics.ts` displays them in VS Code. */
 import { isAbsolute } from 'node:path';
 import { mine } from '../../protocol/catalogue.ts';
+import { diagnosisLines } from '../../protocol/diagnosis.ts';
 import type { RunHeader, SourceLine, Verdict } from '../../protocol/history.ts';
 import type { Language, Text } from '../../protocol/text.ts';
 import { text } from '../../protocol/text.ts';
 
 export interface BlamedLine {
   readonly line: SourceLine;
-  /** The full verdict and its cause. */
+  /** The full verdict, its cause and its diagnosis. */
   readonly message: Text;
   /** A short annotation for the end of the line. */
   readonly short: Text;
@@ -23,15 +24,16 @@ const maxAnnotationLength = 90;
  * is unknown.
  */
 export function blamedLineOf(header: RunHeader, verdict: Verdict): BlamedLine | undefined {
-  const { outcome, sentence, cause, places = [], guilty } = verdict;
+  const { outcome, sentence, cause, places = [], guilty, diagnosis } = verdict;
   if (header.client !== mine || (outcome !== 'violated' && outcome !== 'aborted')) return undefined;
   const line = verdict.line ?? places.at(-1)?.line;
   // A relative path refers to built-in lab code, which the learner can import but cannot edit.
   if (!line || !isAbsolute(line.file)) return undefined;
   const blamed = verdict.line ? guilty : places.at(-1)?.op;
+  const parts = [sentence, ...(cause ? [cause] : []), ...diagnosisLines(diagnosis)];
   return {
     line,
-    message: cause ? text(`${sentence.en}\n${cause.en}`, `${sentence['zh-cn']}\n${cause['zh-cn']}`) : sentence,
+    message: text(parts.map(({ en }) => en).join('\n'), parts.map((part) => part['zh-cn']).join('\n')),
     short: outcome === 'violated' ? shortOf(cause ?? sentence, /:,? |\. |[：（。]/) : shortOf(sentence, undefined),
     related: places.filter(({ op, line: { file } }) => op !== blamed && isAbsolute(file)),
   };

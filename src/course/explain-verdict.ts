@@ -1,0 +1,64 @@
+/** Adds a diagnosis to the verdict on the learner's code, so that every view shows the same report and the same line. */
+import { relative, sep } from 'node:path';
+import { diagnose } from '../engine/diagnosis/diagnose.ts';
+import { ownLine } from '../engine/diagnosis/evidence.ts';
+import { type ObservedRun, PassingRuns } from '../engine/diagnosis/passing-runs.ts';
+import { isFailure } from '../engine/search/schedule-runner.ts';
+import { readUserFileSync } from '../platform/files/size-limits.ts';
+import { decodeSource } from '../platform/files/text-encoding.ts';
+import { labsFolder } from '../platform/package-paths.ts';
+import { mine } from '../protocol/catalogue.ts';
+import type { Replays } from '../protocol/diagnosis.ts';
+import { redactEvent } from '../redaction/events.ts';
+import type { Scene } from './lab.ts';
+import type { Code } from './lookup.ts';
+
+/** What a fault search knows about a failure beyond the history of one run. */
+export interface SearchEvidence {
+  readonly passing: PassingRuns;
+  readonly replays: Replays;
+  /** The failing run that the search found. */
+  readonly original: ObservedRun;
+}
+
+/**
+ * Returns the verdict unchanged unless it is a failure of the learner's code, or one that a search found in a lab's own client. A scene that is
+ * meant to fail has its own explanation.
+ */
+export function explainVerdict<Run extends ObservedRun>(
+  run: Run,
+  scene: Pick<Scene, 'processes'>,
+  code: Code,
+  search?: SearchEvidence,
+): Run['verdict'] {
+  const { verdict } = run;
+  if ((code.id !== mine && !(search && code.file.startsWith(labsFolder + sep))) || !isFailure(verdict)) return verdict;
+  const path = code.source ?? code.file;
+  const files = [(path.startsWith(labsFolder + sep) ? relative(labsFolder, path) : path).replaceAll(sep, '/')];
+  const places = verdict.places?.filter(({ line }) => ownLine(line, files));
+  if (verdict.expected) return { ...verdict, places, line: ownLine(verdict.line, files) };
+  // Redact first, because a secret that the diagnosis has truncated can no longer be recognized.
+  const events = run.events.map((event) => redactEvent(event));
+  const { line, guilty, ...diagnosis } = diagnose({ ...run, events }, search?.passing ?? new PassingRuns(), files, {
+    source: sourceText(code),
+    processes: scene.processes.filter(({ file }) => file === undefined).map(({ name }) => name),
+    original: search?.original,
+  });
+  return {
+    ...verdict,
+    places,
+    line,
+    guilty,
+    diagnosis: { ...diagnosis, replays: search?.replays ?? { of: 0, failed: 0 } },
+  };
+}
+
+/** Returns undefined for a binary, or for a file that is too large or was deleted during the run. */
+function sourceText({ source }: Code): string | undefined {
+  try {
+    const content = source && decodeSource(readUserFileSync(source));
+    return content?.includes('\0') ? undefined : content;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,151 @@
+/** Explains a failing run in terms of the code under test: the fault, the code's reaction and the line to change. */
+import type { VerdictDiagnosis } from '../../protocol/diagnosis.ts';
+import type { SourceLine } from '../../protocol/history.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { describeFaults } from './describe-faults.ts';
+import { errorReaction } from './error-reaction.ts';
+import { type CodeUnderTest, type Evidence, evidenceOf, type Finding, ownLine } from './evidence.ts';
+import { expiryReaction } from './expiry-reaction.ts';
+import { citedReaction, duplicateReaction, stuckReaction } from './operation-reactions.ts';
+import type { ObservedRun, PassingRuns } from './passing-runs.ts';
+import { commandText, listOf, phrase, quote, sentences } from './phrases.ts';
+import { earlierChange, tokenReaction } from './state-origin.ts';
+import { crashReaction, raceReaction } from './timing-reactions.ts';
+import { endOf, hasFailed, isBoundary, isChange } from './trace.ts';
+
+export interface Diagnosis extends Omit<VerdictDiagnosis, 'replays'> {
+  /** A line in the code under test, or undefined if neither the history nor the source text provides one. */
+  readonly line: SourceLine | undefined;
+  /** The `op` of the command or operation that the line belongs to. */
+  readonly guilty: number | undefined;
+}
+
+export interface DiagnosisOptions extends CodeUnderTest {
+  /** The run that `failing` replays. Its branch coverage is used if both runs failed in the same way. */
+  readonly original?: ObservedRun | undefined;
+}
+
+/** A branch is timestamped when its report arrives, which can be this many nanoseconds after it ran. */
+const coverageLag = 20e6;
+
+/** @param files The files under test, named as in the history. */
+export function diagnose(
+  failing: ObservedRun,
+  passing: PassingRuns,
+  files: readonly string[],
+  options: DiagnosisOptions = {},
+): Diagnosis {
+  const evidence = evidenceOf(failing, files, options);
+  const { verdict, blamed, index } = evidence;
+  const fault = describeFaults(evidence);
+  const checkerLine = ownLine(verdict.line, files) ?? blamed?.line;
+  const findings = findingsOf(evidence);
+  const [main] = findings;
+  if (!main) {
+    const reaction = text('The code failed before it handled any operation.', '代码还没有处理任何操作就出错了。');
+    return { fault, reaction, line: checkerLine, guilty: verdict.guilty };
+  }
+  const { original = failing } = options;
+  const covered = original === failing ? main : findingsOf(evidenceOf(original, files, options))[0];
+  const isAlike = covered?.command?.signature === main.command?.signature && original.verdict.name === verdict.name;
+  const branches = covered && isAlike ? newBranches(original, covered, passing) : [];
+  const reaction = sentences(
+    ...findings
+      .toSorted((a, b) => a.time - b.time)
+      .flatMap((finding) => [
+        finding.reaction,
+        finding === main && !main.sequel && missingCommands(evidence, main, passing),
+      ]),
+    !main.isMistake && earlierChange(evidence, main.sequel ?? main.task),
+    branches.length > 0 &&
+      phrase(
+        'The run reached code that no passing run executed: {0}.',
+        '这次运行执行到了所有通过的运行都没有执行过的代码：{0}。',
+        listOf(branches.map(({ line }) => phrase('line {0}', '第 {0} 行', line))),
+      ),
+    evidence.hasMatchedLines && text('(Lines are inferred from the source text.)', '（行号根据源代码文本推断。）'),
+  );
+  const report = { fault, reaction, advice: main.advice };
+  if (checkerLine && prefersChecker(evidence, main)) return { ...report, line: checkerLine, guilty: verdict.guilty };
+  // An operation that answered without asking any server has no command to point to.
+  const silent = evidence.cited[0]?.commands.length === 0 && !main.isMistake ? evidence.cited[0] : undefined;
+  if (silent)
+    return {
+      ...report,
+      line: index.definitionOf(silent.invoke.operation) ?? main.command?.line,
+      guilty: silent.invoke.op,
+    };
+  const line =
+    main.line ??
+    ownLine(branches.at(-1), files) ??
+    main.command?.line ??
+    index.definitionOf(main.task.invoke.operation) ??
+    checkerLine;
+  return { ...report, line, guilty: (main.command ?? main.task).invoke.op };
+}
+
+/** Returns at most two reactions, starting with the one that says most about what to change. */
+function findingsOf(evidence: Evidence): Finding[] {
+  const cited = citedReaction(evidence);
+  const rank = ({ isMistake, advice }: Finding): number => (isMistake ? 2 : advice ? 1 : 0);
+  const found = [
+    crashReaction,
+    stuckReaction,
+    raceReaction,
+    errorReaction,
+    expiryReaction,
+    tokenReaction,
+    duplicateReaction,
+  ]
+    .flatMap((describe) => describe(evidence) ?? [])
+    .sort((a, b) => rank(b) - rank(a))
+    .filter((one, i, all) => all.findIndex(({ command }) => command === one.command) === i);
+  const [main] = found;
+  // Other operations only suffered from a mistake, so describing them would distract from it.
+  if (main?.isMistake) return found.filter(({ task }) => task === main.task).slice(0, 2);
+  if (!cited || found.some(({ task, sequel }) => task === cited.task || sequel === cited.task))
+    return found.slice(0, 2);
+  return main ? (cited.command || main.advice ? [main, cited] : [cited, main]) : [cited];
+}
+
+/**
+ * A checker blames the command that did the damage. That line is kept unless the code made an observable mistake, and
+ * the checker either cannot explain its choice or blames a command that was sent before the mistake.
+ */
+function prefersChecker({ verdict, blamed }: Evidence, { isMistake, isOrigin, time }: Finding): boolean {
+  if (verdict.outcome === 'aborted' || !isMistake) return true;
+  return !isOrigin && verdict.cause !== undefined && blamed !== undefined && blamed.invoke.time >= time;
+}
+
+/** Describes the changes that the nearest passing execution of the operation made and the failing one did not. */
+function missingCommands(evidence: Evidence, { task, command }: Finding, passing: PassingRuns): Text | undefined {
+  const steps = passing.nearest(task) ?? [];
+  const at = steps.findIndex(({ signature }) => signature === command?.signature);
+  if (command && at === -1) return undefined;
+  const sent = new Set(task.commands.map(({ signature }) => signature));
+  const missing = steps
+    .slice(at + 1)
+    .filter(
+      (step) => !sent.has(step.signature) && (isChange(step) || (command ? step.name === 'COMMIT' : !isBoundary(step))),
+    );
+  if (missing.length === 0) return undefined;
+  const list = listOf(missing.map((step) => commandText({ ...step, line: evidence.lineOf(step, task) })));
+  return phrase(
+    'In the nearest passing run, {0} went on to send {1}.',
+    '在最接近的一次通过的运行中，{0} 接着发送了 {1}。',
+    quote(task.invoke.operation),
+    list,
+  );
+}
+
+/** Returns the lines that only the failing run executed between a failed command and the operation's next step. */
+function newBranches({ coverage }: ObservedRun, { task, command }: Finding, passing: PassingRuns): SourceLine[] {
+  if (!coverage || !command || !hasFailed(command)) return [];
+  const { time, process } = command.invoke;
+  const to = task.commands.find(({ invoke }) => invoke.time > time)?.invoke.time ?? endOf(task) + coverageLag;
+  return coverage.hits
+    .filter(
+      (hit) => hit.process === process && hit.time >= time && hit.time <= to && passing.neverExecuted(hit.branch.id),
+    )
+    .map(({ branch: { file, line } }) => ({ file, line }));
+}

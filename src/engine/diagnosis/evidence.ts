@@ -1,0 +1,163 @@
+/** Collects the facts about a failing run that concern the code under test. */
+import { isAbsolute } from 'node:path';
+import type { Fault, HistoryEvent, SourceLine } from '../../protocol/history.ts';
+import type { Text } from '../../protocol/text.ts';
+import type { ObservedRun } from './passing-runs.ts';
+import { SourceIndex } from './source-index.ts';
+import { type Command, type Step, type Task, tasksOf } from './trace.ts';
+
+export interface CodeUnderTest {
+  /** The text of the first file under test. Without it, only the lines that the history records are available. */
+  readonly source?: string | undefined;
+  /** The processes that run the code. By default, all processes except those that only report other files' lines. */
+  readonly processes?: readonly string[];
+}
+
+export interface FaultSpan extends Fault {
+  /** The time at which the fault ended, or Infinity. */
+  readonly until: number;
+}
+
+export interface Evidence {
+  readonly events: readonly HistoryEvent[];
+  readonly verdict: ObservedRun['verdict'];
+  /** The time by which the damage was done. */
+  readonly end: number;
+  readonly faults: readonly FaultSpan[];
+  /** The operations of the code under test. */
+  readonly tasks: readonly Task[];
+  /** The commands of the code under test, in order. */
+  readonly commands: readonly Command[];
+  /** The commands of all processes, in order. Only the code under test has source lines. */
+  readonly allCommands: readonly Command[];
+  /** The command that the checker blamed, if the code under test sent it. */
+  readonly blamed: Command | undefined;
+  /** The operations that the checker cited, starting with the one that it blamed. */
+  readonly cited: readonly Task[];
+  readonly index: SourceIndex;
+  /** Whether the lines were found by searching the source text. */
+  readonly hasMatchedLines: boolean;
+  lineOf(step: Step, task: Task): SourceLine | undefined;
+}
+
+/** One observed reaction of the code. */
+export interface Finding {
+  readonly reaction: Text;
+  readonly advice?: Text | undefined;
+  readonly task: Task;
+  /** The command to point to. */
+  readonly command?: Command | undefined;
+  /** A more precise line than the command's. */
+  readonly line?: SourceLine | undefined;
+  readonly time: number;
+  /** Whether the reaction is a mistake in itself, which makes its line preferable to the line that did the damage. */
+  readonly isMistake?: boolean;
+  /** Whether the mistake produced bad state, so that the command that did the damage is itself correct. */
+  readonly isOrigin?: boolean;
+  /** A later operation that the reaction also describes. */
+  readonly sequel?: Task | undefined;
+}
+
+/** Histories use relative paths for built-in code, so any other absolute path is a file that the learner imported. */
+export function ownLine(line: SourceLine | undefined, files: readonly string[]): SourceLine | undefined {
+  if (!line) return undefined;
+  return files.includes(line.file) || (isAbsolute(line.file) && !line.file.includes('/node_modules/'))
+    ? line
+    : undefined;
+}
+
+export function evidenceOf(
+  { events: unsorted, verdict }: ObservedRun,
+  files: readonly string[],
+  code: CodeUnderTest,
+): Evidence {
+  const events = unsorted.toSorted((a, b) => a.time - b.time);
+  const allTasks = tasksOf(events);
+  const allCommands = allTasks.flatMap((task) => task.commands).sort((a, b) => a.invoke.time - b.invoke.time);
+  const withLines = Map.groupBy(
+    allCommands.filter(({ line }) => line),
+    ({ invoke }) => invoke.process,
+  );
+  const isOwn = ({ invoke: { process } }: Task | Command): boolean =>
+    code.processes?.includes(process) ?? withLines.get(process)?.some(({ line }) => ownLine(line, files)) ?? true;
+  const [tasks, commands] = [allTasks.filter(isOwn), allCommands.filter(isOwn)];
+  const index = new SourceIndex(files[0] ?? '', code.source ?? '');
+  const located = new Map<string, SourceLine | undefined>();
+  const lineOf = (step: Step, { invoke: { operation } }: Task, previous?: number): SourceLine | undefined => {
+    if (step.line) return ownLine(step.line, files);
+    const key = `${operation} ${step.signature} ${previous}`;
+    if (!located.has(key)) located.set(key, index.locate(step, operation, previous));
+    return located.get(key);
+  };
+  const own = new Set(tasks);
+  for (const task of allTasks) {
+    for (const [i, command] of task.commands.entries()) {
+      const previous = task.commands[i - 1];
+      if (!own.has(task)) command.line = undefined;
+      else if (!command.line && previous?.signature === command.signature) command.line = previous.line;
+      else command.line = lineOf(command, task, previous?.line?.line);
+    }
+  }
+  const cited = [verdict.guilty ?? -1, ...verdict.operations.toReversed()]
+    .flatMap((op) =>
+      tasks.filter(
+        ({ invoke, commands }) =>
+          invoke.op === op || invoke.parent === op || commands.some((one) => one.invoke.op === op),
+      ),
+    )
+    // The critical section is not the learner's code, so cite the operation that led into it.
+    .flatMap((task) =>
+      task.invoke.operation === 'work'
+        ? (tasks.findLast(
+            ({ invoke }) =>
+              invoke.process === task.invoke.process && invoke.operation !== 'work' && invoke.time < task.invoke.time,
+          ) ?? [])
+        : task,
+    );
+  const blamed = commands.find(({ invoke }) => invoke.op === verdict.guilty);
+  const end = Math.max(verdict.interval?.to ?? verdict.time, blamed?.completion?.time ?? 0);
+  const hasMatchedLines = commands.some(({ line }) => line) && commands.every(({ invoke }) => !invoke.line);
+  return {
+    events,
+    verdict,
+    end,
+    faults: faultsOf(events),
+    tasks,
+    commands,
+    allCommands,
+    blamed,
+    cited,
+    index,
+    hasMatchedLines,
+    lineOf,
+  };
+}
+
+function faultsOf(events: readonly HistoryEvent[]): FaultSpan[] {
+  const faults = events.filter((event) => event.type === 'fault');
+  const ends = new Map(faults.filter(({ phase }) => phase === 'end').map((end) => [end.id, end]));
+  return faults
+    .filter(({ phase }) => phase === 'begin')
+    .map((fault) => ({
+      ...fault,
+      length: ends.get(fault.id)?.length,
+      until: ends.get(fault.id)?.time ?? Number.POSITIVE_INFINITY,
+    }));
+}
+
+/** Returns whether an operation's request contains an ID that the verdict mentions, such as 'order-1'. */
+export function isMentioned({ verdict }: Evidence, { invoke }: Task): boolean {
+  const request = JSON.stringify(invoke.value ?? '');
+  return verdict.sentence.en.match(/\b[a-z]+-\d+\b/g)?.some((id) => request.includes(`"${id}"`)) ?? false;
+}
+
+/** Returns whether a task ended because its process was killed. */
+export function wasKilled({ faults }: Evidence, { invoke, completion }: Task | Command): boolean {
+  return (
+    completion?.type !== 'ok' &&
+    faults.some(
+      ({ fault, target, time }) =>
+        fault === 'kill' && target === invoke.process && invoke.time <= time && time <= (completion?.time ?? time),
+    )
+  );
+}

@@ -1,0 +1,161 @@
+/** Describes an operation that never finished, handled a duplicate request, or was cited by the checker. */
+import { formatDuration } from '../../protocol/duration.ts';
+import { text } from '../../protocol/text.ts';
+import { type Evidence, type Finding, isMentioned } from './evidence.ts';
+import {
+  activityText,
+  commandText,
+  exchangeText,
+  listOf,
+  phrase,
+  quote,
+  responseText,
+  resultText,
+  sentences,
+  taskText,
+} from './phrases.ts';
+import { endOf, hasFailed, isBackground, isBoundary, isChange, isSameRequest, type Task } from './trace.ts';
+
+/** An operation that sends nothing for this long, in nanoseconds, is waiting rather than retrying. */
+const idle = 2e9;
+
+export function stuckReaction({ verdict, tasks, cited, events }: Evidence): Finding | undefined {
+  const task = (verdict.reason === 'hung' ? namedIn(verdict, tasks) : cited.slice(0, 1)).find(
+    ({ completion }) => !completion,
+  );
+  const command = task?.commands.findLast(({ completion }) => completion) ?? task?.commands.at(-1);
+  // A consumer's loop is not supposed to finish.
+  if (!task || !command || (verdict.reason !== 'hung' && verdict.guilty !== task.invoke.op)) return undefined;
+  const last = task.commands.at(-1) ?? command;
+  const found = { task, time: verdict.time };
+  const silence = verdict.time - last.invoke.time;
+  if (silence < idle) {
+    const count = task.commands.filter(({ signature }) => signature === command.signature).length;
+    if (count < 2) return undefined;
+    return {
+      ...found,
+      command,
+      reaction: phrase(
+        '{0} sent {1} {2} times without finishing. The last attempt {3}.',
+        '{0} 发送了 {2} 次 {1}，始终没有结束。最后一次{3}。',
+        taskText(task),
+        commandText(command),
+        count,
+        responseText(command),
+      ),
+    };
+  }
+  const reaction = phrase(
+    'In {0}, {1}. The operation then sent nothing for {2}.',
+    '在 {0} 中，{1}。此后 {2} 内，该操作没有再发送任何命令。',
+    taskText(task),
+    exchangeText(last),
+    formatDuration(silence),
+  );
+  const notified = events.some((event) => event.type === 'watch' && event.setBy === last.invoke.op);
+  const advice = !last.completion
+    ? text('Put a timeout on this command.', '请给这条命令设置超时。')
+    : hasFailed(last)
+      ? text(
+          'No command reached the server after this error. Retry it, and open a new connection or session if the old one has ended.',
+          '这次出错之后，再没有命令到达服务器。请重试；如果原来的连接或会话已经结束，请重新建立。',
+        )
+      : notified
+        ? text(
+            'The watch that this command set did fire, but the code kept waiting. Prepare to receive the notification before setting the watch.',
+            '这条命令设置的 watch 已经触发，但代码仍在等待。请先做好接收通知的准备，再设置 watch。',
+          )
+        : text(
+            'Nothing woke the operation after this response. Check whether the response already means that the wait is over, and check the state again after a timeout or a reconnection.',
+            '收到这个响应后，没有任何事件唤醒该操作。请检查这个响应是否已经表明不必再等，并在超时或重连后重新检查状态。',
+          );
+  return { ...found, command: last, reaction, advice };
+}
+
+/** An aborted run's verdict identifies the operation only in its sentence. */
+function namedIn({ sentence }: Evidence['verdict'], tasks: readonly Task[]): Task[] {
+  return tasks.filter(({ invoke }) => sentence.en.startsWith(`${invoke.process}'s ${invoke.operation} `));
+}
+
+export function duplicateReaction({ tasks, cited: [task], blamed, verdict }: Evidence): Finding | undefined {
+  if (
+    !task?.invoke.value ||
+    typeof task.invoke.value !== 'object' ||
+    (Object.keys(task.invoke.value).length === 0 && verdict.name !== 'duplicate-effect')
+  )
+    return undefined;
+  const first = tasks.find((one) => one.invoke.time < task.invoke.time && isSameRequest(one, task));
+  const repeated = task.commands.filter(
+    (one) =>
+      isChange(one) &&
+      (!one.handled || one === blamed) &&
+      first?.commands.some((other) => isChange(other) && other.signature === one.signature),
+  );
+  if (!first || repeated.length === 0) return undefined;
+  const guard = task.commands.find((one) => !isBoundary(one) && !isChange(one));
+  const reaction = sentences(
+    phrase(
+      '{0} handled the same work again and repeated {1}.',
+      '{0} 重复处理了同一项工作，再次执行了 {1}。',
+      taskText(task),
+      listOf(repeated.map(commandText)),
+    ),
+    guard && phrase('Its {0}.', '其中 {0}。', exchangeText(guard)),
+  );
+  const advice =
+    verdict.name === 'duplicate-effect'
+      ? text(
+          'Record the request with a unique key or a conditional update in the same transaction as these writes, and skip the writes if that changes no row.',
+          '请在这些写入所在的事务里，用唯一键或条件更新记录该请求；如果没有修改任何行，就跳过这些写入。',
+        )
+      : undefined;
+  return { reaction, advice, task, command: blamed ?? repeated[0], time: task.invoke.time };
+}
+
+/** Describes the operation that is closest to the damage. */
+export function citedReaction(evidence: Evidence): Finding | undefined {
+  const { verdict, tasks, cited, blamed, end } = evidence;
+  const before = tasks.filter(({ invoke }) => invoke.time <= end && invoke.operation !== 'work');
+  const concerned = before.filter((one) => isMentioned(evidence, one));
+  const task =
+    cited.find((one) => before.includes(one)) ?? namedIn(verdict, tasks).at(-1) ?? concerned.at(-1) ?? before.at(-1);
+  if (!task) return undefined;
+  const sent = task.commands.filter((one) => one === blamed || !isBackground(one));
+  const command =
+    (blamed?.task === task ? blamed : undefined) ??
+    (task.completion?.type === 'info' ? sent.findLast(hasFailed) : undefined) ??
+    sent.findLast((one) => !isBoundary(one));
+  const found = { task, command, time: command?.invoke.time ?? endOf(task) };
+  if (!command) {
+    const result =
+      sent.length > 0
+        ? activityText(task)
+        : phrase('sent no commands and {0}', '没有发送任何命令，{0}', resultText(task));
+    return { ...found, reaction: phrase('{0} {1}.', '{0} {1}。', taskText(task), result) };
+  }
+  const at = sent.indexOf(command);
+  // An empty or negative response shortly before the damage is often the one that the code misread.
+  const earlier = sent
+    .slice(0, at)
+    .filter((one) => !isBoundary(one) && one.signature !== command.signature)
+    .slice(-4);
+  const previous = earlier.findLast((one) => !isChange(one)) ?? earlier.at(-1);
+  const { value } = command.invoke;
+  const reaction = sentences(
+    phrase(
+      'In {0}, {1}{2}.',
+      '在 {0} 中，{1}{2}。',
+      taskText(task),
+      previous ? phrase('{0}, and then ', '{0}，接着 ', exchangeText(previous)) : '',
+      exchangeText(command),
+    ),
+    !command.code &&
+      Array.isArray(value) &&
+      value.length > 1 &&
+      phrase('Its arguments were {0}.', '它的参数是 {0}。', quote(value.join(' '), 90)),
+    task.completion &&
+      !isBackground(command) &&
+      phrase('The operation then {0}.', '随后该操作{0}。', activityText(task, sent.slice(at + 1))),
+  );
+  return { ...found, reaction };
+}

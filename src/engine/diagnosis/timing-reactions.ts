@@ -1,0 +1,222 @@
+/** Describes what the code did around a crash, a pause or a race. */
+import type { Text } from '../../protocol/text.ts';
+import { isTrigger } from './describe-faults.ts';
+import { type Evidence, type Finding, isMentioned, wasKilled } from './evidence.ts';
+import {
+  activityText,
+  commandText,
+  exchangeText,
+  listOf,
+  phrase,
+  quote,
+  resultText,
+  sentences,
+  taskText,
+} from './phrases.ts';
+import {
+  type Command,
+  endOf,
+  hasFailed,
+  isBackground,
+  isBoundary,
+  isChange,
+  isRead,
+  subjectOf,
+  type Task,
+} from './trace.ts';
+
+export function crashReaction(evidence: Evidence): Finding | undefined {
+  const { tasks, faults, cited, end, verdict, blamed } = evidence;
+  const killed = tasks.filter(
+    (one) =>
+      one.commands.length > 0 &&
+      one.invoke.time <= Math.min(end, verdict.cause && blamed ? endOf(blamed) : end) &&
+      wasKilled(evidence, one),
+  );
+  const task =
+    killed.find((one) => cited.includes(one)) ?? killed.find((one) => isMentioned(evidence, one)) ?? killed.at(-1);
+  const kill = faults.find(
+    ({ fault, target, time }) => fault === 'kill' && target === task?.invoke.process && time >= task.invoke.time,
+  );
+  if (!task || !kill) return undefined;
+  const sent = task.commands.filter(({ name }) => name !== 'BEGIN');
+  const crash = phrase(
+    '{0} was killed after sending {1}.',
+    '{0} 发送 {1} 之后被杀掉。',
+    taskText(task),
+    listOf((sent.length > 0 ? sent : task.commands).slice(-4).map(commandText)),
+  );
+  const later = tasks
+    .filter(({ invoke }) => invoke.time > kill.time && invoke.operation !== 'work')
+    .filter((one) => one.completion && !wasKilled(evidence, one));
+  const next =
+    later.find((one) => one === cited[0] && (blamed || one.invoke.operation !== task.invoke.operation)) ??
+    later.find((one) => isMentioned(evidence, one)) ??
+    later.find(({ invoke }) => invoke.key === undefined && invoke.operation !== task.invoke.operation);
+  const read =
+    next?.commands.find((one) => one.outcome === 'empty' && !isRead(one)) ??
+    next?.commands.find((one) => !isBoundary(one) && !hasFailed(one));
+  const recovery =
+    next &&
+    (read || next.commands.length === 0) &&
+    (read
+      ? phrase(
+          'Later, in {0}, {1}. The operation then {2}.',
+          '之后在 {0} 中，{1}。随后该操作{2}。',
+          taskText(next),
+          exchangeText(read),
+          activityText(next, next.commands.slice(next.commands.indexOf(read) + 1)),
+        )
+      : phrase(
+          'Later, {0} {1}.',
+          '之后 {0} {1}。',
+          taskText(next),
+          phrase('sent no commands and {0}', '没有发送任何命令，{0}', resultText(next)),
+        ));
+  const foundNothing =
+    next &&
+    !isMentioned(evidence, next) &&
+    read?.outcome === 'empty' &&
+    read.name.startsWith('SELECT') &&
+    !next.commands.some(isChange) &&
+    sent.some((one) => isChange(one) && one.handled);
+  const advice = foundNothing
+    ? phrase(
+        '{0} found no trace of the interrupted work. Record the work durably before its first effect, and make this query match it until it is finished.',
+        '{0} 没有查到被中断的工作。请在产生第一个效果之前把它持久化，并保证它完成之前都能被这条查询查到。',
+        commandText(read),
+      )
+    : !next &&
+        !/duplicate-effect|left-open/.test(verdict.name ?? '') &&
+        blamed?.task === task &&
+        blamed.outcome === 'ok' &&
+        !isRead(blamed)
+      ? phrase(
+          'The crash separated {0} from the steps that follow it. Make them one atomic step, or order them so that the work can be finished after a restart.',
+          '宕机把 {0} 和它之后的步骤分开了。请把它们合成一个原子操作，或调整顺序，使重启后还能把工作做完。',
+          commandText(blamed),
+        )
+      : undefined;
+  return {
+    reaction: sentences(crash, recovery),
+    advice,
+    task,
+    sequel: next,
+    command: sent.findLast(isChange) ?? sent.at(-1),
+    time: kill.time,
+  };
+}
+
+/** Finds a gap between two of a process's commands in which something else changed the shared state. */
+export function raceReaction(evidence: Evidence): Finding | undefined {
+  const { blamed, faults, commands, tasks, end } = evidence;
+  const checked = blamed && isChange(blamed) ? raceAt(evidence, blamed) : undefined;
+  if (checked?.advice) return checked;
+  const pauses = faults.filter(
+    (one) => (one.fault === 'freeze' || one.fault === 'stop') && one.until <= end && !isTrigger(one, faults),
+  );
+  const found = pauses.flatMap(({ target, time, until }): Finding | [] => {
+    const task = tasks.findLast(
+      (one) => one.invoke.process === target && one.invoke.time <= time && endOf(one) > time && one.commands.length > 0,
+    );
+    const resumed = (task?.commands ?? commands).filter(
+      (one) => one.invoke.process === target && one.invoke.time > time && !isBackground(one),
+    );
+    const write = resumed.find((one) => one === blamed) ?? resumed.find(isChange);
+    if (write) return raceAt(evidence, write, time) ?? [];
+    const before = task?.commands.findLast(({ invoke }) => invoke.time <= time);
+    const changes = before && changesBetween(evidence, before, until);
+    if (!task?.completion || !changes) return [];
+    const then = resumed[0]
+      ? phrase('{0}, and the operation {1}', '{0}，该操作{1}', exchangeText(resumed[0]), resultText(task))
+      : phrase('the operation sent no further commands and {0}', '该操作没有再发送命令，{0}', resultText(task));
+    return { reaction: gapText(before, changes, then), task, command: before, time: until };
+  });
+  return found.find(({ advice }) => advice) ?? found.at(-1) ?? checked;
+}
+
+function raceAt(evidence: Evidence, write: Command, pausedAt?: number): Finding | undefined {
+  const { task, invoke } = write;
+  const earlier = (pausedAt === undefined ? task.commands : evidence.commands).filter(
+    (one) => one.invoke.process === invoke.process && one.invoke.time < (pausedAt ?? invoke.time) && !isBoundary(one),
+  );
+  const read = earlier.slice(-4).findLast((one) => one.task === task && isRead(one) && !hasFailed(one));
+  const before = read ?? earlier.at(-1);
+  const changes = before && changesBetween(evidence, before, write, pausedAt === undefined);
+  if (!before || !changes) return undefined;
+  const isStale = read && isChange(write) && changesBetween(evidence, read, write, true);
+  const advice =
+    isStale &&
+    phrase(
+      'The result of {0} was out of date when {1} ran. Make the check and the write one atomic step, so that the server rejects the write if the state has changed.',
+      '执行 {1} 时，{0} 的结果已经过时。请把检查和写入合成一个原子操作，让服务器在状态已变时拒绝写入。',
+      commandText(read),
+      commandText(write),
+    );
+  return {
+    reaction: gapText(before, changes, exchangeText(write)),
+    advice: advice || undefined,
+    task,
+    command: write,
+    time: invoke.time,
+    isMistake: Boolean(advice),
+  };
+}
+
+function gapText(before: Command, changes: Text, then: Text): Text {
+  return phrase(
+    'In {0}, {1}. Before it continued, {2}. Then {3}.',
+    '在 {0} 中，{1}。它继续执行之前，{2}。随后 {3}。',
+    taskText(before.task),
+    exchangeText(before),
+    changes,
+    then,
+  );
+}
+
+/** @param sameData Whether to consider only changes to the key or table that `before` used. */
+function changesBetween(
+  { allCommands, commands, events }: Evidence,
+  before: Command,
+  until: Command | number,
+  sameData = false,
+): Text | undefined {
+  const { time: from, process } = before.invoke;
+  const [to, resumed] = typeof until === 'number' ? [until] : [endOf(until), until.task];
+  const subject = subjectOf(before);
+  const writes = allCommands.filter(
+    (one) =>
+      one.task !== before.task &&
+      one.task !== resumed &&
+      !(one.invoke.process === process && isBackground(one)) &&
+      isChange(one) &&
+      endOf(one) > from &&
+      one.invoke.time < to,
+  );
+  const related = writes.filter((one) => subject !== undefined && subjectOf(one) === subject);
+  const own = new Set(commands);
+  const shown = sameData || related.length > 0 ? related : writes.filter((one) => own.has(one));
+  const expired = events.flatMap((event) =>
+    event.type === 'state' &&
+    event.cause === 'expired' &&
+    event.time > from &&
+    event.time < to &&
+    (!sameData || event.key === subject)
+      ? [phrase('{0} expired', '{0} 已过期', quote(event.key))]
+      : [],
+  );
+  const others = [...Map.groupBy(shown, ({ task }): Task => task)]
+    .slice(-2)
+    .map(([task, sent]) =>
+      phrase(
+        '{0} sent {1}',
+        '{0} 发送了 {1}',
+        task.invoke.process === process
+          ? phrase('a concurrent {0}', '并发的 {0}', quote(task.invoke.operation))
+          : taskText(task),
+        listOf(sent.map(commandText), 3),
+      ),
+    );
+  const all = [...expired.slice(0, 1), ...others];
+  return all.length > 0 ? all.reduce((a, b) => phrase('{0} and {1}', '{0}，{1}', a, b)) : undefined;
+}

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { viewOf } from '../support/panel-views.ts';
+import { wrongRelease } from '../support/redis-lock-histories.ts';
+import { diagnosisOf, recordedFailure } from '../support/search-failures.ts';
+import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
+
+describe('the diagnosis in the verdict card', () => {
+  const open = onePanel();
+  const layouts = [
+    { theme: 'dark', width: 1000, language: 'en' },
+    { theme: 'light', width: 380, language: 'en' },
+    { theme: 'light', width: 1000, language: 'zh-cn' },
+    { theme: 'dark', width: 380, language: 'zh-cn' },
+  ] as const;
+  for (const layout of layouts) {
+    it(`shows the fault, reaction, advice and replays at ${layout.width} px in ${layout.language}`, async () => {
+      const failure = recordedFailure('compares-then-deletes');
+      const { line, guilty, ...found } = diagnosisOf(failure);
+      const diagnosis = { ...found, replays: { of: 3, failed: 3 } };
+      const events = failure.failing.events.map((event) =>
+        event.type === 'verdict' ? { ...event, line, guilty, diagnosis } : event,
+      );
+      const panel = await open(layout);
+      await panel.snapshot(viewOf({ header: { ...wrongRelease('naive').header, client: 'mine' }, events }));
+      const rows = await panel.page.locator('.diagnosis dd').allTextContents();
+      const expected = [found.fault, found.reaction, found.advice].map((part) =>
+        part?.[layout.language].replaceAll('`', ''),
+      );
+      assert.deepEqual(rows.slice(0, 3), expected);
+      assert.match(rows[3] ?? '', /3.*3/);
+      await panel.screenshot(`diagnosis-${layout.width}-${layout.language}`);
+      await assertFits(panel);
+      await assertReadable(panel);
+    });
+  }
+});

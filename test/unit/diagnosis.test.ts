@@ -1,0 +1,166 @@
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import { SourceIndex } from '../../src/engine/diagnosis/source-index.ts';
+import { clientError } from '../../src/engine/processes/client-errors.ts';
+import { adviceFor } from '../../src/engine/processes/error-advice.ts';
+import { watchLoading } from '../../src/engine/processes/hang-detection.ts';
+import { describeReplays } from '../../src/protocol/diagnosis.ts';
+import { reportOf } from '../../src/protocol/errors.ts';
+import type { HistoryEvent } from '../../src/protocol/history.ts';
+import { diagnosisOf, recordedFailure } from '../support/search-failures.ts';
+
+describe('the diagnosis of a failure', () => {
+  const cases = [
+    ['fails-open', 16, /`SET` \(line 16\) failed.*5 attempts.*stopped retrying: it returned normally/],
+    ['renews-after-failed-release', 55, /`release`.*failed.*still sent `EVAL` \(line 29\)/],
+    ['undoes-completed-steps-only', 17, /did execute the call.*nearest passing run.*`reject`/],
+    ['pending-read-at-start-only', 50, /`XREADGROUP`.*same arguments.*still pending at stock-service/],
+    ['commit-error-dropped', 64, /`COMMIT` \(line 64\) failed.*did not retry.*"confirmed"/],
+    ['seed-one-node', 32, /`CREATE` \(line 32\) failed.*sent nothing for/],
+    ['compares-then-deletes', 39, /`GET`.*expired and B's `acquire` sent `SET`.*Then `DEL`/],
+    ['expires-afterwards', 21, /killed after sending `SETNX`.*went on to send `PEXPIRE` \(line 25\)/],
+  ] as const;
+  for (const [name, line, reaction] of cases) {
+    it(`explains ${name} and points to line ${line}`, () => {
+      const failure = recordedFailure(name);
+      const found = diagnosisOf(failure);
+      assert.deepEqual(found.line, { file: failure.file, line });
+      assert.match(found.reaction.en, reaction);
+      assert.match(found.fault.en, /drops|freezes|killed/);
+      assert.match(found.reaction['zh-cn'], /第 \d+ 行/);
+    });
+  }
+
+  it('gives no line rather than a line of the lab if a program has no source', () => {
+    const failure = recordedFailure('commit-error-dropped');
+    assert.match(failure.failing.verdict.line?.file ?? '', /coordinator/);
+    assert.equal(diagnosisOf({ ...failure, source: '' }).line, undefined);
+  });
+
+  it('points to the error path that no passing run executed', () => {
+    const failure = recordedFailure('fails-open');
+    const time = failure.failing.events.find((event) => event.type === 'ok' && event.op === 0)?.time ?? 0;
+    const hits = [{ branch: { id: 'give-up', file: failure.file, line: 25, kind: 'statement' }, process: 'A', time }];
+    const lineIfPassingRan = (branch: string): number | undefined =>
+      diagnosisOf({
+        ...failure,
+        failing: { ...failure.failing, coverage: { branches: new Set(['give-up']), hits } },
+        passing: failure.passing.map((run) => ({ ...run, coverage: { branches: new Set([branch]), hits: [] } })),
+      }).line?.line;
+    assert.equal(lineIfPassingRan('other'), 25);
+    assert.equal(lineIfPassingRan('give-up'), 16);
+  });
+
+  it('points to the TTL in a script only if a time skip passed it', () => {
+    const script = "\nlocal n = redis.call('incr', KEYS[1])\nredis.call('expire', KEYS[1], 3600)\nreturn n";
+    const file = '/project/lock.ts';
+    const acquire = (process: string, op: number): object[] => {
+      const task = { process, op, operation: 'acquire', key: 'lock' };
+      const command = {
+        process,
+        op: op + 1,
+        parent: op,
+        operation: 'redis.eval',
+        service: 'redis',
+        line: { file, line: 9 },
+      };
+      return [
+        { type: 'invoke', ...task },
+        { type: 'invoke', ...command, value: [script, '1', 'fence'] },
+        { type: 'ok', ...command, value: 1 },
+        { type: 'ok', ...task },
+      ];
+    };
+    const after = (length: number) => {
+      const skip = { type: 'fault', fault: 'time-skip', target: '*', id: 0 };
+      const events = [
+        ...acquire('A', 0),
+        { ...skip, phase: 'begin' },
+        { ...skip, phase: 'end', length },
+        ...acquire('B', 2),
+      ].map((event, time) => ({ ...event, time }) as HistoryEvent);
+      const { verdict } = recordedFailure('seed-one-node').failing;
+      return diagnosisOf({ file, source: `const take = \`${script}\`;`, failing: { events, verdict }, passing: [] });
+    };
+    const { fault, reaction, line } = after(7200e9);
+    assert.equal(fault.en, '2 h passes.');
+    assert.match(reaction.en, /set a TTL of 60 min.* on `fence`/);
+    assert.equal(line?.line, 3);
+    assert.doesNotMatch(after(60e9).reaction.en, /TTL/);
+  });
+
+  it('always states the number of replays', () => {
+    assert.match(describeReplays({ of: 0, failed: 0 }).en, /not replayed/);
+    assert.match(describeReplays({ of: 2, failed: 2 }).en, /2 of 2 replays\./);
+    assert.match(describeReplays({ of: 3, failed: 1 }).en, /1 of 3.*timing/);
+  });
+});
+
+describe('finding commands in source text', () => {
+  it('follows constants and calls in Python', () => {
+    const source = [
+      'UNLOCK = """',
+      "return redis.call('del', KEYS[1])",
+      '"""',
+      'def acquire(key):',
+      '    r.get(key)',
+      'def owner(key):',
+      '    # r.get(key)',
+      '    return r.get(key)',
+      'def release(key):',
+      '    if owner(key): r.eval(UNLOCK, 1, key)',
+      '    db.execute("UPDATE t SET a = %s WHERE b = %s")',
+      '    db.execute("UPDATE t SET a = %s WHERE c = %s")',
+    ];
+    const index = new SourceIndex('lock.py', source.join('\n'));
+    const lineOf = (operation: string, name: string, code = '') =>
+      index.locate({ operation, name, code }, 'release')?.line;
+    assert.equal(lineOf('redis.get', 'GET'), 8);
+    assert.equal(lineOf('redis.eval', 'EVAL', source[1]), 10);
+    assert.equal(lineOf('postgres.query', 'UPDATE t', 'UPDATE t SET a = $1 WHERE c = $2'), 12);
+    assert.equal(lineOf('redis.incr', 'INCR'), undefined);
+  });
+
+  it('returns a line of the file or nothing for any input', () => {
+    const lines = fc.array(
+      fc.oneof(fc.string(), fc.constantFrom('def f():', '  r.get(k)', 'A = "', 'void f() {', '}')),
+    );
+    const word = fc.oneof(fc.string(), fc.constantFrom('f', 'GET', 'call (', 'a.query'));
+    const property = fc.property(lines, word, word, word, (source, operation, name, code) => {
+      const index = new SourceIndex('file', source.join('\n'));
+      const found = [
+        index.locate({ operation, name, code }, name),
+        index.definitionOf(name),
+        index.scriptOf(code)?.at(-1)?.line,
+      ];
+      return found.every((one) => !one || (one.line >= 1 && one.line <= source.length));
+    });
+    fc.assert(property, { seed: 1, numRuns: 300 });
+  });
+});
+
+describe('advice for client failures', () => {
+  it('matches the error', () => {
+    assert.match(adviceFor('ReplyError: NOSCRIPT No matching script').en, /load the script again/);
+    assert.match(adviceFor('SocketException: Address already in use').en, /port/);
+    assert.match(adviceFor('could not serialize access due to concurrent update').en, /whole transaction/);
+    assert.doesNotMatch(adviceFor('TypeError: x is not a function').en, /connection/);
+  });
+
+  it('mentions a missing await only if the main thread was blocked', () => {
+    const hung = { kind: 'hung', process: 'A', error: '', stack: '' } as const;
+    assert.match(reportOf(clientError(hung)).next?.en ?? '', /without an await/);
+    assert.match(reportOf(clientError({ ...hung, operation: 'acquire' })).next?.en ?? '', /still waiting/);
+  });
+
+  it('does not count time spent waiting for a CPU toward the load timeout', async () => {
+    let samples = 0;
+    let waited = 0;
+    const waitTime = (): number => {
+      if (++samples <= 3) waited = performance.now();
+      return waited;
+    };
+    await new Promise<void>((resolve) => watchLoading([{ pid: 1 }], 200, resolve, waitTime));
+    assert.ok(samples > 3, `${samples} samples`);
+  });
+});

@@ -20,6 +20,7 @@ import { scrubber } from './scrubber.ts';
 import { drag } from './scrubber-track.ts';
 import { keyRow } from './server-lane.ts';
 import { pageFonts } from './text-width.ts';
+import { timeSkips } from './time-skips.ts';
 
 /** Maximum distance at which the pointer selects a command, in pixels. */
 const reach = 6;
@@ -41,7 +42,7 @@ export function timeline(frame: Frame, model: RunModel, parts?: number): Templat
     @pointerdown=${(e: PointerEvent) => pointerDown(e, picture)}>
     ${patterns()} ${axis(picture)}
     <g aria-hidden="true">
-      ${violationBand(picture)} ${commandArrows(picture)} ${callArrows(picture)} ${captions(picture)} ${lanes(picture)} ${violationLabel(picture)}
+      ${violationBand(picture)} ${commandArrows(picture)} ${callArrows(picture)} ${captions(picture)} ${lanes(picture)} ${timeSkips(picture)} ${violationLabel(picture)}
       ${parts === undefined ? nothing : svg`<path class="parts" d="M${picture.scale.x(parts)} ${layout.axis + 6}V${layout.track}"></path>`}
       ${playhead(picture.scale, layout, frame.at, formatTime(frame.clock), frame.live)}
     </g>

@@ -24,6 +24,7 @@ function planOf(lab: Lab, scene: Scene, code: Code): TestPlan {
     }),
     sharing,
     allowBlocking,
+    skipsTime: scene.id === searchSceneId,
     sourceRoot: labsFolder,
     workload: (stage) => scene.run(stage),
     faults: [],

@@ -1,7 +1,7 @@
 /** The definition of a lab and its scenes. `planOf` turns a scene into a test plan for the engine. */
 
 import type { CheckResult } from '../checkers/core/check-result.ts';
-import type { FaultInjector, TestPlan } from '../engine/plan.ts';
+import type { TestPlan } from '../engine/plan.ts';
 import type { Participant } from '../engine/processes/process-spec.ts';
 import type { ServerSpec } from '../engine/servers/server-spec.ts';
 import type { Stage } from '../engine/stage/stage.ts';
@@ -24,8 +24,7 @@ export interface Scene extends Pick<TestPlan, 'watch' | 'sharing' | 'allowBlocki
   readonly beyond?: boolean;
   /** Whether some clients fail this scene even when no faults are injected. */
   readonly brokenAnyway?: boolean;
-  /** Fault injectors that run concurrently with {@link run}. */
-  readonly injectors?: readonly FaultInjector[];
+  readonly content?: LabSearch['content'];
   /** Runs the scene by invoking client operations, injecting faults and waiting for events. */
   run(stage: Stage): Promise<void>;
   /** Checks the history. The events are sorted by time. */

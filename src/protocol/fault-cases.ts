@@ -1,5 +1,6 @@
 /** The fault cases that a search can test at an injection point. Each workload chooses its cases, targets and durations. */
 import type { FaultKind, TargetKind } from './faults.ts';
+import { type ServerErrorCode, serverErrorCodes } from './server-errors.ts';
 import { type Text, text } from './text.ts';
 
 interface FaultCaseDefinition {
@@ -12,40 +13,46 @@ interface FaultCaseDefinition {
   readonly sever?: true;
   /** Set if the fault lasts for the whole run. Such a fault is tested only once per process. */
   readonly wholeRun?: true;
-  /**
-   * Set if the fault case is also tested at injection points that are reachable only after an earlier fault. Each test
-   * requires an extra run, so this flag is limited to the fault cases that find the most bugs.
-   */
-  readonly followUp?: true;
+  /** The error that the server returns. */
+  readonly error?: ServerErrorCode;
   /** A category that groups similar cases in the search summary. */
   readonly group: Text;
   /** A verb phrase that follows the process name, as in 'A crashes'. */
   readonly label: Text;
 }
 
+const crash = { on: 'client', group: text('crashes', '宕机') } as const;
 const pause = { on: 'client', group: text('pauses', '停顿') } as const;
 const lostReply = { on: 'link', sever: true, group: text('lost responses', '响应丢失') } as const;
 const networkOutage = { on: 'link', group: text('network outages', '网络中断') } as const;
 const skew = { on: 'client', wholeRun: true, group: text('clock skew', '时钟偏差') } as const;
+const serverError = { on: 'link', group: text('server errors', '服务器报错') } as const;
+const errorCases = Object.fromEntries(
+  serverErrorCodes.map((error): [string, FaultCaseDefinition] => [
+    `reject:${error}`,
+    { ...serverError, error, label: text(`gets error ${error}`, `收到错误 ${error}`) },
+  ]),
+) as Record<`reject:${ServerErrorCode}`, FaultCaseDefinition>;
 
 /**
  * Each ID consists of a fault kind and an optional qualifier. A 'long' fault lasts long enough for the lease or session
  * to expire. A 'short' fault ends before the lease or session expires.
  */
 const definitions = {
-  kill: { on: 'client', followUp: true, group: text('crashes', '宕机'), label: text('crashes', '宕机') },
+  kill: { ...crash, label: text('crashes', '宕机') },
+  'kill:under-load': { ...crash, label: text('crashes under load and restarts late', '繁忙时宕机，很久才重启') },
+  stop: { ...pause, label: text('is overtaken by other requests', '被其他请求赶超') },
   'freeze:long': { ...pause, label: text('has a long pause', '长时间停顿') },
   'freeze:short': { ...pause, label: text('has a short pause', '短暂停顿') },
-  'hold:discard-once': { ...lostReply, followUp: true, label: text('misses a response', '丢失响应') },
+  'hold:discard-once': { ...lostReply, label: text('misses a response', '丢失响应') },
   'hold:discard-repeatedly': { ...lostReply, label: text('misses several responses', '连续丢失响应') },
   'cut:discard': { ...networkOutage, sever: true, label: text('has its requests dropped', '发出的请求全部丢失') },
   // While the fault lasts, the command and each retry fail immediately, without reaching the server.
   'cut:refuse': {
     on: 'link',
     sever: true,
-    followUp: true,
-    group: text('database outages', '数据库不可用'),
-    label: text('cannot reach its database despite retries', '数据库连不上，重试也失败'),
+    group: text('server outages', '服务不可用'),
+    label: text('cannot reach the server despite retries', '连不上服务，重试也失败'),
   },
   'cut:short': { ...networkOutage, label: text('has a short network outage', '短暂断网') },
   'cut:until-expiry': { ...networkOutage, label: text('is cut off until its session expires', '断网至会话过期') },
@@ -57,6 +64,8 @@ const definitions = {
     group: text('network partitions', '网络分区'),
     label: text('uses a partitioned server', '请求的节点与其他节点断开'),
   },
+  ...errorCases,
+  'reject:repeatedly': { ...serverError, label: text('gets an error on every retry', '每次重试都收到错误') },
 } satisfies Partial<Record<FaultKind | `${FaultKind}:${string}`, FaultCaseDefinition>>;
 
 export type FaultCaseId = keyof typeof definitions;

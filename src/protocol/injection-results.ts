@@ -21,6 +21,11 @@ export const pointResult = v.object({
    * first, followed by the fault case being tested.
    */
   behind: v.optional(bilingual),
+  /**
+   * Set if no fault was injected here and the normal workload does not reach this point. Such a point can depend on
+   * timing that the search cannot repeat, so it is reported but does not make the search incomplete.
+   */
+  incidental: v.optional(v.boolean()),
   trials: v.array(
     v.object({
       name: v.picklist(publishedCaseNames),
@@ -53,7 +58,8 @@ export function countOutcomes(places: readonly PointResult[]): Readonly<Tally> {
 export function unreachedPoints(places: readonly PointResult[]): readonly PointResult[] {
   const isInjected = ({ trials }: PointResult): boolean => trials.some(({ outcome }) => outcome !== 'unreached');
   return places.filter(
-    (point) => !isInjected(point) && !places.some((other) => isSameCode(point, other) && isInjected(other)),
+    (point) =>
+      !isInjected(point) && !point.incidental && !places.some((other) => isSameCode(point, other) && isInjected(other)),
   );
 }
 

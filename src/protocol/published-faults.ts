@@ -1,7 +1,12 @@
 /** The names of faults and triggers in JSON output, command arguments and stored results. They must never change. */
 import { type FaultCaseId, faultCaseIds, faultCases } from './fault-cases.ts';
 import type { FaultKind } from './faults.ts';
+import { type ServerErrorCode, serverErrorCodes } from './server-errors.ts';
 import type { Text } from './text.ts';
+
+const errorNames = Object.fromEntries(serverErrorCodes.map((code) => [`reject:${code}`, `error-${code}`])) as {
+  readonly [Code in ServerErrorCode as `reject:${Code}`]: `error-${Code}`;
+};
 
 export const publishedNames = {
   kill: 'dies',
@@ -17,6 +22,10 @@ export const publishedNames = {
   'clock-ahead': 'clock-ahead',
   'clock-behind': 'clock-behind',
   'cut:server': 'cut-off',
+  'kill:under-load': 'crash-under-load',
+  stop: 'overtaken',
+  'reject:repeatedly': 'repeated-errors',
+  ...errorNames,
 } as const satisfies Record<FaultCaseId, string>;
 
 export type PublishedCaseName = (typeof publishedNames)[FaultCaseId];
@@ -41,10 +50,10 @@ interface ScheduledFault {
 type PublishedFault = { kind: string; target: string; from: object; until?: object };
 
 /** Converts a scheduled fault to the format used in a search result's `faults` field. */
-export function toPublishedFault({ kind, target, from, until }: ScheduledFault): PublishedFault {
+export function toPublishedFault({ kind, target, from, until, ...options }: ScheduledFault): PublishedFault {
   const publish = (trigger: typeof from): object => ({ ...trigger, when: triggerNames[trigger.when] ?? trigger.when });
-  if (!until) return { kind, target, from: publish(from) };
+  if (!until) return { kind, target, from: publish(from), ...options };
   const { sever, ...limits } = until;
   const end = { ...limits, ...(limits.moment && { moment: publish(limits.moment) }) };
-  return { kind: (sever && severedKinds[kind]) ?? kind, target, from: publish(from), until: end };
+  return { kind: (sever && severedKinds[kind]) ?? kind, target, from: publish(from), until: end, ...options };
 }

@@ -17,7 +17,7 @@ export async function failIfAlwaysThrows(stage: Pick<Stage, 'listen'>, run: () =
   const errors: Unrecorded<Completion>[] = [];
   let excused = false;
   const unlisten = stage.listen((event) => {
-    if (event.type === 'fault') excused = true;
+    if (event.type === 'fault' && event.fault !== 'time-skip') excused = true;
     if (event.type !== 'invoke' && event.type !== 'info') return;
     const isCommand = event.parent !== undefined || event.service !== undefined;
     if (isCommand) excused ||= event.type === 'info';

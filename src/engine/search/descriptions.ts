@@ -1,15 +1,22 @@
 /** Describes planned faults and interleavings in both languages. */
 
-import { commandName } from '../../checkers/core/message-formatting.ts';
+import { commandName, formatList } from '../../checkers/core/message-formatting.ts';
 import { isStatement, verbOf } from '../../protocol/command-classification.ts';
 import { faults } from '../../protocol/faults.ts';
+import { serverErrorName } from '../../protocol/server-errors.ts';
 import { serverName } from '../../protocol/server-kinds.ts';
 import { type Text, text } from '../../protocol/text.ts';
-import type { PlannedFault } from './fault-schedule.ts';
+import type { PlannedFault, Schedule } from './fault-schedule.ts';
 import type { InjectionPoint } from './injection-points.ts';
 import type { Race, Step } from './interleavings.ts';
 import { isCacheFlush } from './script-cache.ts';
 import type { Trigger } from './triggers.ts';
+
+/** Returns a sentence for a schedule's workload, unless it is the usual one, and a sentence for each fault. */
+export function describeSchedule({ faults: planned, script, scenario }: Schedule): Text[] {
+  const workload = scenario ?? script;
+  return [...(workload ? [workload.description] : []), ...planned.map(describeFault)];
+}
 
 /** Returns a sentence that describes what a fault does, when it begins and when it ends. */
 export function describeFault(fault: PlannedFault): Text {
@@ -49,7 +56,7 @@ export function describeInterleaving({ contenders }: Race, steps: readonly Step[
 
 /** Describes a fault at an injection point. */
 function describeAtPoint(
-  { kind, target, until }: PlannedFault,
+  { kind, target, until, also, error, meanwhile, crowd }: PlannedFault,
   { process, during, side, command, service }: InjectionPoint,
 ): Text {
   const call = `${command} in ${during}()`;
@@ -58,6 +65,33 @@ function describeAtPoint(
   const length = end
     ? text(` until ${end.en} (at most ${seconds} s)`, `，直到${end['zh-cn']}（最长${seconds}秒）`)
     : text(` for ${seconds} s`, `${seconds}秒`);
+  if (error) {
+    const name = serverErrorName(error);
+    const again = (until?.tries ?? 1) > 1 ? text(', and for each retry', '，每次重试也一样') : text('', '');
+    return spaced(
+      `${process} gets error ${name.en} for ${call}${again.en}.`,
+      `${process}在${during}中发出${command}，收到错误${name['zh-cn']}${again['zh-cn']}。`,
+    );
+  }
+  if (also) {
+    const links = [target, ...also].map((link) => link.replace('>', ' → '));
+    return spaced(
+      `A network partition cuts ${formatList(links).en}${length.en}, starting with ${process}'s ${call}.`,
+      `从${process}的${during}发出${command}起，网络分区切断了${links.join('、')}${end ? '' : '，持续'}${length['zh-cn']}。`,
+    );
+  }
+  if (kind === 'kill' && crowd) {
+    return spaced(
+      `${process} crashes ${where.en} with other requests in progress, and restarts much later.`,
+      `${process}在${where['zh-cn']}宕机，当时还有其他请求在处理，过了很久才重启。`,
+    );
+  }
+  if (meanwhile && kind !== 'kill') {
+    return spaced(
+      `${process} ${kind === 'stop' ? 'is delayed' : 'freezes'} ${where.en} while other operations run to completion.`,
+      `${process}在${where['zh-cn']}${kind === 'stop' ? '被耽搁' : '停顿'}，其间其他操作照常完成。`,
+    );
+  }
   if (kind === 'kill') {
     const again = until ? text(` and restarts ${seconds} s later`, `，${seconds}秒后重启`) : text('', '');
     return spaced(`${process} crashes ${where.en}${again.en}.`, `${process}在${where['zh-cn']}宕机${again['zh-cn']}。`);

@@ -2,16 +2,21 @@
 
 import { isModule } from '../../platform/programming-languages.ts';
 import { type FaultCaseId, faultCases, faultKindOf } from '../../protocol/fault-cases.ts';
+import type { Script } from '../workload/script.ts';
 import type { FaultEnd, PlannedFault } from './fault-schedule.ts';
 import type { InjectionPoint, PointFilter } from './injection-points.ts';
 import type { Trigger } from './triggers.ts';
 
-export interface FaultCase {
+export interface FaultCase extends Pick<PlannedFault, 'meanwhile' | 'crowd'> {
   readonly id: FaultCaseId;
   /** The processes, servers or links ('A>redis') that the fault may be injected into. Default: all. */
   readonly targets?: readonly string[];
   /** Returns false to skip an injection point where another fault case would have the same effect. */
   appliesAt?(point: InjectionPoint): boolean;
+  /** Returns true if the case runs at this point only when coverage suggests it. */
+  guidedAt?(point: InjectionPoint): boolean;
+  /** Returns the script to use at this point instead of the base script. */
+  script?(point: InjectionPoint): Script | undefined;
   /**
    * The condition that ends the fault. If the condition has a trigger, it matches events from the process that reached
    * the injection point. By default, the fault never ends.
@@ -31,34 +36,27 @@ export interface Injection {
   readonly caseId: FaultCaseId;
   readonly fault: PlannedFault;
   /** The fault that must be injected first for the code to reach this injection point. */
-  readonly behind?: PlannedFault;
+  readonly behind?: PlannedFault | undefined;
+  readonly script?: Script | undefined;
 }
 
 /**
  * Pairs each fault case with every injection point where it applies. The result is ordered by fault case so that the
  * search reaches all injection points early.
  */
-export function injectionsAt(points: readonly InjectionPoint[], { each }: FaultCasePlan): readonly Injection[] {
+export function injectionsAt(
+  points: readonly InjectionPoint[],
+  { each }: FaultCasePlan,
+  which: 'systematic' | 'guided' = 'systematic',
+): readonly Injection[] {
   const first = points.filter((point, i) => points.findIndex(({ process }) => process === point.process) === i);
   return each.flatMap((faultCase) =>
     (faultCases[faultCase.id].wholeRun ? first : points).flatMap((point) => {
       const fault = faultAt(point, faultCase);
-      return fault ? [{ point, caseId: faultCase.id, fault }] : [];
+      if (!fault || (faultCase.guidedAt?.(point) ?? false) !== (which === 'guided')) return [];
+      return [{ point, caseId: faultCase.id, fault, script: faultCase.script?.(point) }];
     }),
   );
-}
-
-/**
- * Plans fault cases for injection points that are reachable only after another fault has occurred.
- * @param behind The fault that must be injected first.
- */
-export function injectionsAfter(
-  behind: PlannedFault,
-  points: readonly InjectionPoint[],
-  plan: FaultCasePlan,
-): readonly Injection[] {
-  const each = plan.each.filter(({ id }) => faultCases[id].followUp);
-  return injectionsAt(points, { ...plan, each }).map((attempt) => ({ ...attempt, behind }));
 }
 
 /**
@@ -71,8 +69,8 @@ export function casesForFile(plan: FaultCasePlan, file: string): FaultCasePlan {
 
 /** Returns the fault to inject, or undefined if the fault case does not apply at this injection point. */
 function faultAt(point: InjectionPoint, faultCase: FaultCase): PlannedFault | undefined {
-  const { id, targets, until } = faultCase;
-  const { on, sever, wholeRun } = faultCases[id];
+  const { id, targets, until, meanwhile, crowd } = faultCase;
+  const { on, sever, wholeRun, error } = faultCases[id];
   const { process, service, side } = point;
   const kind = faultKindOf(id);
   const target = { client: process, server: service, link: `${process}>${service}` }[on];
@@ -86,5 +84,13 @@ function faultAt(point: InjectionPoint, faultCase: FaultCase): PlannedFault | un
   if (!until) return { kind, target, from };
   const { moment, ...limits } = until;
   const end = { ...limits, ...(moment && { moment: { ...moment, process } }), ...(sever && { sever }) };
-  return { kind, target, from, until: end };
+  return {
+    kind,
+    target,
+    from,
+    until: end,
+    ...(error && { error }),
+    ...(meanwhile && { meanwhile }),
+    ...(crowd && { crowd }),
+  };
 }

@@ -1,6 +1,8 @@
 /** Generates fault schedules from a seed. A schedule specifies each fault's kind, target and timing. */
 
 import type { FaultKind } from '../../protocol/faults.ts';
+import type { ServerErrorCode } from '../../protocol/server-errors.ts';
+import type { Activity, Script } from '../workload/script.ts';
 import type { Interleaving } from './interleavings.ts';
 import { pick, type Random, randomFrom } from './random.ts';
 import type { Scenario } from './scenario.ts';
@@ -20,6 +22,16 @@ export interface PlannedFault {
    * sever, restart, promote and clock skew). For a 'kill' fault, it can specify when to restart the process.
    */
   readonly until?: FaultEnd;
+  /** Further targets that get the same fault at the same time. */
+  readonly also?: readonly string[];
+  /** The error that a 'reject' fault injects. */
+  readonly error?: ServerErrorCode;
+  /** What the rest of the system does during the fault. The fault ends when these activities are done or blocked. */
+  readonly meanwhile?: readonly Activity[];
+  /** The number of further requests that advance to the same injection point before the fault begins. */
+  readonly crowd?: number;
+  /** Set if the trigger becomes active only after the previous fault in the schedule has been injected. */
+  readonly follows?: true;
 }
 
 export interface FaultEnd {
@@ -27,10 +39,11 @@ export interface FaultEnd {
   /** The fault ends after this many responses have been held back. */
   readonly replies?: number;
   /**
-   * The fault ends after this many requests have been dropped, or sooner if the affected operation stops retrying. Each
-   * dropped request fails immediately.
+   * The fault ends after this many requests have failed, or sooner if the affected operation stops retrying.
    */
   readonly tries?: number;
+  /** Whether the code's timers fire early during the fault, so that its retries run out quickly. */
+  readonly fastForward?: true | undefined;
   /** Maximum duration in milliseconds, in case no other end condition is met. */
   readonly most: number;
   /**
@@ -44,6 +57,8 @@ export interface Schedule {
   /** The seed that generated the schedule. It also determines the workload's random choices. */
   readonly seed: number;
   readonly faults: readonly PlannedFault[];
+  /** A generated script to run instead of the workload's base script. */
+  readonly script?: Script;
   /** An interleaving of the workload's race, to run instead of the normal workload. */
   readonly order?: Interleaving;
   /** A scripted scenario to run instead of the normal workload. */

@@ -1,28 +1,23 @@
 /** Plans the fault cases at every injection point, and tracks their outcomes. */
-import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
+import { faultCases } from '../../protocol/fault-cases.ts';
 import type { PointResult } from '../../protocol/injection-results.ts';
 import { type PublishedCaseName, publishedNames } from '../../protocol/published-faults.ts';
 import type { SearchResult } from '../../protocol/search-result.ts';
+import type { Script } from '../workload/script.ts';
 import { describeFault } from './descriptions.ts';
-import { type FaultCasePlan, type Injection, injectionsAfter, injectionsAt } from './fault-case-plan.ts';
+import { type FaultCasePlan, type Injection, injectionsAt } from './fault-case-plan.ts';
 import type { PlannedFault, Schedule } from './fault-schedule.ts';
-import { findPoints, type InjectionPoint, isDisruptive, pointKey } from './injection-points.ts';
+import { crashesAfter, novelRuns, otherErrors, type Tested } from './guided-faults.ts';
+import { type InjectionPoint, pointKey } from './injection-points.ts';
 import { randomFrom, seedAt, shuffled } from './random.ts';
-import { isFailure } from './schedule-runner.ts';
+import { type CaseOutcome, type ObservedRun, outcomeOf, type Trace, traceOf } from './run-trace.ts';
 import { cacheFlushesAt, cacheFlushesFor, hitUnknownScript, isCacheFlush } from './script-cache.ts';
 
-interface Run {
-  readonly verdict: Verdict;
-  readonly events: readonly HistoryEvent[];
-}
-
-type CaseResult = PointResult['trials'][number];
-
 /**
- * The maximum number of retries for a fault case. `unreached` applies if the run never reached the injection point, and
- * `unknown` applies if the run was inconclusive.
+ * The maximum number of retries for a fault case. `unreached` applies if no fault has reached the injection point yet,
+ * and `other` applies to the remaining unreached or inconclusive cases.
  */
-const retries = { unreached: 5, unknown: 2 } as const;
+const retries = { unreached: 5, other: 2 } as const;
 
 interface Entry extends Omit<Injection, 'behind'> {
   /**
@@ -34,11 +29,8 @@ interface Entry extends Omit<Injection, 'behind'> {
   schedule: Schedule;
   /** Whether the targeted command would have had no effect even without the fault. */
   idle?: boolean;
-  end?: Omit<CaseResult, 'name'>;
-  /** The injection points that the code reached in this case's run. */
-  passed?: readonly InjectionPoint[];
-  /** The injection points reached before the first fault. */
-  beforeFault?: readonly InjectionPoint[];
+  end?: CaseOutcome;
+  trace?: Trace;
 }
 
 export class InjectionCoverage {
@@ -46,29 +38,36 @@ export class InjectionCoverage {
   /** Injection points by key. The points found in the fault-free run come first, in execution order. */
   readonly #points = new Map<string, InjectionPoint>();
   readonly #entries: Entry[] = [];
-  /** The injection points that were reached with an empty Redis script cache and no other faults. */
-  #emptyCachePoints: readonly InjectionPoint[] = [];
+  /** The runs without faults, starting with the base script. */
+  readonly #faultFree: { readonly script: Script | undefined; readonly trace: Trace }[] = [];
 
   constructor(trials: FaultCasePlan = { visited: [], each: [] }) {
     this.#cases = trials;
   }
 
+  /** The injection points of the fault-free run. */
+  get usualPoints(): readonly InjectionPoint[] {
+    return this.#faultFree[0]?.trace.points ?? [];
+  }
+
   /** Records a run's outcome. The first run, which has no faults, discovers the injection points. */
-  record(schedule: Schedule, run: Run): void {
+  record(schedule: Schedule, run: ObservedRun): void {
     const { visited } = this.#cases;
+    const { faults, order, scenario, script } = schedule;
     const entry = this.#entries.find((one) => one.schedule === schedule);
     if (entry && (!entry.end || isOpen(entry))) {
-      entry.end = endOf(schedule.faults, run);
+      entry.end = outcomeOf(faults, run);
       entry.idle =
-        entry.end.outcome === 'holds' &&
-        !schedule.faults.some(isCacheFlush) &&
-        hitUnknownScript(entry.point, run.events);
-      entry.passed = findPoints(run.events, visited);
-      entry.beforeFault = findPoints(beforeFirstFault(run.events), visited);
+        entry.end.outcome === 'holds' && !faults.some(isCacheFlush) && hitUnknownScript(entry.point, run.events);
+      entry.trace = traceOf(run, visited, entry.fault.from.at);
     }
-    if (!schedule.faults.every(isCacheFlush) || schedule.order || schedule.scenario) return;
-    if (schedule.faults.length > 0) this.#emptyCachePoints = findPoints(run.events, visited);
-    else if (this.#points.size === 0) this.#learn(findPoints(run.events, visited));
+    if (!faults.every(isCacheFlush) || order || scenario || script?.id === 'random') return;
+    const trace = traceOf(run, visited);
+    if (script || faults.length > 0 || this.#points.size > 0) this.#faultFree.push({ script, trace });
+    else {
+      this.#faultFree.unshift({ script, trace });
+      this.#learn(trace.points);
+    }
   }
 
   /**
@@ -84,43 +83,80 @@ export class InjectionCoverage {
 
   /**
    * Returns a planning function for each round after the initial {@link schedules} round. Record each round's results
-   * before calling the next function. If any fault case has exposed a failure, the remaining functions return no
-   * schedules.
+   * before calling the next function.
    */
   followUps(seed: number): readonly (() => readonly Schedule[])[] {
-    const rounds = [
-      () => [...this.#missed(seed), ...this.#behind(seed)],
+    return [
+      () => this.#plan(seed, [...this.#missed(), ...this.#secondFaults(), ...this.#inOtherScripts()]),
       ...Array.from({ length: retries.unreached }, (_, round) => () => this.#again(seed, round)),
     ];
-    return rounds.map((round) => () => (this.#entries.some(({ end }) => end?.outcome === 'broke') ? [] : round()));
   }
 
-  /**
-   * Plans fault cases for injection points that were not discovered in the fault-free run. Later runs reached these
-   * injection points without the help of a fault.
-   */
-  #missed(seed: number): readonly Schedule[] {
+  /** Returns whether two schedules test the same injection point or the same fault case. */
+  areRelated(a: Schedule, b: Schedule): boolean {
+    const [one, other] = [a, b].map((schedule) => this.#entries.find((entry) => entry.schedule === schedule));
+    return one !== undefined && (one.point === other?.point || one.caseId === other?.caseId);
+  }
+
+  /** Plans fault cases for the points that the base script reached only in later runs, without the help of a fault. */
+  #missed(): readonly Injection[] {
     const known = [...this.#points.values()];
     const late = this.#learn([
-      ...this.#emptyCachePoints,
-      ...this.#entries.flatMap(({ beforeFault = [] }) => beforeFault),
+      ...this.#faultFree.flatMap(({ script, trace }) => (script ? [] : trace.points)),
+      ...this.#entries.flatMap(({ script, trace }) => (script ? [] : this.#underTest(trace?.beforeFault ?? []))),
     ]);
     // Clock skew applies only to a process's first injection point, which `injectionsAt` determines from the list it
     // receives. Pass the full list, then filter the result to the new injection points.
-    const attempts = injectionsAt([...known, ...late], this.#cases).filter(({ point }) => late.includes(point));
-    return this.#plan(seed, attempts);
+    return injectionsAt([...known, ...late], this.#cases).filter(({ point }) => late.includes(point));
   }
 
   /**
-   * Plans fault cases for injection points that the code reaches only after a fault, such as points in recovery or
-   * retry logic. Each schedule first injects the fault that revealed the injection point, and then the fault being
-   * tested.
+   * Plans every fault case at the points that the code reaches only after a fault, such as retries and recovery, and
+   * the runs that coverage suggests. Crashes are the preferred first fault, because a process that survives can finish
+   * the work that recovery drops.
    */
-  #behind(seed: number): readonly Schedule[] {
-    const attempts = this.#entries.flatMap(({ fault, end, passed = [] }) =>
-      end?.outcome === 'holds' ? injectionsAfter(fault, this.#learn(passed), this.#cases) : [],
+  #secondFaults(): readonly Injection[] {
+    const tested = this.#passed();
+    const rank = ({ caseId, fault }: Tested): number => (caseId === 'kill' ? 0 : fault.meanwhile ? 2 : 1);
+    const recovery = tested
+      .toSorted((a, b) => rank(a) - rank(b))
+      .flatMap(({ fault, script, trace }) => this.#atNewPoints(trace, { behind: fault, script }));
+    const crashes = crashesAfter(tested, this.#usualBranches(), this.#cases).filter(
+      (one) => !recovery.some(({ point, behind }) => behind === one.behind && pointKey(point) === pointKey(one.point)),
     );
-    return this.#plan(seed, attempts);
+    const errors = otherErrors(tested, this.#usualBranches(), this.#cases);
+    return [
+      ...crashes,
+      ...new Map(errors.map((one) => [`${pointKey(one.point)} ${one.caseId}`, one])).values(),
+      ...recovery,
+    ];
+  }
+
+  #inOtherScripts(): readonly Injection[] {
+    return this.#faultFree.flatMap(({ script, trace }) =>
+      script?.lockstep ? [] : this.#atNewPoints(trace, { script }),
+    );
+  }
+
+  #atNewPoints({ points }: Trace, context: Pick<Injection, 'behind' | 'script'>): readonly Injection[] {
+    const each = this.#cases.each.filter(({ id }) => !faultCases[id].wholeRun);
+    const found = injectionsAt(this.#learn(this.#underTest(points)), { ...this.#cases, each });
+    return found.map((one) => ({ ...one, ...context }));
+  }
+
+  #underTest(points: readonly InjectionPoint[]): readonly InjectionPoint[] {
+    return points.filter((point) =>
+      this.#cases.visited.some(({ process, caller }) => process === point.process && !caller),
+    );
+  }
+
+  /** The single faults that passed. */
+  #passed(): readonly Tested[] {
+    return this.#entries.filter((one): one is Entry & Tested => !one.behind && one.end?.outcome === 'holds');
+  }
+
+  #usualBranches(): ReadonlySet<string> {
+    return this.#faultFree[0]?.trace.branches ?? new Set();
   }
 
   /**
@@ -130,15 +166,19 @@ export class InjectionCoverage {
    * unchanged.
    */
   #again(seed: number, round: number): readonly Schedule[] {
-    const leading = this.#entries.filter(({ behind, end }) => !behind && end?.outcome === 'holds');
-    return this.#entries.filter(isOpen).flatMap((entry) => {
-      if (entry.end?.outcome === 'unknown') return round < retries.unknown ? entry.schedule : [];
-      const has = (points: readonly InjectionPoint[] = []): boolean =>
+    const open = this.#rows().flatMap((row) => {
+      // One case is enough to find out whether a point can be reached at all.
+      if (row.every(({ end }) => end?.outcome === 'unreached'))
+        return round > 0 && row[0].fault.follows ? [] : [row[0]];
+      return round < retries.other ? row.filter(isOpen) : [];
+    });
+    return open.map((entry) => {
+      if (entry.end?.outcome === 'unknown' || entry.fault.follows) return entry.schedule;
+      const has = (points: readonly InjectionPoint[]): boolean =>
         points.some((one) => pointKey(one) === pointKey(entry.point));
-      const leads = leading
-        .filter(({ passed, beforeFault }) => has(passed) && !has(beforeFault))
+      const others = this.#passed()
+        .filter(({ fault, trace }) => fault !== entry.planned && has(trace.points) && !has(trace.beforeFault))
         .map(({ fault }) => fault);
-      const others = leads.filter((lead) => lead !== entry.planned);
       const ways = [entry.planned, ...(entry.idle ? [] : shuffled(randomFrom(seed), others))];
       entry.behind = ways[round % ways.length];
       entry.schedule = scheduleFor(seed, entry);
@@ -147,33 +187,42 @@ export class InjectionCoverage {
   }
 
   /**
-   * Yields each pair of fault cases once, in an order determined by the seed. A pair is skipped if both faults have the
-   * same target, because the faults would cancel each other out.
+   * Yields each pair of fault cases once, in an order determined by the seed. Pairs of faults that reached new branches
+   * come first. A pair is skipped if both faults have the same target, because the faults would cancel each other out.
    */
   *pairs(seed: number): Generator<Schedule, void> {
-    const random = randomFrom(seed);
+    const novel = new Set([...novelRuns(this.#passed(), this.#usualBranches())].map(({ fault }) => fault));
+    const score = (pair: readonly PlannedFault[]): number => pair.filter((fault) => novel.has(fault)).length;
     const faults = this.#entries.flatMap(({ fault, planned }) => (planned ? [] : [fault]));
     const all = faults.flatMap((a, i) => faults.slice(i + 1).flatMap((b) => (a.target === b.target ? [] : [[a, b]])));
-    for (const pair of shuffled(random, all)) yield { seed: seedAt(seed, 0), faults: pair };
+    for (const pair of shuffled(randomFrom(seed), all).sort((a, b) => score(b) - score(a)))
+      yield { seed: seedAt(seed, 0), faults: pair };
   }
 
   /** Returns the schedule for a fault case. `point` is the injection point's index in {@link result}. */
   scheduleOf(point: number, name: PublishedCaseName): Schedule | undefined {
-    return this.#tried()[point]?.find(({ caseId }) => publishedNames[caseId] === name)?.schedule;
+    return this.#rows()[point]?.find(({ caseId }) => publishedNames[caseId] === name)?.schedule;
   }
 
   /** The coverage to include in the search result. Empty if no fault cases were planned. */
   get result(): Pick<SearchResult, 'places'> {
-    const points = this.#tried().map((entries): PointResult => {
-      const [{ point }] = entries;
+    const points = this.#rows().map((entries): PointResult => {
+      const [{ point, fault }] = entries;
       const injected = entries.filter(({ end }) => end && end.outcome !== 'unreached');
       const ways = injected.length > 0 ? injected.map(({ behind }) => behind) : entries.map(({ planned }) => planned);
       const behind = ways.includes(undefined) ? cacheFlushesFor([point])[0] : ways[0];
       const { process, during, side, command, line } = point;
-      const trials = entries.map(
-        ({ caseId, end }): CaseResult => ({ name: publishedNames[caseId], outcome: 'untried', ...end }),
-      );
-      const more = { ...(line ? { line } : {}), ...(behind ? { behind: describeFault(behind) } : {}) };
+      const trials = entries.map(({ caseId, end }): PointResult['trials'][number] => ({
+        name: publishedNames[caseId],
+        outcome: 'untried',
+        ...end,
+      }));
+      const incidental = injected.length === 0 && (fault.follows || !this.usualPoints.includes(point));
+      const more = {
+        ...(line && { line }),
+        ...(behind && { behind: describeFault(behind) }),
+        ...(incidental && { incidental }),
+      };
       return { process, during, side, command, ...more, trials };
     });
     return points.length > 0 ? { places: points } : {};
@@ -192,13 +241,14 @@ export class InjectionCoverage {
     return entries.map(({ schedule }) => schedule);
   }
 
-  /** Returns the planned cases, grouped by injection point. */
-  #tried(): readonly (readonly [Entry, ...Entry[]])[] {
-    const byPoint = Map.groupBy(this.#entries, ({ point }) => point);
-    return [...this.#points.values()].flatMap((point) => {
-      const [first, ...others] = byPoint.get(point) ?? [];
+  /** Returns the planned cases, grouped by injection point. A crash that follows another fault has its own row. */
+  #rows(): readonly (readonly [Entry, ...Entry[]])[] {
+    const groups = Map.groupBy(this.#entries, ({ point, fault }) => (fault.follows ? undefined : point));
+    const rows = [...this.#points.values()].flatMap((point) => {
+      const [first, ...others] = groups.get(point) ?? [];
       return first ? [[first, ...others] as const] : [];
     });
+    return [...rows, ...(groups.get(undefined) ?? []).map((entry) => [entry] as const)];
   }
 }
 
@@ -208,33 +258,8 @@ function isOpen({ end, idle = false }: Entry): boolean {
 }
 
 /** Builds a case's schedule. All cases use the same seed, so their runs differ only in their faults. */
-function scheduleFor(seed: number, { point, behind, fault }: Pick<Entry, 'point' | 'behind' | 'fault'>): Schedule {
+function scheduleFor(seed: number, { point, behind, fault, script }: Omit<Injection, 'caseId'>): Schedule {
   const cacheFlushes = cacheFlushesFor(behind?.from.at ? [behind.from.at, point] : [point]);
-  return { seed: seedAt(seed, 0), faults: [...cacheFlushes, ...(behind ? [behind] : []), fault] };
-}
-
-/**
- * Returns the events that precede the first fault. Restarts are not treated as faults here, because they only flush the
- * script cache at the start of a run.
- */
-function beforeFirstFault(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
-  const first = events.findIndex(
-    (event) => isDisruptive(event) && !(event.type === 'fault' && event.fault === 'restart'),
-  );
-  return first < 0 ? events : events.slice(0, first);
-}
-
-/**
- * Returns the outcome of a fault case.
- * @param faults The scheduled faults. The last element is the fault being tested.
- */
-function endOf(faults: readonly PlannedFault[], { verdict, events }: Run): Omit<CaseResult, 'name'> {
-  if (isFailure(verdict)) return { outcome: 'broke', sentence: verdict.sentence };
-  if (verdict.outcome !== 'holds') return { outcome: 'unknown' };
-  const injected = events.flatMap((one) =>
-    one.type === 'fault' && one.phase === 'begin' ? [`${one.fault} ${one.target}`] : [],
-  );
-  const planned = faults.map(({ kind, target }) => `${kind} ${target}`);
-  const times = (all: readonly string[]): number => all.filter((one) => one === planned.at(-1)).length;
-  return { outcome: times(injected) >= times(planned) ? 'holds' : 'unreached' };
+  const faults = [...cacheFlushes, ...(behind ? [behind] : []), fault];
+  return { seed: seedAt(seed, 0), faults, ...(script && { script }) };
 }

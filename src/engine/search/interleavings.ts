@@ -4,6 +4,7 @@ import { effectOf } from '../../protocol/command-classification.ts';
 import type { CommandBoundary } from '../../protocol/history.ts';
 import type { CrashPointFilter } from '../stage/crash-point.ts';
 import type { Stage } from '../stage/stage.ts';
+import type { Requests } from '../workload/workload.ts';
 
 export interface Contender {
   readonly process: string;
@@ -23,11 +24,11 @@ export interface Race {
    */
   readonly start?: CrashPointFilter;
   /**
-   * Starts both contenders. This method must finish regardless of how the contenders behave.
+   * Starts both contenders. The workload is already running, and settles afterward.
    * @param started Resolves when the second contender is allowed to start. If the first contender never reaches the
    * `start` crash point, this promise can remain pending forever.
    */
-  run(stage: Stage, started: Promise<void>): Promise<void>;
+  run(stage: Stage, started: Promise<void>, requests: Requests): Promise<unknown>;
 }
 
 /** The order in which the contenders send commands, as indexes into `contenders`. */

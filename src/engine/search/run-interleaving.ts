@@ -4,6 +4,7 @@ import type { HistoryEvent } from '../../protocol/history.ts';
 import type { CrashPoint } from '../stage/crash-point.ts';
 import { isCompletion } from '../stage/operation.ts';
 import type { Stage } from '../stage/stage.ts';
+import type { Requests } from '../workload/workload.ts';
 import type { Contender, Interleaving, Race, Step } from './interleavings.ts';
 
 /**
@@ -25,7 +26,9 @@ interface LineUp {
   readonly running: Promise<void>;
 }
 
-async function lineUp(stage: Stage, { contenders, commands, start, run }: Race): Promise<LineUp> {
+async function lineUp(stage: Stage, race: Race, requests: Requests): Promise<LineUp> {
+  const { contenders, commands, start } = race;
+  const run = async (started: Promise<void>): Promise<void> => void (await race.run(stage, started, requests));
   const pointsOf = ({ process, ...where }: Contender): Promise<CrashPoint[]> =>
     Promise.all(
       Array.from({ length: commands + extraCommands }, (_, i) =>
@@ -33,10 +36,10 @@ async function lineUp(stage: Stage, { contenders, commands, start, run }: Race):
       ),
     );
   const points = (): Promise<LineUp['left']> => Promise.all([pointsOf(contenders[0]), pointsOf(contenders[1])]);
-  if (!start) return { left: await points(), running: run(stage, Promise.resolve()) };
+  if (!start) return { left: await points(), running: run(Promise.resolve()) };
   const line = await stage.crashPoint(contenders[0].process, start);
   const started = Promise.withResolvers<void>();
-  const running = run(stage, started.promise);
+  const running = run(started.promise);
   await Promise.race([running, line.hit]);
   const left = await points();
   line.release();
@@ -44,8 +47,13 @@ async function lineUp(stage: Stage, { contenders, commands, start, run }: Race):
   return { left, running };
 }
 
-export async function runInterleaving(stage: Stage, race: Race, order: Interleaving): Promise<void> {
-  const { left, running } = await lineUp(stage, race);
+export async function runInterleaving(
+  stage: Stage,
+  race: Race,
+  order: Interleaving,
+  requests: Requests,
+): Promise<void> {
+  const { left, running } = await lineUp(stage, race, requests);
   const there = left.map(([first]) => first?.hit);
   await Promise.race([running, ...there]);
   await Promise.race([running, Promise.all(there), delay(joinTimeout)]);

@@ -4,21 +4,27 @@ import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
 import { toPublishedFault } from '../../protocol/published-faults.ts';
 import type { SearchExtent, SearchResult } from '../../protocol/search-result.ts';
 import type { Text } from '../../protocol/text.ts';
+import { CodeCoverage } from '../coverage/code-coverage.ts';
+import { PassingRuns } from '../diagnosis/passing-runs.ts';
 import { killOrphanProcesses } from '../processes/orphan-processes.ts';
 import { ProcessPool } from '../processes/process-pool.ts';
 import { isReloadableFile } from '../processes/reloadable-code.ts';
 import type { PlanRunner, RunResult } from '../run/plan-runner.ts';
 import type { RunRequest } from '../run/run.ts';
-import { describeFault, describeInterleaving } from './descriptions.ts';
+import { batchSizeOf } from '../workload/batch-size.ts';
+import { randomScript, systematicScripts } from '../workload/generate-scripts.ts';
+import { describeInterleaving, describeSchedule } from './descriptions.ts';
 import { casesForFile } from './fault-case-plan.ts';
 import type { Schedule } from './fault-schedule.ts';
 import { InjectionCoverage } from './injection-coverage.ts';
 import { isCall } from './injection-points.ts';
 import { InterleavingCoverage } from './interleaving-coverage.ts';
+import { partitionsOf, systematicPartitions } from './partitions.ts';
+import { randomFrom, seedAt } from './random.ts';
 import { stepsOf } from './run-interleaving.ts';
-import { type Capacity, isFailure } from './schedule-runner.ts';
+import { type Capacity, isFailure, isInconclusive } from './schedule-runner.ts';
 import { type Found, type SearchOptions, type SearchOutcome, search } from './search-loop.ts';
-import { type SearchPlan, type SearchSpace, scheduledPlan } from './search-plan.ts';
+import { type SearchPlan, type SearchSpace, scheduledPlan, testedIn } from './search-plan.ts';
 
 export interface RunSearchOptions extends Pick<RunRequest, 'label' | 'signal'> {
   readonly plan: SearchPlan;
@@ -31,7 +37,7 @@ export interface RunSearchOptions extends Pick<RunRequest, 'label' | 'signal'> {
   /** Collects the fault cases that ran at each injection point. */
   readonly map?: InjectionCoverage;
   progress?(message: Text, fraction: number): void;
-  onRun?(run: RunResult): void;
+  onRun?(run: RunResult, schedule: Schedule): void;
   /**
    * Called with partial results when the search is aborted, before its promise rejects. A failing schedule in these
    * results might not have been minimized yet.
@@ -43,6 +49,8 @@ export interface SearchFailure extends Omit<Extract<SearchResult, { found: true 
   /** The minimized schedule. The `run` field contains a failing run of this schedule. */
   readonly minimized: Schedule;
   readonly run: RunResult;
+  readonly replays: Found['replays'];
+  readonly passing: PassingRuns;
 }
 
 export type SearchReport = SearchFailure | Extract<SearchResult, { found: false }>;
@@ -79,16 +87,39 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
   /** Maps each failing verdict to the run that produced it. */
   const failedRuns = new Map<Verdict, RunResult>();
   const orders = space.race && new InterleavingCoverage(space.race);
-  const scenarios = (space.scenarios ?? []).map((scenario) => ({ seed, faults: [], scenario }));
-  const untried = new Set(space.scenarios);
+  const [code, passing] = [new CodeCoverage(), new PassingRuns()];
+  const generates = space.generateScripts ?? true;
+  let batchSize = 0;
+  const partitions = (): Schedule[] =>
+    (space.partitions ? partitionsOf(space.partitions, map.usualPoints) : []).map((fault) => ({
+      seed,
+      faults: [fault],
+    }));
+  /** The scenarios, generated scripts and partitions that have not run to a conclusion. */
+  const untried = new Set<Schedule>();
+  const firstRound = (): Schedule[] => {
+    const workloads = [
+      ...(space.scenarios ?? []).map((scenario) => ({ scenario })),
+      ...(generates ? systematicScripts(plan.workload, batchSize) : []).map((script) => ({ script })),
+    ].map((one) => ({ seed: seedAt(seed, 0), faults: [], ...one }));
+    const cuts = partitions().slice(0, systematicPartitions);
+    for (const schedule of [...workloads, ...cuts]) untried.add(schedule);
+    return [...workloads, ...map.schedules(seed), ...cuts];
+  };
   const began = performance.now();
   let runs = 0;
   let firstFailure: Found | undefined;
   const strategy: SearchOptions = {
     faults: space.faults,
-    rounds: [() => [...scenarios, ...map.schedules(seed)], ...map.followUps(seed)],
+    rounds: [firstRound, ...map.followUps(seed)],
     orders: () => orders?.schedules(seed) ?? [],
-    pairs: () => map.pairs(seed),
+    *extras() {
+      const cuts = partitions().slice(systematicPartitions);
+      for (const pair of map.pairs(seed)) yield* [pair, ...cuts.splice(0, 1)];
+    },
+    vary: (one) =>
+      generates && one.seed % 2 ? { ...one, script: randomScript(plan.workload, randomFrom(one.seed)) } : one,
+    isRelated: (failed, other) => map.areRelated(failed, other),
     seed,
     budget: seconds * 1000,
     most,
@@ -97,22 +128,34 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     progress,
     room: runner.scheduler,
     async tryOut(schedule, ends) {
-      const request = { plan: scheduledPlan(plan, schedule), label, signal: ends };
+      const request = { plan: scheduledPlan(plan, schedule), label, signal: ends, coverage: true };
+      const isRequired = untried.has(schedule) || schedule.faults.length === 0;
+      const retries = (run: RunResult): number => (isRequired ? retriesFor(schedule, run) : 0);
       let tried = await runner.run(request, 'beside-others', pool);
-      for (let again = 0; !ends.aborted && !isFailure(tried.verdict) && again < replaysFor(schedule, tried); again++) {
+      for (let again = 0; !ends.aborted && !isFailure(tried.verdict) && again < retries(tried); again++) {
         tried = await runner.run(request, 'alone', pool);
       }
       // A canceled run does not count toward coverage.
       ends.throwIfAborted();
       runs++;
-      options.onRun?.(tried);
+      options.onRun?.(tried, schedule);
+      code.record(tried);
+      if (tried.verdict.outcome === 'holds') passing.add(tried);
+      batchSize = Math.max(batchSize, batchSizeOf(tried.events, testedIn(plan)));
       if (isFailure(tried.verdict)) {
         failedRuns.set(tried.verdict, tried);
         const ms = performance.now() - began;
-        firstFailure ??= { found: true, tries: runs, ms, schedule, shrunk: schedule, verdict: tried.verdict };
+        firstFailure ??= {
+          found: true,
+          tries: runs,
+          ms,
+          schedule,
+          shrunk: schedule,
+          verdict: tried.verdict,
+          replays: { of: 0, failed: 0 },
+        };
       }
-      const ranAsIntended = tried.verdict.outcome !== 'aborted' && replaysFor(schedule, tried) === 0;
-      if (schedule.scenario && ranAsIntended) untried.delete(schedule.scenario);
+      if (retries(tried) === 0) untried.delete(schedule);
       map.record(schedule, tried);
       orders?.record(schedule, tried);
       return tried.verdict;
@@ -121,19 +164,21 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
   const reportOf = (outcome: SearchOutcome): SearchReport => {
     const ms = Math.round(outcome.ms);
     const evidence = outcome.found ? failedRuns.get(outcome.verdict) : undefined;
-    const common = { seed, ms, ...map.result, ...orders?.result };
+    const common = { seed, ms, ...map.result, ...orders?.result, ...code.result };
     if (!outcome.found || !evidence) {
-      const left = untried.size > 0 ? { untriedSituations: [...untried].map(({ description }) => description) } : {};
+      const left = untried.size > 0 ? { untriedSituations: [...untried].flatMap(describeSchedule) } : {};
       return { found: false, tries: outcome.tries, ...common, ...left };
     }
-    const { tries, schedule, shrunk } = outcome;
+    const { tries, schedule, shrunk, replays } = outcome;
     return {
       ...{ found: true, tries, ...common },
-      schedule: describeSchedule(schedule, space, evidence),
-      shrunk: describeSchedule(shrunk, space, evidence),
+      schedule: describeRun(schedule, space, evidence),
+      shrunk: describeRun(shrunk, space, evidence),
       faults: shrunk.faults.map(toPublishedFault),
       minimized: shrunk,
       run: evidence,
+      replays,
+      passing,
     };
   };
   try {
@@ -146,10 +191,11 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
 }
 
 /**
- * Returns the number of retries allowed for a scenario, or 0 if the scenario ran as intended. Retries do not run in
- * parallel with other runs.
+ * Returns the number of retries allowed for a run that a complete search requires, or 0 if it ran as intended. Retries
+ * do not run in parallel with other runs.
  */
-function replaysFor({ scenario }: Schedule, { events }: RunResult): number {
+function retriesFor({ scenario }: Schedule, { events, verdict }: RunResult): number {
+  if (isInconclusive(verdict)) return 2;
   if (!scenario) return 0;
   // Retry several times after a load spike, because spikes are temporary. Retry only once after a missed timing window,
   // because a server that restarts too slowly will be just as slow next time.
@@ -166,9 +212,8 @@ function wasHindered(events: readonly HistoryEvent[]): boolean {
   return first?.type === 'info';
 }
 
-function describeSchedule({ faults, order, scenario }: Schedule, { race }: SearchSpace, { events }: RunResult): Text[] {
-  if (scenario) return [scenario.description];
-  if (!race || !order) return faults.map(describeFault);
+function describeRun(schedule: Schedule, { race }: SearchSpace, { events }: RunResult): Text[] {
+  if (!race || !schedule.order) return describeSchedule(schedule);
   const steps = stepsOf(events, race);
   // If the code sent no commands, the failure does not depend on the interleaving, so there is nothing to describe.
   return steps.length > 0 ? [describeInterleaving(race, steps)] : [];

@@ -1,28 +1,43 @@
 /** The fault injector that carries out a schedule. */
 
+import { unlessAborted } from '../../platform/timeouts.ts';
 import { faults as entries } from '../../protocol/faults.ts';
 import type { Invoke, Unrecorded } from '../../protocol/history.ts';
-import type { FaultInjector } from '../plan.ts';
 import { isCompletion } from '../stage/operation.ts';
 import type { Stage } from '../stage/stage.ts';
+import { finishes } from '../workload/blocking.ts';
+import type { Activity } from '../workload/script.ts';
+import type { Requests } from '../workload/workload.ts';
 import type { PlannedFault } from './fault-schedule.ts';
 import { boundaryOf, isCommandOf } from './injection-points.ts';
 import { serverKey, watchFor } from './triggers.ts';
 
-/** @param supervised Processes that are restarted if they crash after a fault on one of their links. */
-export function injectorOf(faults: readonly PlannedFault[], supervised: readonly string[] = []): FaultInjector {
-  return (stage) => new ScheduleInjector(stage, faults, supervised).start(faults);
+/** The rest of the system, which keeps working during a fault. */
+export interface Bystanders extends Requests {
+  /** Resolves when each activity is done or blocked. */
+  perform(activities: readonly Activity[]): Promise<void>;
+  /** Fires the code's timers early, at most `steps` times, until the promise resolves. */
+  fastForward(until: Promise<unknown>, steps: number): Promise<void>;
 }
 
+/** The maximum number of timers that fire early during one fault. */
+const fastForwardSteps = 200;
+
 /** Watches a run and injects each fault when its trigger fires. */
-class ScheduleInjector {
+export class ScheduleInjector {
+  /** The number of faults injected so far. */
+  injected = 0;
+  readonly #faults: readonly PlannedFault[];
+  readonly #bystanders: Bystanders;
+  /** Injections in progress, and faults that will heal. */
+  readonly #active = new Set<Promise<unknown>>();
   readonly #stage: Stage;
   readonly #supervised: readonly string[];
   readonly #watching = new Set<(event: Unrecorded) => void>();
   readonly #timers = new Set<NodeJS.Timeout>();
   readonly #owners = new Map<string, string | null>();
   readonly #dead = new Set<string>();
-  readonly #restarts: Promise<void>[] = [];
+  readonly #restarts: Promise<unknown>[] = [];
   /** Faults whose injection point has not been reached yet. */
   readonly #waiting = new Set<PlannedFault>();
   /** For each target, a promise that resolves when its latest fault is healed. */
@@ -33,7 +48,10 @@ class ScheduleInjector {
 
   #over = false;
 
-  constructor(stage: Stage, faults: readonly PlannedFault[], supervised: readonly string[]) {
+  /** @param supervised Processes that are restarted if they crash after a fault on one of their links. */
+  constructor(stage: Stage, faults: readonly PlannedFault[], supervised: readonly string[], bystanders: Bystanders) {
+    this.#faults = faults;
+    this.#bystanders = bystanders;
     this.#stage = stage;
     this.#supervised = supervised;
     for (const fault of faults) {
@@ -51,9 +69,23 @@ class ScheduleInjector {
   }
 
   /** Resolves once the initial faults are injected and the crash points are armed. */
-  async start(faults: readonly PlannedFault[]): Promise<this> {
-    await Promise.all(faults.map((fault) => this.#arm(fault)));
-    return this;
+  async start(): Promise<void> {
+    const ready = this.#faults.filter(({ follows }, i) => !follows || !this.#faults[i - 1]?.from.at);
+    await Promise.all(ready.map((fault) => this.#arm(fault)));
+  }
+
+  get isActive(): boolean {
+    return this.#active.size > 0;
+  }
+
+  /** Resolves when every fault that has an end has healed. */
+  async healed(): Promise<void> {
+    while (this.isActive) await unlessAborted(this.#stage.signal, Promise.all(this.#active));
+  }
+
+  #track(work: Promise<unknown>): void {
+    const done: Promise<unknown> = work.catch(() => {}).then(() => this.#active.delete(done));
+    this.#active.add(done);
   }
 
   /** Stops injecting faults. Resolves when all server restarts have finished. */
@@ -80,33 +112,49 @@ class ScheduleInjector {
     if (when !== 'crash-point') return;
     if (at) this.#waiting.add(fault);
     const point = await this.#stage.crashPoint(process, { ...(at ? boundaryOf(at) : {}), nth });
-    void point.hit.then(async () => {
-      this.#waiting.delete(fault);
-      // Wait until the previous fault on this target has been healed. Otherwise, healing it would also end the new
-      // fault.
-      await this.#healed.get(fault.target);
-      if (!this.#over && !this.#dead.has(fault.target)) await this.#inject(fault);
-      point.release();
-    });
+    void point.hit.then(() => this.#track(this.#reached(fault).finally(() => point.release())));
+  }
+
+  /** Injects a fault while its process waits at the crash point. */
+  async #reached(fault: PlannedFault): Promise<void> {
+    const { kind, target, crowd = 0, from } = fault;
+    this.#waiting.delete(fault);
+    // Wait until the previous fault on this target has been healed. Otherwise, healing it would also end the new fault.
+    await this.#healed.get(target);
+    if (this.#over || this.#dead.has(target)) return;
+    for (let i = 0; from.at && i < crowd; i++) {
+      const { hit } = await this.#stage.crashPoint(from.process, boundaryOf(from.at));
+      if (!(await finishes(this.#stage, Promise.race([hit, this.#bystanders.send('ordinary')])))) break;
+    }
+    await this.#inject(fault);
+    if (fault.meanwhile && kind !== 'kill') await this.#healed.get(target);
+    const next = this.#faults[this.#faults.indexOf(fault) + 1];
+    if (next?.follows) await this.#arm(next);
   }
 
   /** Resolves when the fault is injected. */
-  #inject(fault: PlannedFault, at?: Unrecorded): Promise<void> {
-    const { target, until } = fault;
-    const process = this.#supervised.find((one) => target.startsWith(`${one}>`));
-    if (process) this.#stage.tolerateCrash(process, () => this.#restart(process, fault));
-    const injected = this.#stage.fault(fault.kind, target);
+  #inject(fault: PlannedFault, at?: Unrecorded): Promise<unknown> {
+    const { kind, target, until, error, meanwhile } = fault;
+    this.injected += 1;
+    for (const process of this.#supervised) {
+      if (targetsOf(fault).some((one) => one.startsWith(`${process}>`)))
+        this.#stage.tolerateCrash(process, () => this.#restart(process, fault));
+    }
+    const rejection = error && { error, command: fault.from.at?.command ?? '', times: until?.tries };
+    const injected = Promise.all(targetsOf(fault).map((one) => this.#stage.fault(kind, one, rejection)));
     // Injection can fail if the target has exited or does not support the fault. The run then continues without the
     // fault.
     const settled = injected.catch(() => {});
     if (entries[fault.kind].server?.duration === 'instant') this.#restarts.push(settled);
+    this.#track(settled);
     if (!until) return settled;
     const owners = new Map(this.#owners);
     if (at?.type === 'state') owners.set(serverKey(at), at.owner);
     const isTime = until.moment ? watchFor(until.moment, owners) : () => false;
     const { promise: healed, resolve } = Promise.withResolvers<void>();
     this.#healed.set(target, healed);
-    if (until.sever) this.#losses.push({ link: target, healed });
+    this.#track(healed);
+    if (until.sever || error) this.#losses.push(...targetsOf(fault).map((link) => ({ link, healed })));
     const over = (): void => {
       if (!this.#watching.delete(watch)) return;
       clearTimeout(timer);
@@ -119,7 +167,9 @@ class ScheduleInjector {
     this.#watching.add(watch);
     const lasts = (): boolean => !this.#over && this.#watching.has(watch);
     if (until.replies) void this.#discardReplies(fault, until.replies, lasts).then(over);
-    if (until.tries) void this.#refuse(fault, until.tries, lasts).then(over);
+    if (until.tries) void (error ? this.#rejected(fault) : this.#refuse(fault, until.tries, lasts)).then(over);
+    if (until.fastForward) this.#track(this.#bystanders.fastForward(healed, fastForwardSteps));
+    if (meanwhile) this.#track(injected.then(() => this.#bystanders.perform(meanwhile)).finally(over));
     const timer = setTimeout(over, until.most);
     this.#timers.add(timer);
     return settled;
@@ -140,13 +190,15 @@ class ScheduleInjector {
     lasts: () => boolean,
   ): Promise<void> {
     // The process may have other commands in flight whose responses arrive first.
-    await (at ? this.#stage.answered(await this.#sent((one) => isCommandOf(at, one))) : this.#stage.held(link));
+    const first = at && (await this.#sent((one) => isCommandOf(at, one)));
+    const givenUp = this.#next((event) => isCompletion(event) && event.op === first?.parent).then(() => true);
+    await (first ? this.#stage.answered(first) : this.#stage.held(link));
     for (let lost = 1; lost < replies && lasts(); lost++) {
       // Wait for the code to retry its command. Drivers reconnect automatically, so the next response could otherwise
       // be part of a handshake. The code would not notice losing that response.
       const retried = this.#sent(({ process, service }) => `${process}>${service}` === link);
       await this.#stage.fault('sever', link);
-      await retried;
+      if ((await Promise.race([retried, givenUp])) === true) return;
       await this.#stage.held(link);
     }
   }
@@ -163,6 +215,13 @@ class ScheduleInjector {
       if ((await Promise.race([givenUp, this.#stage.held(link, 'requests')])) || tried === tries || !lasts()) return;
       await this.#stage.fault('sever', link);
     }
+  }
+
+  /** Resolves when the server has returned its last error, or when the affected operation has stopped retrying. */
+  async #rejected({ target, from: { at } }: PlannedFault): Promise<void> {
+    const ended = this.#next((event) => event.type === 'fault' && event.phase === 'end' && event.target === target);
+    const { parent } = await this.#sent((one) => !at || isCommandOf(at, one));
+    await Promise.race([ended, this.#next((event) => isCompletion(event) && event.op === parent)]);
   }
 
   /** Resolves with the next matching command that is sent. */
@@ -183,11 +242,17 @@ class ScheduleInjector {
     this.#watching.add(watch);
   }
 
-  async #heal({ kind, target, until }: PlannedFault): Promise<void> {
-    if (until?.sever) await this.#stage.fault('sever', target);
+  async #heal(fault: PlannedFault): Promise<void> {
+    const { kind, target, until } = fault;
+    if (until?.sever) await Promise.all(targetsOf(fault).map((link) => this.#stage.fault('sever', link)));
     // Before restarting a killed process, wait until its links have been severed and healed. Losing a connection during
     // startup would prevent the process from starting, and the verdict would blame its code for the unfinished work.
     for (const { link, healed } of this.#losses) if (kind === 'kill' && link.startsWith(`${target}>`)) await healed;
-    await this.#stage.heal(kind, target);
+    await Promise.all(targetsOf(fault).map((one) => this.#stage.heal(kind, one)));
   }
+}
+
+/** Returns the targets to act on. A 'stop' fault has none, because it only keeps an operation at its crash point. */
+function targetsOf({ kind, target, also = [] }: PlannedFault): string[] {
+  return kind === 'stop' ? [] : [target, ...also];
 }

@@ -4,7 +4,7 @@ import type { Verdict } from '../../protocol/history.ts';
 import { joinSentences } from '../../protocol/search-result.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { ClientFailureKind } from '../processes/client-errors.ts';
-import { describeFault } from './descriptions.ts';
+import { describeSchedule } from './descriptions.ts';
 import type { Schedule } from './fault-schedule.ts';
 
 /** The number of runs that may be submitted at once. */
@@ -43,6 +43,7 @@ export class ScheduleRunner {
   readonly #began = performance.now();
   readonly #underWay = new Map<Schedule, Promise<Verdict>>();
   #begun = 0;
+  #failure: Verdict | undefined;
   /** The number of finished runs. */
   count = 0;
 
@@ -55,6 +56,10 @@ export class ScheduleRunner {
     return performance.now() - this.#began;
   }
 
+  isRunning(schedule: Schedule): boolean {
+    return this.#underWay.has(schedule);
+  }
+
   /** Resolves when all runs in progress have finished. */
   async settled(): Promise<void> {
     await Promise.allSettled(this.#underWay.values());
@@ -62,19 +67,17 @@ export class ScheduleRunner {
 
   /**
    * Starts schedules in order until the time budget is used up, and yields the runs that fail.
-   * @param awaited The schedules to wait for. If specified, the generator ends once these schedules have finished, and
-   * any other runs continue in the background.
+   * @param isDone Ends the generator early. Runs in progress continue in the background.
    * @param overtime Whether to ignore the time budget.
    */
   async *failures(
     schedules: Iterable<Schedule>,
-    awaited?: readonly Schedule[],
+    isDone: () => boolean = () => false,
     overtime = false,
   ): AsyncGenerator<FailedRun, void> {
     const { budget, most = Number.POSITIVE_INFINITY, room } = this.#options;
     const left = schedules[Symbol.iterator]();
-    const open = new Set(awaited);
-    while (!awaited || open.size > 0) {
+    while (!isDone()) {
       const isTime = this.#begun === 0 || (this.#begun < most && (overtime || this.ms < budget));
       const next = isTime && this.#underWay.size < room.width ? left.next() : undefined;
       if (next && !next.done) {
@@ -87,15 +90,19 @@ export class ScheduleRunner {
       if (!ended) continue;
       const { schedule, verdict } = ended;
       this.#underWay.delete(schedule);
-      open.delete(schedule);
       this.count += 1;
-      if (isFailure(verdict)) yield { tries: this.count, ms: this.ms, schedule, verdict };
+      if (!isFailure(verdict)) continue;
+      this.#failure ??= verdict;
+      yield { tries: this.count, ms: this.ms, schedule, verdict };
     }
   }
 
   #begin(schedule: Schedule): void {
     this.#begun += 1;
-    this.#options.progress(progressMessage(this.count, schedule), Math.min(1, this.ms / this.#options.budget));
+    this.#options.progress(
+      progressMessage(this.count, schedule, this.#failure),
+      Math.min(1, this.ms / this.#options.budget),
+    );
     const verdict = runSchedule(this.#options, schedule);
     // Prevent an unhandled rejection if the run fails before it is awaited.
     verdict.catch(() => {});
@@ -133,6 +140,10 @@ const inconclusive: ReadonlySet<string> = new Set([
   'observer-disconnected',
 ]);
 
+export function isInconclusive({ outcome, reason = '' }: Verdict): boolean {
+  return outcome === 'unknown' || (outcome === 'aborted' && inconclusive.has(reason));
+}
+
 /**
  * Returns whether the code under test failed. Failures include invariant violations and client errors such as crashes.
  */
@@ -140,14 +151,19 @@ export function isFailure({ outcome, reason = '' }: Pick<Verdict, 'outcome' | 'r
   return outcome === 'violated' || (outcome === 'aborted' && clientFailures.has(reason));
 }
 
-function progressMessage(tries: number, { faults, order, scenario }: Schedule): Text {
-  const instead = order
-    ? text('Interleave the commands of two concurrent clients.', '调整两个并发客户端的命令交错顺序。')
-    : scenario?.description;
-  const description = instead ? [instead] : faults.map(describeFault);
+function progressMessage(tries: number, schedule: Schedule, failure: Verdict | undefined): Text {
+  const description = schedule.order
+    ? [text('Interleave the commands of two concurrent clients.', '调整两个并发客户端的命令交错顺序。')]
+    : describeSchedule(schedule);
   if (description.length === 0) description.push(text('Run without faults.', '不注入任何故障。'));
+  const passed = text(
+    `No failure after ${tries} ${tries === 1 ? 'run' : 'runs'}. `,
+    `已运行 ${tries} 次，都没有攻破。`,
+  );
+  const found = failure && text(`Found a failure: ${failure.sentence.en} `, `攻破了：${failure.sentence['zh-cn']}`);
+  const status = found ?? (tries > 0 ? passed : text('', ''));
   return text(
-    `No failure after ${tries} ${tries === 1 ? 'run' : 'runs'}. Testing: ${joinSentences(description, 'en')}`,
-    `已运行 ${tries} 次，都没有攻破。正在测试：${joinSentences(description, 'zh-cn')}`,
+    `${status.en}Testing: ${joinSentences(description, 'en')}`,
+    `${status['zh-cn']}正在测试：${joinSentences(description, 'zh-cn')}`,
   );
 }

@@ -17,11 +17,12 @@ export interface SearchOptions extends RunnerOptions {
   readonly rounds?: readonly (() => readonly Schedule[])[];
   /** Lazily yields a schedule for each interleaving. These schedules run after the systematic rounds. */
   orders?(): Iterable<Schedule>;
-  /**
-   * Yields schedules that combine two fault cases. After testing the interleavings, the search alternates between these
-   * schedules and random schedules.
-   */
-  pairs?(): Iterable<Schedule>;
+  /** Yields the schedules that alternate with random schedules after the systematic phases. */
+  extras?(): Iterable<Schedule>;
+  /** Returns a random schedule with a generated workload. */
+  vary?(schedule: Schedule): Schedule;
+  /** Selects the schedules of a round that still run after a failure, before it is reported. Default: all. */
+  isRelated?(failed: Schedule, other: Schedule): boolean;
   /** The same seed yields the same schedules in the same order. */
   readonly seed: number;
   readonly extent?: SearchExtent | undefined;
@@ -31,6 +32,8 @@ export interface Found extends FailedRun {
   readonly found: true;
   /** The shrunk schedule. `verdict` comes from its last failed run. */
   readonly shrunk: Schedule;
+  /** The number of times that the shrunk schedule was run again, and how many of those runs failed. */
+  readonly replays: { readonly of: number; readonly failed: number };
 }
 
 export type SearchOutcome = Found | { readonly found: false; readonly tries: number; readonly ms: number };
@@ -86,9 +89,13 @@ export async function search(options: SearchOptions): Promise<SearchOutcome> {
   try {
     let rare: Found | undefined;
     for await (const broke of findFailures(tries, own)) {
-      if (own.extent === 'brief') return { ...broke, found: true, shrunk: broke.schedule };
-      const found: Found = { ...broke, found: true, ...(await shrunkOf(own, broke.schedule, broke.verdict)) };
-      if (await isConfirmed(own, found)) return found;
+      if (own.extent === 'brief')
+        return { ...broke, found: true, shrunk: broke.schedule, replays: { of: 0, failed: 0 } };
+      const { shrunk, verdict } = await shrunkOf(own, broke.schedule, broke.verdict);
+      own.progress(confirming(verdict), 1);
+      const { runs, verdicts } = await reproduce(own, shrunk, confirmations);
+      const found: Found = { ...broke, found: true, shrunk, verdict, replays: { of: runs, failed: verdicts.length } };
+      if (verdicts.length >= confirmations.enough) return found;
       rare ??= found;
     }
     return rare ?? { found: false, tries: tries.count, ms: tries.ms };
@@ -99,56 +106,66 @@ export async function search(options: SearchOptions): Promise<SearchOutcome> {
 }
 
 async function* findFailures(tries: ScheduleRunner, options: SearchOptions): AsyncGenerator<FailedRun, void> {
-  const { seed, faults, most, rounds = [], orders, pairs, extent } = options;
-  const brief = extent === 'brief';
-  const schedules = seededSchedules(seed, faults);
-  const faultFree = schedules.next().value;
-  let planned: readonly Schedule[] = [faultFree];
+  const {
+    seed,
+    faults,
+    most,
+    rounds = [],
+    orders,
+    extras,
+    extent,
+    vary = (one) => one,
+    isRelated = () => true,
+  } = options;
+  const overtime = extent === 'whole' || extent === 'complete';
+  const random = seededSchedules(seed, faults);
+  const faultFree = random.next().value;
   const interleavings = (function* (): Generator<Schedule, void> {
     yield* orders?.() ?? [];
   })();
-  const later = (function* (): Generator<Schedule, void> {
-    yield* interleavings;
-    if (brief) return;
-    // Pairs of fault cases cannot be generated until the first round has been planned. Use random schedules until then.
-    while (planned.includes(faultFree)) yield schedules.next().value;
-    yield* alternate(pairs?.() ?? [], schedules);
-  })();
   const broke: FailedRun[] = [];
-  /**
-   * Yields the current round's schedules. If no run has failed, also yields later schedules to use any spare capacity.
-   */
-  function* filled(): Generator<Schedule, void> {
-    yield* planned;
-    // Do not start extra schedules if the number of runs is limited, because the systematic rounds take priority.
-    while (broke.length === 0 && most === undefined && tries.ms < options.budget) {
-      const { done, value } = later.next();
-      if (done) return;
-      yield value;
+  for (const plan of [() => [faultFree], ...rounds]) {
+    const planned = plan();
+    const queue = new Set(planned);
+    /** After a failure, only the related schedules run. The others wait in case the failure is not reproducible. */
+    const upcoming = (): Schedule | undefined => {
+      const failed = broke[0]?.schedule;
+      return [...queue].find((one) => !failed || one === faultFree || isRelated(failed, one));
+    };
+    /** Yields the round's schedules, then interleavings to use any spare capacity. */
+    function* filled(): Generator<Schedule, void> {
+      for (let one = upcoming(); one; one = upcoming()) if (queue.delete(one)) yield one;
+      // If the number of runs is limited, the systematic rounds take priority.
+      while (broke.length === 0 && most === undefined) {
+        const { done, value } = interleavings.next();
+        if (done) return;
+        yield value;
+      }
     }
-  }
-  for (const next of [...rounds, () => []]) {
-    // Finish the round before reporting failures, because every run adds coverage. Report this round's failures first,
-    // since its schedules are simpler than the later schedules.
-    for await (const one of tries.failures(filled(), planned, extent === 'whole' || extent === 'complete')) {
-      if (brief || one.schedule === faultFree) yield one;
-      else broke.push(one);
+    const isDone = (): boolean => !upcoming() && !planned.some((one) => tries.isRunning(one));
+    for (let resume = true; resume; ) {
+      for await (const one of tries.failures(filled(), isDone, overtime)) {
+        if (extent === 'brief' || one.schedule === faultFree) yield one;
+        else broke.push(one);
+      }
+      resume = broke.length > 0 && !planned.includes(faultFree);
+      if (resume) yield* broke.splice(0).sort((a, b) => complexity(a.schedule) - complexity(b.schedule));
     }
-    // Prefer fault cases to scenarios, because an injection point identifies a source line.
-    const rankOf = ({ schedule }: FailedRun): number =>
-      planned.includes(schedule) ? Number(Boolean(schedule.scenario)) : 2;
-    if (!planned.includes(faultFree)) yield* broke.splice(0).sort((a, b) => rankOf(a) - rankOf(b));
-    planned = next();
   }
   yield* broke;
-  if (extent === 'complete') yield* tries.failures(interleavings, undefined, true);
-  yield* tries.failures(later);
+  yield* tries.failures(interleavings, undefined, overtime);
+  if (extent !== 'brief') yield* tries.failures(alternate(extras?.() ?? [], () => vary(random.next().value)));
+}
+
+/** Ranks failures by how hard they are to follow. A single fault is the easiest, because it identifies a source line. */
+function complexity({ faults, script }: Schedule): number {
+  return (faults.length || 3) + faults.filter(({ meanwhile }) => meanwhile).length + (script?.steps.length ?? 0);
 }
 
 /** Alternates between two sequences, then continues with the second when the first is exhausted. */
-function* alternate<T>(some: Iterable<T>, endless: Iterator<T, never>): Generator<T, never> {
-  for (const one of some) yield* [one, endless.next().value];
-  for (;;) yield endless.next().value;
+function* alternate<T>(some: Iterable<T>, endless: () => T): Generator<T, never> {
+  for (const one of some) yield* [one, endless()];
+  for (;;) yield endless();
 }
 
 async function shrunkOf(
@@ -163,19 +180,14 @@ async function shrunkOf(
     schedule.faults,
     async (faults) => {
       progress(shrinking(first, schedule.faults.length, faults.length), 1);
-      const [again] = await reproduce(options, { ...schedule, faults }, { of: reproduceAttempts, enough: 1 });
+      const [again] = (await reproduce(options, { ...schedule, faults }, { of: reproduceAttempts, enough: 1 }))
+        .verdicts;
       verdict = again ?? verdict;
       return again !== undefined;
     },
     () => performance.now() >= until,
   );
   return { shrunk: { ...schedule, faults: parts }, verdict };
-}
-
-/** Returns whether the failure reproduces reliably. */
-async function isConfirmed(options: SearchOptions, { verdict, shrunk }: Found): Promise<boolean> {
-  options.progress(confirming(verdict), 1);
-  return (await reproduce(options, shrunk, confirmations)).length >= confirmations.enough;
 }
 
 /**
@@ -186,7 +198,8 @@ async function reproduce(
   options: SearchOptions,
   schedule: Schedule,
   { of, enough }: { readonly of: number; readonly enough: number },
-): Promise<readonly Verdict[]> {
+): Promise<{ readonly runs: number; readonly verdicts: readonly Verdict[] }> {
+  let runs = 0;
   const verdicts: Verdict[] = [];
   const over = new AbortController();
   const own = { ...options, signal: AbortSignal.any([options.signal, over.signal]) };
@@ -194,6 +207,7 @@ async function reproduce(
   const lane = async (): Promise<void> => {
     while (left-- > 0 && verdicts.length < enough) {
       const verdict = await runSchedule(own, schedule);
+      runs += 1;
       if (isFailure(verdict)) verdicts.push(verdict);
       if (verdicts.length >= enough) over.abort();
     }
@@ -201,7 +215,7 @@ async function reproduce(
   const lanes = Array.from({ length: Math.min(of, options.room.width) }, lane);
   const failed = (await Promise.allSettled(lanes)).find((end) => end.status === 'rejected');
   if (failed && verdicts.length < enough) throw failed.reason;
-  return verdicts;
+  return { runs, verdicts };
 }
 
 function confirming({ sentence }: Verdict): Text {

@@ -1,71 +1,73 @@
 /** Defines a test plan and the fault schedules to explore. Applying a schedule produces an ordinary test plan. */
 
 import type { CheckResult } from '../../checkers/core/check-result.ts';
-import type { Checker, TestPlan } from '../plan.ts';
+import { checkContract } from '../../checkers/core/contract.ts';
+import { type Checker, runCheckers, type TestPlan } from '../plan.ts';
 import { namesOf } from '../processes/process-spec.ts';
 import type { Stage } from '../stage/stage.ts';
+import type { Workload } from '../workload/workload.ts';
+import { WorkloadRun } from '../workload/workload-run.ts';
 import { failIfAlwaysThrows } from './always-throws.ts';
 import type { FaultCasePlan } from './fault-case-plan.ts';
-import type { FaultRange, PlannedFault, Schedule } from './fault-schedule.ts';
+import type { FaultRange, Schedule } from './fault-schedule.ts';
 import type { Race } from './interleavings.ts';
-import { type Random, randomFrom } from './random.ts';
+import type { PartitionPlan } from './partitions.ts';
 import { runInterleaving } from './run-interleaving.ts';
 import type { Scenario } from './scenario.ts';
-import { injectorOf } from './schedule-injector.ts';
 
 export interface SearchSpace {
-  /** Scripted scenarios. They run first, once each. */
+  /** Scripted scenarios, for behavior of a particular server that no general mechanism produces. */
   readonly scenarios?: readonly Scenario[];
   /** The fault cases to run at each injection point. */
   readonly faultCases?: FaultCasePlan;
   /** A race between two clients. The search tests the possible interleavings of their commands. */
   readonly race?: Race;
+  readonly partitions?: PartitionPlan;
   /** The faults that random schedules may inject. List only faults that the code must tolerate. */
   readonly faults: readonly FaultRange[];
-  /**
-   * Fixture processes that are targeted by faults outside the schedule. The plan or the race injects those faults
-   * directly.
-   */
+  /** Fixture processes into which the workload injects faults directly. */
   readonly faultTargets?: readonly string[];
   /** Processes that may crash after losing a connection, and are then restarted. */
   readonly supervised?: readonly string[];
+  /** Set to false to run only the workload's base script. */
+  readonly generateScripts?: boolean;
 }
 
 export interface SearchPlan extends Omit<TestPlan, 'workload'> {
-  /**
-   * Runs the workload. This method must finish even if operations fail or processes crash.
-   * @param random Generates the same sequence of values each time a given schedule runs.
-   * @param faults The scheduled faults. A workload can use this list to perform slow steps only in the fault-free run.
-   */
-  workload(stage: Stage, random: Random, faults: readonly PlannedFault[]): Promise<void>;
+  readonly workload: Workload;
   readonly space: SearchSpace;
 }
 
+/** Returns the names of the processes that run the code under test. */
+export function testedIn({ processes }: Pick<SearchPlan, 'processes'>): string[] {
+  return namesOf(processes.filter(({ fixture }) => !fixture));
+}
+
 /**
- * Applies a schedule to a plan by adding an injector for the scheduled faults. If the schedule specifies a scenario or
- * an interleaving, replaces the workload instead.
+ * Returns the workload and checkers for one schedule.
+ * @param tested The processes that run the code under test.
  */
 export function applySchedule(
-  {
-    workload,
-    faults,
-    checkers,
-    space: { race, supervised },
-  }: Pick<SearchPlan, 'workload' | 'faults' | 'checkers' | 'space'>,
-  { seed, faults: scheduled, scenario, order }: Schedule,
-): Pick<TestPlan, 'workload' | 'faults' | 'checkers'> {
+  { workload, checkers: own, space: { race, supervised = [] } }: Pick<SearchPlan, 'workload' | 'checkers' | 'space'>,
+  tested: readonly string[],
+  schedule: Schedule,
+): Pick<TestPlan, 'workload' | 'checkers'> {
+  const { faults, scenario, order, script } = schedule;
+  const checkers: TestPlan['checkers'] = [...own, (events) => checkContract(events, workload.contract, tested)];
   if (scenario) {
     const check: Checker<CheckResult | undefined> = (events) => {
       const result = scenario.check?.(events);
       return result?.outcome === 'violated' ? result : undefined;
     };
-    return { workload: (stage) => scenario.run(stage), faults, checkers: [...checkers, check] };
+    return { workload: (stage) => scenario.run(stage), checkers: [...checkers, check] };
   }
-  if (race && order) return { workload: (stage) => runInterleaving(stage, race, order), faults, checkers };
-  const seeded = (stage: Stage): Promise<void> => workload(stage, randomFrom(seed), scheduled);
-  if (scheduled.length > 0)
-    return { workload: seeded, faults: [...faults, injectorOf(scheduled, supervised)], checkers };
-  return { workload: (stage) => failIfAlwaysThrows(stage, () => seeded(stage)), faults, checkers };
+  const check: Checker = (events) => runCheckers(checkers, events);
+  const execute = (stage: Stage): Promise<void> => {
+    const run = new WorkloadRun(stage, { workload, check, tested, supervised }, schedule);
+    if (race && order) return run.run(() => runInterleaving(stage, race, order, run));
+    return faults.length > 0 || script ? run.run() : failIfAlwaysThrows(stage, () => run.run());
+  };
+  return { workload: execute, checkers };
 }
 
 /**
@@ -75,5 +77,6 @@ export function applySchedule(
 export function scheduledPlan(plan: SearchPlan, schedule: Schedule): TestPlan {
   const targets = [...(plan.space.faultTargets ?? []), ...schedule.faults.map(({ target }) => target)];
   const spared = plan.processes.filter(({ name, fixture }) => fixture && !targets.includes(name));
-  return { ...plan, ...applySchedule(plan, schedule), sharing: schedule.scenario ? plan.sharing : [namesOf(spared)] };
+  const sharing = schedule.scenario ? plan.sharing : [namesOf(spared)];
+  return { ...plan, ...applySchedule(plan, testedIn(plan), schedule), sharing, skipsTime: true };
 }

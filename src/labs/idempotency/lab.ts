@@ -174,6 +174,6 @@ export const idempotency: Lab = defineLab({
     { ...referenceClient, pattern: 'idempotency-key.ts' },
   ],
   scenes: [doubleClick, lostAnswer, otherAmount, instanceDies, redisForgets],
-  search: paymentSearch(paymentScene, [payment(1), payment(2)], pay),
+  search: paymentSearch(paymentScene),
   meanings: { money: ['amount', 'balance'], requests: [{ operation: 'pay', key: 'key' }] },
 });

@@ -208,7 +208,6 @@ export const saga: Lab = defineLab({
   search: sagaSearch(
     // A short call timeout keeps the coordinator from waiting long for an unreachable service.
     { processes: [{ ...coordinator, callLimit: 600 }, ...servers], watch: orderScene.watch },
-    [book, atlas, { ...book, id: 'order-4' }],
   ),
   meanings,
 });

@@ -5,7 +5,6 @@ import { operationsOf } from '../../checkers/core/operations.ts';
 import { lastStates } from '../../checkers/core/row-changes.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
-import { shop } from '../../workloads/orders/shop-databases.ts';
 
 interface Ordered {
   readonly id?: string;
@@ -21,6 +20,8 @@ export function findLostBooks(events: readonly HistoryEvent[]): CheckResult | un
     ),
   );
   const actual = rows.get('stock/book')?.quantity;
+  const first = events.filter((event) => event.type === 'state').find(({ key }) => key === 'stock/book');
+  const initial = (JSON.parse(first?.value ?? '{}') as Ordered).quantity ?? 0;
   const reserved = [...rows.values()].flatMap(({ saga, state }) => (state === 'done' ? [saga] : []));
   const requests = [...operationsOf(events).values()].filter(({ invoke }) => invoke.operation === 'order');
   const orders = requests.map(({ invoke }) => invoke.value as Ordered);
@@ -31,7 +32,7 @@ export function findLostBooks(events: readonly HistoryEvent[]): CheckResult | un
   const expected = reserved.reduce<number>((left, saga) => {
     const order = bookOrders.get(saga)?.[0];
     return left - (order?.quantity ?? 0);
-  }, shop.books);
+  }, initial);
   if (typeof actual !== 'number' || actual === expected) return undefined;
   return {
     outcome: 'violated',

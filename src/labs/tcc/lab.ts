@@ -189,9 +189,9 @@ export const tcc: Lab = defineLab({
     { ...referenceClient, pattern: 'tcc-participant.ts' },
   ],
   scenes: [refused, lateTry, cancelBesideTry, deadService, deadCoordinator],
-  search: tccSearch(
-    { processes: [{ ...coordinator, callLimit: searchCallLimit }, ...services], watch: orderScene.watch },
-    order,
-  ),
+  search: tccSearch({
+    processes: [{ ...coordinator, callLimit: searchCallLimit }, ...services],
+    watch: orderScene.watch,
+  }),
   meanings,
 });

@@ -137,6 +137,5 @@ export const twoPhaseCommit: Lab = defineLab({
     watch: base.watch,
     databases: shopServices,
     check: checker,
-    order,
   }),
 });

@@ -132,5 +132,5 @@ export const xa: Lab = defineLab({
     money: ['amount', 'balance'],
     branches: ['orders', 'payments'].map((table) => ({ table, transaction: 'id', state: 'committed' })),
   },
-  search: twoPhaseSearch({ processes: [coordinator, standby], watch: base.watch, databases, check: checker, order }),
+  search: twoPhaseSearch({ processes: [coordinator, standby], watch: base.watch, databases, check: checker }),
 });

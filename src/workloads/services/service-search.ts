@@ -2,14 +2,13 @@
  * Fault search code shared by the labs that run services. This module defines the faults to inject between a process's
  * commands. It also provides helpers that keep a workload running despite those faults.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import type { FaultCase, FaultCasePlan } from '../../engine/search/fault-case-plan.ts';
 import type { FaultRange } from '../../engine/search/fault-schedule.ts';
 import type { InjectionPoint } from '../../engine/search/injection-points.ts';
-import { isCompletion, type Operation, type Stage } from '../../engine/stage/stage.ts';
+import type { Stage } from '../../engine/stage/stage.ts';
 import { isStatement } from '../../protocol/command-classification.ts';
-import type { ServerState, Unrecorded } from '../../protocol/history.ts';
+import type { ServerState } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 
 /** Duration of a crash or freeze in milliseconds. */
@@ -116,14 +115,6 @@ export function linkTargets(processes: readonly string[], destinations: readonly
   return processes.flatMap((from) => destinations.map((to) => ({ target: `${from}>${to}`, processes: [from] })));
 }
 
-/** Waits for an operation to finish and returns whether it succeeded. Never rejects. */
-export function succeeds(operation: Operation): Promise<boolean> {
-  return operation.done.then(
-    ({ type }) => type === 'ok',
-    () => false,
-  );
-}
-
 /**
  * Starts tracking the keys whose latest state satisfies `isOpen`. The returned set is initially empty and is updated as
  * servers report their state.
@@ -137,6 +128,18 @@ export function openKeys(stage: Stage, isOpen: (state: ServerState) => boolean):
     else keys.delete(name);
   });
   return keys;
+}
+
+/** Repeats `recover` until no key is open. A delayed command can open a key after the first pass. */
+export async function recoverUntilClosed(
+  stage: Stage,
+  open: ReadonlySet<string>,
+  recover: () => Promise<unknown>,
+): Promise<void> {
+  for (let i = 0; i < maxAttempts && (i === 0 || open.size > 0); i++) {
+    await recover();
+    await stage.refreshState();
+  }
 }
 
 /**
@@ -155,104 +158,4 @@ export function stillInProgress(id: string): CheckResult {
   };
 }
 
-/** Maximum number of times to start a service that keeps failing. */
-const maxStarts = 10;
-/**
- * The restart delay increases by this many milliseconds after each attempt. The delay gives the service time to
- * reconnect.
- */
-const backOff = 40;
-
-/** Tracks a run's processes, so that a workload can wait for restarts and for operations in progress. */
-export class ProcessTracker {
-  readonly #stage: Stage;
-  readonly #onRestart: Record<string, () => unknown>;
-  /** For each crashed process, a promise that resolves when the process is back up. */
-  readonly #gone = new Map<string, PromiseWithResolvers<void>>();
-  /** The latest exit event of each process. */
-  readonly #deaths = new Map<string, Unrecorded>();
-  /** The process that is running each unfinished operation, by operation ID. */
-  readonly #inProgress = new Map<number, string>();
-
-  /** @param onRestart for each process, a callback to run as soon as it has restarted */
-  constructor(stage: Stage, onRestart: Readonly<Record<string, () => unknown>> = {}) {
-    this.#stage = stage;
-    this.#onRestart = { ...onRestart };
-    stage.listen((event) => this.#onEvent(event));
-  }
-
-  /** Supervises a service, restarting it when it fails or crashes. Returns the operation for its first start. */
-  keepRunning(process: string, begin: () => Operation): Operation {
-    const run = async (first: Operation): Promise<void> => {
-      for (let i = 0; i < maxStarts; i += 1) {
-        const { type } = await (i === 0 ? first : begin()).done;
-        const death = this.#deaths.get(process);
-        if (type === 'ok' || this.#gone.has(process)) return;
-        await delay(i * backOff, undefined, { signal: this.#stage.signal });
-        if (this.#deaths.get(process) !== death) return;
-      }
-    };
-    const start = (): Operation => {
-      const first = begin();
-      // Ignore the rejection, because the restart loop is expected to throw when the run ends.
-      run(first).catch(() => {});
-      return first;
-    };
-    this.#onRestart[process] = start;
-    return start();
-  }
-
-  #onEvent(event: Unrecorded): void {
-    if (event.type === 'invoke' && event.service === undefined) this.#inProgress.set(event.op, event.process);
-    if (isCompletion(event)) this.#inProgress.delete(event.op);
-    if (event.type !== 'life') return;
-    if (event.phase === 'exit') this.#deaths.set(event.of, event);
-    if (event.phase === 'exit' && !this.#gone.has(event.of)) this.#gone.set(event.of, Promise.withResolvers());
-    if (event.phase === 'ready') void this.#handleRestart(event.of);
-  }
-
-  async #handleRestart(process: string): Promise<void> {
-    const death = this.#deaths.get(process);
-    await this.#onRestart[process]?.();
-    if (this.#deaths.get(process) !== death) return;
-    this.#gone.get(process)?.resolve();
-    this.#gone.delete(process);
-  }
-
-  /** Returns whether a process has crashed and is not back up yet. */
-  isDown(process: string): boolean {
-    return this.#gone.has(process);
-  }
-
-  /** Waits until a process is up. */
-  async waitUntilUp(process: string): Promise<void> {
-    await this.#gone.get(process)?.promise;
-  }
-
-  /** Waits until every process is up. */
-  async allUp(): Promise<void> {
-    await Promise.all([...this.#gone.values()].map(({ promise }) => promise));
-  }
-
-  /** Runs an operation once every process is up, and returns whether it succeeded. */
-  async runWhenUp(begin: () => Operation): Promise<boolean> {
-    await this.allUp();
-    return succeeds(begin());
-  }
-
-  /** Waits until these processes have no operation in progress, the time limit expires, or the run is aborted. */
-  async waitUntilIdle(...processes: readonly string[]): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const checkIdle = (): void => {
-      if (signal.aborted || ![...this.#inProgress.values()].some((process) => processes.includes(process))) resolve();
-    };
-    const { limit, signal } = this.#stage.bounds;
-    const timer = setTimeout(resolve, limit);
-    signal.addEventListener('abort', () => resolve(), { once: true });
-    const unlisten = this.#stage.listen(checkIdle);
-    checkIdle();
-    await promise;
-    clearTimeout(timer);
-    unlisten();
-  }
-}
+export { ProcessTracker, succeeds } from '../../engine/workload/process-tracker.ts';

@@ -1,0 +1,81 @@
+/** Uses coverage to choose the runs that are worth extending with another fault. */
+import { faultCases } from '../../protocol/fault-cases.ts';
+import { type FaultCasePlan, type Injection, injectionsAt } from './fault-case-plan.ts';
+import { hasEffect, type InjectionPoint, pointKey } from './injection-points.ts';
+import type { Trace } from './run-trace.ts';
+
+/** A fault case that passed. */
+export interface Tested extends Injection {
+  readonly trace: Trace;
+}
+
+/** Returns the runs that executed a branch that no earlier run executed. */
+export function novelRuns(tested: readonly Tested[], usual: ReadonlySet<string>): ReadonlySet<Tested> {
+  const seen = new Set(usual);
+  return new Set(
+    tested.filter(({ trace }) => {
+      const known = seen.size;
+      for (const branch of trace.branches) seen.add(branch);
+      return seen.size > known;
+    }),
+  );
+}
+
+/**
+ * Plans crashes in an operation that continued after a fault. The operation's later commands may be the usual ones, but
+ * it now sends them on the basis of a wrong or outdated belief. A run qualifies if it reached a new branch, or if the
+ * operation moved on after a write with an unknown outcome.
+ * @param usual The branches that run without faults.
+ */
+export function crashesAfter(tested: readonly Tested[], usual: ReadonlySet<string>, plan: FaultCasePlan): Injection[] {
+  const novel = novelRuns(tested, usual);
+  const crash = plan.each.filter(({ id }) => id === 'kill').map(({ appliesAt: _, ...always }) => always);
+  return tested.flatMap((run) => {
+    const { point, caseId, fault, trace, script } = run;
+    const isInDoubt =
+      hasEffect(point) && (caseId === 'cut:refuse' || (caseId === 'hold:discard-once' && !isRetried(run)));
+    if (fault.kind === 'kill' || !(novel.has(run) || isInDoubt)) return [];
+    const later = distinct(trace.afterFault).filter((one) => pointKey(one) !== pointKey(point));
+    const effects = later.filter(hasEffect).slice(0, novel.has(run) ? 2 : 1);
+    // After a pause, others may have acted on work that is still uncommitted.
+    const points = distinct([...(fault.meanwhile ? later.slice(0, 1) : []), ...effects]);
+    return injectionsAt(points, { ...plan, each: crash }).map((one) => ({
+      ...one,
+      fault: { ...one.fault, follows: true as const },
+      behind: fault,
+      script,
+    }));
+  });
+}
+
+/**
+ * Plans the remaining server errors where the first one reached an error handler, because a handler can treat each code
+ * differently. If the handler retried, the error is also repeated until the retries run out.
+ */
+export function otherErrors(tested: readonly Tested[], usual: ReadonlySet<string>, plan: FaultCasePlan): Injection[] {
+  const handlers = new Set<string>();
+  const errors = { ...plan, each: plan.each.filter(({ id }) => faultCases[id].error) };
+  return tested.flatMap((run) => {
+    const { point, fault, trace, script } = run;
+    const handler = [...trace.branches].filter((branch) => !usual.has(branch)).sort();
+    const key = JSON.stringify([point.during, point.errors, handler]);
+    if (!fault.error || handler.length === 0 || handlers.has(key)) return [];
+    handlers.add(key);
+    const others = injectionsAt([point], errors, 'guided').map((one) => ({ ...one, script }));
+    if (!isRetried(run) || !fault.until) return others;
+    const until = {
+      ...fault.until,
+      tries: 20,
+      fastForward: plan.each.find(({ until }) => until?.fastForward)?.until?.fastForward,
+    };
+    return [...others, { point, caseId: 'reject:repeatedly' as const, fault: { ...fault, until }, script }];
+  });
+}
+
+function isRetried({ point, trace }: Tested): boolean {
+  return trace.afterFault.some((one) => pointKey(one) === pointKey(point));
+}
+
+function distinct(points: readonly InjectionPoint[]): InjectionPoint[] {
+  return [...new Map(points.map((point) => [pointKey(point), point])).values()];
+}

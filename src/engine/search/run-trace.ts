@@ -1,0 +1,79 @@
+/** Summarizes what the code did in a run, for planning further runs. */
+import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
+import type { PointResult } from '../../protocol/injection-results.ts';
+import { isCompletion } from '../stage/operation.ts';
+import type { PlannedFault } from './fault-schedule.ts';
+import { commandsOf, findPoints, type InjectionPoint, type PointFilter, pointKey } from './injection-points.ts';
+import { isFailure } from './schedule-runner.ts';
+
+export interface ObservedRun {
+  readonly verdict: Verdict;
+  readonly events: readonly HistoryEvent[];
+  readonly coverage?: { readonly branches: ReadonlySet<string> } | undefined;
+}
+
+export interface Trace {
+  readonly points: readonly InjectionPoint[];
+  /** The injection points that the code reached before the first fault. */
+  readonly beforeFault: readonly InjectionPoint[];
+  /** The injection points that the interrupted operation reached after the fault, in order. */
+  readonly afterFault: readonly InjectionPoint[];
+  /**
+   * The executed branches. For a program without branch coverage, each pair of consecutive commands in an operation
+   * counts as a branch, and so does each kind of result.
+   */
+  readonly branches: ReadonlySet<string>;
+}
+
+export function traceOf(
+  { events, coverage }: ObservedRun,
+  filters: readonly PointFilter[],
+  at?: InjectionPoint,
+): Trace {
+  // A restart only empties the script cache at the start of a run.
+  const first = events.findIndex((event) => event.type === 'fault' && !['restart', 'time-skip'].includes(event.fault));
+  const operations = Map.groupBy(commandsOf(events, filters), ({ parent }) => parent);
+  const interrupted = operations.get((at && pausesAt(events, at)[0]) ?? -1)?.map(({ point }) => point) ?? [];
+  const faulted = interrupted.findIndex((point) => at && pointKey(point) === pointKey({ ...at, side: 'after' }));
+  const results = new Map(events.flatMap((event) => (isCompletion(event) ? [[event.op, event]] : [])));
+  const paths = (): string[] =>
+    [...operations].flatMap(([op, commands]) => {
+      const keys = commands.map(({ point }) => pointKey({ ...point, process: '' }));
+      const result = results.get(op);
+      if (result?.type === 'ok') keys.push(JSON.stringify(result.value ?? null).replace(/\d+/g, ''));
+      return keys.map((key, i) => `${keys[i - 1]} ${key}`);
+    });
+  return {
+    points: findPoints(events, filters),
+    beforeFault: findPoints(first < 0 ? events : events.slice(0, first), filters),
+    afterFault: interrupted.slice(faulted + 1),
+    branches: coverage?.branches ?? new Set(paths()),
+  };
+}
+
+/** Returns the operations that paused at a crash point like this one. */
+function pausesAt(events: readonly HistoryEvent[], { process, side, operation, service }: InjectionPoint): number[] {
+  return events.flatMap((event) => {
+    const at = event.type === 'fault' && event.phase === 'begin' && event.target === process ? event.at : undefined;
+    return at?.side === side && at.operation === operation && at.service === service ? [at.parent] : [];
+  });
+}
+
+export type CaseOutcome = Omit<PointResult['trials'][number], 'name'>;
+
+/** @param faults The scheduled faults. The last one is the fault being tested. */
+export function outcomeOf(faults: readonly PlannedFault[], { verdict, events }: ObservedRun): CaseOutcome {
+  if (isFailure(verdict)) return { outcome: 'broke', sentence: verdict.sentence };
+  if (verdict.outcome !== 'holds') return { outcome: 'unknown' };
+  const last = faults.at(-1);
+  if (!last) return { outcome: 'holds' };
+  // Every fault at an injection point begins with a pause, so a 'stop' fault is not the only source of 'stop' events.
+  const planned = faults.filter(({ kind, target, from }) =>
+    last.kind === 'stop' ? from.at?.process === last.target : kind === last.kind && target === last.target,
+  );
+  const injected = events.filter(
+    (one) => one.type === 'fault' && one.phase === 'begin' && one.fault === last.kind && one.target === last.target,
+  );
+  const isReached = !last.from.at || last.kind !== 'stop' || pausesAt(events, last.from.at).length > 0;
+  return { outcome: isReached && injected.length >= planned.length ? 'holds' : 'unreached' };
+}

@@ -1,0 +1,89 @@
+/** Generates scripts from a workload's inputs. */
+import { formatList } from '../../checkers/core/message-formatting.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { pick, type Random } from '../search/random.ts';
+import { type Script, type Step, same } from './script.ts';
+import type { Workload } from './workload.ts';
+
+/** Enough requests to reach two-digit sequence numbers and to exhaust a connection pool of the default size. */
+const many = 12;
+const defaultCapacity = 120;
+const repeated = text('the same request', '同一个请求');
+
+const inSequence = (names: readonly string[]): Step[] => names.map((name) => [name]);
+const times = <T>(count: number, one: T): T[] => Array.from({ length: count }, () => one);
+
+export function baseSteps({ steps, inputs }: Workload): readonly Step[] {
+  return steps ?? inSequence(Object.keys(inputs));
+}
+
+/**
+ * Returns the scripts that every search runs without faults.
+ * @param batchSize The largest `LIMIT` or `COUNT` that the code has sent.
+ */
+export function systematicScripts(workload: Workload, batchSize: number): Script[] {
+  const { inputs, repeatable, capacity = defaultCapacity } = workload;
+  const names = Object.keys(inputs);
+  const each = Math.min(many, Math.floor(capacity / names.length));
+  const burst = Math.min(capacity, Math.max(many, batchSize + 1));
+  return [
+    ...[...names, ...(repeatable ? [same] : [])].map((name) => ({
+      id: `lockstep-${name}`,
+      description: describeSteps(workload, [['ordinary', name]]),
+      steps: [['ordinary', name]],
+      lockstep: true,
+    })),
+    {
+      id: 'idle',
+      description: text('Requests arrive before and after a long idle period.', '请求在长时间空闲的前后到达。'),
+      steps: [...inSequence([...names, 'ordinary']), 'redeliver', 'idle', ...inSequence(names.toReversed())],
+    },
+    {
+      id: 'sequence',
+      description: text(
+        `${each * names.length} requests arrive in sequence.`,
+        `${each * names.length} 个请求依次到达。`,
+      ),
+      steps: inSequence(times(each, names).flat()),
+    },
+    workload.background?.length
+      ? backlogScript(workload, burst)
+      : {
+          id: 'burst',
+          description: text(`${burst} requests arrive at once.`, `${burst} 个请求同时到达。`),
+          steps: [times(burst, 'ordinary')],
+        },
+  ];
+}
+
+/** Returns a script that queues at least `size` requests before the background processes start. */
+export function backlogScript({ inputs }: Workload, size: number): Script {
+  const names = Object.keys(inputs);
+  const steps = inSequence([...names, ...times(Math.max(2, size - names.length), 'ordinary')]);
+  const description = text(`${steps.length} requests form a backlog.`, `${steps.length} 个请求形成积压。`);
+  return { id: 'backlog', description, steps, backlog: true };
+}
+
+export function randomScript(workload: Workload, random: Random): Script {
+  const names = [...Object.keys(workload.inputs), ...(workload.repeatable ? [same] : [])];
+  const first = Object.keys(workload.inputs).filter((name) => !workload.inputs[name]?.dependent);
+  const upTo = (most: number): unknown[] => times(1 + Math.floor(random() * most), 0);
+  const step = (): Step =>
+    random() < 0.25 ? pick<Step>(random, ['idle', 'redeliver']) : upTo(2).map(() => pick(random, names));
+  const steps = [[pick(random, first)], ...upTo(3).map(step)];
+  return { id: 'random', description: describeSteps(workload, steps), steps };
+}
+
+function describeSteps({ inputs }: Workload, steps: readonly Step[]): Text {
+  const phrases = steps.map((step): Text => {
+    if (step === 'redeliver') return text('duplicates of the earlier requests', '此前请求的重复投递');
+    if (typeof step === 'string') return text('an idle period', '一段空闲');
+    const all = step.map((name) => inputs[name]?.description ?? repeated);
+    const [en, zh] = [formatList(all.map((one) => one.en)).en, all.map((one) => one['zh-cn']).join('和')];
+    return all.length > 1 ? text(`${en} at the same time`, `${zh}同时到达`) : text(en, zh);
+  });
+  return text(
+    `Workload: ${phrases.map(({ en }) => en).join(', then ')}.`,
+    `工作负载：${phrases.map((one) => one['zh-cn']).join('，然后是')}。`,
+  );
+}

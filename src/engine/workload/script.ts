@@ -1,0 +1,33 @@
+/** A script is a workload in the form of data, so that it can be generated, described and replayed. */
+import type { Text } from '../../protocol/text.ts';
+
+/**
+ * - A list of input names sends one request for each, concurrently. The name `same` repeats the latest request.
+ * - 'settle' finishes outstanding work and checks the history.
+ * - 'idle' settles, then lets time pass.
+ * - 'redeliver' delivers the recorded requests and messages again.
+ */
+export type Step = readonly string[] | 'settle' | 'idle' | 'redeliver';
+
+export const same = 'same';
+
+export interface Script {
+  /** Identifies the script within a search. */
+  readonly id: string;
+  readonly description: Text;
+  readonly steps: readonly Step[];
+  /** Whether concurrent requests advance one command at a time, so that all of them read before any of them writes. */
+  readonly lockstep?: boolean;
+  /** Whether background processes start only after the requests were sent, and therefore find a backlog. */
+  readonly backlog?: boolean;
+}
+
+/**
+ * What the rest of the system does while a process is paused or down:
+ * - 'others': one new request of each input.
+ * - 'another': one new ordinary request.
+ * - 'duplicates': the requests and calls so far are delivered again.
+ * - 'recovery': a recovery pass.
+ * - 'time': a time skip.
+ */
+export type Activity = 'others' | 'another' | 'duplicates' | 'recovery' | 'time';

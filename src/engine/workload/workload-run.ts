@@ -1,0 +1,224 @@
+/**
+ * Runs a workload under a fault schedule. After the script, every run heals its faults, skips time, sends a new request
+ * to the same processes and redelivers the old ones. The history is checked after each stage, and the run ends at the
+ * first violation so that later requests cannot repair the damage.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import { isLatestServed, probeDelays } from '../../checkers/core/contract.ts';
+import type { Checker } from '../plan.ts';
+import type { Schedule } from '../search/fault-schedule.ts';
+import { randomFrom } from '../search/random.ts';
+import { type Bystanders, ScheduleInjector } from '../search/schedule-injector.ts';
+import type { Stage } from '../stage/stage.ts';
+import { finishes } from './blocking.ts';
+import { baseSteps } from './generate-scripts.ts';
+import { inLockstep } from './lockstep.ts';
+import { ProcessTracker } from './process-tracker.ts';
+import { type Activity, type Step, same } from './script.ts';
+import type { Driver, Work, Workload } from './workload.ts';
+
+/** How long requests may be blocked before a recovery pass runs, in milliseconds. */
+const recoveryInterval = 1000;
+/** The real duration of an idle period for programs whose timers cannot be skipped, in milliseconds. */
+export const realIdleMs = 6000;
+/** The number of requests and the number of calls that one redelivery repeats. */
+const maxRedelivered = 6;
+
+export interface RunSetup {
+  readonly workload: Workload;
+  readonly check: Checker;
+  /** The processes that run the code under test. */
+  readonly tested: readonly string[];
+  readonly supervised: readonly string[];
+}
+
+export class WorkloadRun implements Bystanders {
+  readonly #stage: Stage;
+  readonly #setup: RunSetup;
+  readonly #schedule: Schedule;
+  readonly #tracker: ProcessTracker;
+  readonly #injector: ScheduleInjector;
+  readonly #started = Promise.withResolvers<Driver<unknown>>();
+  readonly #sent: unknown[] = [];
+  /** Functions that deliver each distinct recorded call again. */
+  readonly #calls = new Map<string, () => Work>();
+  readonly #pending = new Set<Promise<unknown>>();
+  #timeLeft: number;
+
+  constructor(stage: Stage, setup: RunSetup, schedule: Schedule) {
+    this.#stage = stage;
+    this.#setup = setup;
+    this.#schedule = schedule;
+    this.#timeLeft = setup.workload.horizon;
+    this.#tracker = new ProcessTracker(stage);
+    this.#injector = new ScheduleInjector(stage, schedule.faults, setup.supervised, this);
+    stage.listen((event) => {
+      if (event.type !== 'invoke' || event.service !== undefined) return;
+      const { process, operation, value } = event;
+      if (!setup.workload.redelivered?.[process]?.includes(operation)) return;
+      this.#calls.set(JSON.stringify([process, operation, value]), () => stage.client(process).ask(operation, value));
+    });
+  }
+
+  /** @param instead Replaces the script and the stages that follow it. */
+  async run(instead?: () => Promise<void>): Promise<void> {
+    const { seed, faults, script } = this.#schedule;
+    const { workload } = this.#setup;
+    try {
+      await this.#injector.start();
+      const context = { stage: this.#stage, tracker: this.#tracker, random: randomFrom(seed), faults };
+      this.#started.resolve(await workload.start(context));
+      if (!script?.backlog) await this.#startBackground(false);
+      await instead?.();
+      for (const step of instead ? [] : (script?.steps ?? baseSteps(workload))) if (!(await this.#step(step))) return;
+      if (script?.backlog) await this.#startBackground(true);
+      if (!(await this.#checkpoint()) || instead) return;
+      await this.#skipTime(1);
+      // The new request comes first, because code often deletes old records while it handles a request.
+      if (!(await this.#probe())) return;
+      if (await this.#redeliver((work) => this.#wait(work))) await this.#checkpoint();
+    } finally {
+      await this.#injector.stop();
+    }
+  }
+
+  recover(): Promise<unknown> {
+    return this.#track((driver) => driver.recover?.());
+  }
+
+  send(input: string): Promise<unknown> {
+    const request = this.#generate(input);
+    return this.#track((driver) => driver.send(request));
+  }
+
+  async perform(activities: readonly Activity[]): Promise<void> {
+    const attempt = (work: Promise<unknown>): Promise<boolean> => finishes(this.#stage, work);
+    for (const activity of activities) {
+      if (activity === 'time') await this.#skipTime(1 / 2);
+      else if (activity === 'duplicates') await this.#redeliver(attempt);
+      else if (activity === 'recovery') await attempt(this.recover());
+      else if (activity === 'another') await attempt(this.send('ordinary'));
+      else for (const input of Object.keys(this.#setup.workload.inputs)) await attempt(this.send(input));
+    }
+  }
+
+  async fastForward(until: Promise<unknown>, steps: number): Promise<void> {
+    const skipped = await this.#stage.fastForward({ most: this.#timeLeft / 2, steps, until });
+    this.#timeLeft -= skipped;
+  }
+
+  /** Returns false if the run must end because the history has a violation. */
+  async #step(step: Step): Promise<boolean> {
+    if (typeof step !== 'string') {
+      await this.#restarted();
+      const send = (): Promise<void> => this.#wait(Promise.all(step.map((input) => this.send(input))));
+      await (this.#schedule.script?.lockstep ? inLockstep(this.#stage, this.#setup.tested, send) : send());
+      return true;
+    }
+    if (!(await this.#checkpoint())) return false;
+    if (step === 'redeliver') await this.#redeliver((work) => this.#wait(work));
+    if (step === 'idle') {
+      if (!this.#stage.canSkipTimers) await delay(realIdleMs, undefined, { signal: this.#stage.signal });
+      await this.#skipTime(1 / 2);
+    }
+    return true;
+  }
+
+  /** @param inTurn Whether each process works through its backlog before the next one starts. */
+  async #startBackground(inTurn: boolean): Promise<void> {
+    for (const [i, process] of (this.#setup.workload.background ?? []).entries()) {
+      if (inTurn && i > 0) await finishes(this.#stage, new Promise(() => {}));
+      this.#tracker.keepRunning(process, () => this.#stage.client(process).ask('run', {}));
+    }
+  }
+
+  /** Waits for faults to heal and for work to finish. Returns whether the history is free of violations. */
+  async #checkpoint(): Promise<boolean> {
+    const driver = await this.#started.promise;
+    for (let injected = -1; injected !== this.#injector.injected; ) {
+      injected = this.#injector.injected;
+      await this.#injector.healed();
+      await this.#restarted();
+      while (this.#pending.size > 0) await this.#wait(Promise.all(this.#pending));
+      await driver.settle?.(this.#sent);
+      await this.#stage.refreshState();
+    }
+    return this.#setup.check(this.#stage.history()).outcome !== 'violated';
+  }
+
+  /** Sends ordinary requests until one is served. The contract fails the run if none is. */
+  async #probe(): Promise<boolean> {
+    const driver = await this.#started.promise;
+    for (const ms of probeDelays) {
+      if (ms > 0) await delay(ms, undefined, { signal: this.#stage.signal });
+      const injected = this.#injector.injected;
+      // A request that hangs in a healthy system fails the run.
+      await endOf(driver.send(this.#generate('ordinary'))).catch((error: unknown) => {
+        if (injected === this.#injector.injected) throw error;
+      });
+      if (!(await this.#checkpoint())) return false;
+      if (isLatestServed(this.#stage.history(), this.#setup.workload.contract)) break;
+    }
+    return true;
+  }
+
+  /** Delivers the earliest requests, calls and messages again, oldest last. Returns whether there were any. */
+  async #redeliver(wait: (work: Promise<unknown>) => Promise<unknown>): Promise<boolean> {
+    const driver = await this.#started.promise;
+    const requests = this.#setup.workload.repeatable ? this.#sent : [];
+    const deliveries = [
+      ...(driver.redeliver ? [() => driver.redeliver?.()] : []),
+      ...requests.slice(0, maxRedelivered).map((request) => () => driver.send(request)),
+      ...[...this.#calls.values()].slice(0, maxRedelivered),
+    ];
+    for (const deliver of deliveries.reverse()) await wait(this.#track(deliver));
+    return deliveries.length > 0;
+  }
+
+  /** @param share The fraction of the remaining horizon that the skip may use. */
+  async #skipTime(share: number): Promise<void> {
+    const most = Math.floor(this.#timeLeft * share);
+    if (most <= 0) return;
+    this.#timeLeft -= most;
+    const skipped = await this.#stage.skipTime({ most });
+    this.#timeLeft += most - skipped;
+  }
+
+  /** Waits for work. Abandoned transactions can block it, so recovery runs periodically, as it would in production. */
+  async #wait(work: Promise<unknown>): Promise<void> {
+    let isRecovering = false;
+    while (!(await finishes(this.#stage, work, recoveryInterval))) {
+      if (isRecovering || this.#injector.isActive) continue;
+      isRecovering = true;
+      void this.recover().then(() => {
+        isRecovering = false;
+      });
+    }
+  }
+
+  /** Waits for killed processes to restart, unless the schedule leaves a process down for good. */
+  async #restarted(): Promise<void> {
+    if (!this.#schedule.faults.some(({ kind, until }) => kind === 'kill' && !until)) await this.#tracker.allUp();
+  }
+
+  #generate(input: string): unknown {
+    if (input === same) return this.#sent.at(-1);
+    const generator = this.#setup.workload.inputs[input];
+    if (!generator) throw new Error(`The workload has no input '${input}'.`);
+    this.#sent.push(generator.generate(this.#sent.length + 1, this.#sent));
+    return this.#sent.at(-1);
+  }
+
+  #track(begin: (driver: Driver<unknown>) => Work | undefined): Promise<unknown> {
+    const work: Promise<unknown> = this.#started.promise
+      .then((driver) => endOf(begin(driver)))
+      .catch(() => {})
+      .then(() => this.#pending.delete(work));
+    this.#pending.add(work);
+    return work;
+  }
+}
+
+async function endOf(work: Work | undefined): Promise<unknown> {
+  return work && 'done' in work ? work.done : work;
+}

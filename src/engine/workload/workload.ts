@@ -1,0 +1,79 @@
+/**
+ * What a lab declares for the fault search: its inputs, how to perform operations, and the contract. The engine decides
+ * which requests are sent, when they are repeated and which faults occur.
+ */
+import type { Contract } from '../../checkers/core/contract.ts';
+import type { Text } from '../../protocol/text.ts';
+import type { PlannedFault } from '../search/fault-schedule.ts';
+import type { Random } from '../search/random.ts';
+import type { Operation, Stage } from '../stage/stage.ts';
+import type { ProcessTracker } from './process-tracker.ts';
+import type { Step } from './script.ts';
+
+export interface Workload<Request = unknown> {
+  /** Input generators by name. A healthy system must serve every request that `ordinary` generates. */
+  readonly inputs: { readonly ordinary: Input<Request> } & Readonly<Record<string, Input<Request>>>;
+  /** The script into which faults are injected. Default: one request of each input, in sequence. */
+  readonly steps?: readonly Step[];
+  /** Processes whose `run` operation is started before the first request, and again whenever it fails. */
+  readonly background?: readonly string[];
+  /** Whether a client may send the same request again. */
+  readonly repeatable?: boolean;
+  /** For each process, the operations whose recorded calls may be delivered again. */
+  readonly redelivered?: Readonly<Record<string, readonly string[]>>;
+  /** The longest delay that the code must tolerate, in milliseconds. All time skips in a run share this allowance. */
+  readonly horizon: number;
+  /** The maximum number of requests in a generated script. Default: 120. */
+  readonly capacity?: number;
+  readonly contract: Contract;
+  /** Called once per run, before the first request. */
+  start(context: RunContext): Driver<Request> | Promise<Driver<Request>>;
+}
+
+export interface Input<Request> {
+  /** A noun phrase, such as 'an order that the customer cannot afford'. */
+  readonly description: Text;
+  /** Whether the request refers to an earlier one, in which case no generated script begins with it. */
+  readonly dependent?: boolean;
+  /**
+   * @param n The request's number in the run, starting at 1.
+   * @param earlier The requests generated so far.
+   */
+  generate(n: number, earlier: readonly Request[]): Request;
+}
+
+export interface RunContext {
+  readonly stage: Stage;
+  readonly tracker: ProcessTracker;
+  /** Generates the same values each time a given schedule runs. */
+  readonly random: Random;
+  readonly faults: readonly PlannedFault[];
+}
+
+/** Work in progress. The engine tolerates an operation that fails or throws, because faults make that normal. */
+export type Work = Operation | Promise<unknown>;
+
+/** Performs a lab's operations in one run. Calls can overlap, and can occur while a fault is active. */
+export interface Driver<Request> {
+  send(request: Request): Work;
+  /** Performs one pass of the system's periodic recovery, which must be safe at any time. */
+  recover?(): Work;
+  /** Delivers the messages that a broker has carried once more. */
+  redeliver?(): Work;
+  /**
+   * Finishes outstanding work so that the history can be checked. It is called when no fault is active, and again if a
+   * fault interrupts it.
+   * @param sent All requests so far.
+   */
+  settle?(sent: readonly Request[]): Promise<unknown>;
+}
+
+/** Starts work in a run. Each promise resolves when the work has ended in any way. */
+export interface Requests {
+  /** Sends a new request of the named input. */
+  send(input: string): Promise<unknown>;
+  recover(): Promise<unknown>;
+}
+
+/** The horizon for late requests, duplicates and recovery that the exercises state. */
+export const twelveHours = 12 * 3_600_000;

@@ -7,6 +7,7 @@ import { applySchedule, type SearchPlan } from '../engine/search/search-plan.ts'
 import { labsFolder } from '../platform/package-paths.ts';
 import { mine } from '../protocol/catalogue.ts';
 import { searchSceneId } from '../protocol/search-result.ts';
+import { explainVerdict } from './explain-verdict.ts';
 import { isExpected, type Lab, type Scene } from './lab.ts';
 import type { LabSearch } from './lab-search.ts';
 import type { Code } from './lookup.ts';
@@ -39,6 +40,7 @@ export function runRequestOf(lab: Lab, scene: Scene, code: Code, faultless?: boo
     label: { lab: lab.id, scene: scene.id, client: code.id },
     scripted: scene.id !== searchSceneId,
     isExpected: (outcome) => isExpected(scene, { client: code.id, faultless }, outcome),
+    explain: (run) => explainVerdict(run, scene, code),
     faultless,
   };
 }

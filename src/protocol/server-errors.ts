@@ -1,5 +1,4 @@
 /** The error responses that the `reject` fault can inject, and the commands that can get each of them. */
-import type { Invoke, Unrecorded } from './history.ts';
 import { redisErrors, redisQueueAfter } from './redis-error-rules.ts';
 import type { ServerKind } from './server-kinds.ts';
 import { mariaDbErrors, newSession, postgresErrors, sessionAfter } from './sql-error-rules.ts';
@@ -68,17 +67,20 @@ export function serverErrorIn(recorded = ''): ServerErrorCode | undefined {
   return serverErrorCodes.find((code) => code === prefix || recorded.endsWith(` (${code})`));
 }
 
-const firstArgument = ({ value }: Unrecorded<Invoke>): string => (Array.isArray(value) ? String(value[0] ?? '') : '');
-const nameOf = ({ operation }: Unrecorded<Invoke>): string => operation.slice(operation.indexOf('.') + 1).toLowerCase();
+/** A command's `invoke` event. The history schema imports this module, so its types are not available here. */
+interface Command {
+  readonly operation: string;
+  readonly value?: unknown;
+}
+
+const firstArgument = ({ value }: Command): string => (Array.isArray(value) ? String(value[0] ?? '') : '');
+const nameOf = ({ operation }: Command): string => operation.slice(operation.indexOf('.') + 1).toLowerCase();
 
 /**
  * Returns the errors that a real server can return for a command, starting with the most likely to reveal a bug.
  * @param earlier The same operation's earlier commands to that server, in order.
  */
-export function possibleErrors(
-  command: Unrecorded<Invoke>,
-  earlier: readonly Unrecorded<Invoke>[],
-): readonly ServerErrorCode[] {
+export function possibleErrors(command: Command, earlier: readonly Command[]): readonly ServerErrorCode[] {
   const { operation } = command;
   const argument = firstArgument(command);
   if (operation === 'mariadb.query') return mariaDbErrors(argument);

@@ -2,6 +2,7 @@
  * Decides which errors a SQL statement can get. An error is omitted if the statement's text leaves any doubt.
  * Source: https://www.postgresql.org/docs/current/transaction-iso.html
  */
+import { statementsOf } from './sql-statements.ts';
 
 type PostgresError = '57P01' | '40001' | '40P01' | '57014';
 
@@ -14,18 +15,15 @@ export interface SqlSession {
 export const newSession: SqlSession = { defaultIsolation: 'read committed' };
 
 const isolationLevel = /\b(serializable|repeatable read|read (?:un)?committed)\b/;
-const commentOrQuoted = /--.*|\/\*[\s\S]*?(?:\*\/|$)|'[^']*'?|"[^"]*"?|(\$(?:[a-z_]\w*)?\$)[\s\S]*?(?:\1|$)/g;
 const accessesData = /^(select|insert|update|delete|merge|replace|with|lock)\b/;
 const writes = /(^|[()] ?)(insert|update|delete|merge)\b/;
 const locksRows = /\bfor (no key update|update|key share|share)\b/;
 const commits = /^((commit|end)( work| transaction)?$|prepare transaction\b)/;
 
-/** Splits SQL into lowercase statements, without comments or quoted text other than isolation levels. */
-function statementsOf(sql: string): string[] {
-  const bare = sql
-    .toLowerCase()
-    .replace(commentOrQuoted, (found) => (/^[-/]/.test(found) ? ' ' : ` ${isolationLevel.exec(found)?.[0] ?? '?'} `));
-  return bare.split(';').flatMap((statement) => statement.replace(/\s+/g, ' ').trim() || []);
+/** Splits SQL into lowercase statements, without comments or literals other than isolation levels. */
+function shapesOf(sql: string): string[] {
+  const unquoted = sql.toLowerCase().replace(/(_isolation\s*(?:=|to))\s*'([a-z ]+)'/g, '$1 $2');
+  return statementsOf(unquoted).map(({ shape }) => shape.replace(/\s+/g, ' '));
 }
 
 function afterStatement(session: SqlSession, statement: string): SqlSession {
@@ -44,17 +42,17 @@ function afterStatement(session: SqlSession, statement: string): SqlSession {
 }
 
 export function sessionAfter(session: SqlSession, sql: string): SqlSession {
-  return statementsOf(sql).reduce(afterStatement, session);
+  return shapesOf(sql).reduce(afterStatement, session);
 }
 
 /** Returns whether the first statement commits or prepares the transaction. If it fails, the transaction is over. */
 export function isCommit(sql: string): boolean {
-  return commits.test(statementsOf(sql)[0] ?? '');
+  return commits.test(shapesOf(sql)[0] ?? '');
 }
 
 /** Returns the errors that the first statement in `sql` can get from Postgres. */
 export function postgresErrors(sql: string, { defaultIsolation, transaction }: SqlSession): PostgresError[] {
-  const [statement] = statementsOf(sql);
+  const [statement] = shapesOf(sql);
   if (!statement) return [];
   const isolation = transaction?.isolation ?? defaultIsolation;
   if (commits.test(statement) && isolation === 'serializable' && transaction?.hasWritten) return ['40001', '57P01'];
@@ -74,7 +72,7 @@ export function postgresErrors(sql: string, { defaultIsolation, transaction }: S
 
 /** Returns the errors that a statement can get from MariaDB. */
 export function mariaDbErrors(sql: string): ('1317' | '1927')[] {
-  const [statement] = statementsOf(sql);
+  const [statement] = shapesOf(sql);
   if (!statement) return [];
   return accessesData.test(statement) ? ['1317', '1927'] : ['1927'];
 }

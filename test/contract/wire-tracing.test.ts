@@ -107,7 +107,7 @@ db.execute("DELETE FROM t")`);
       await client.connect();
       await assert.rejects(client.query('SELECT pg_terminate_backend(pg_backend_pid())'), { code: '57P01' });
     });
-    assert.equal(wireTrace.at(-1), 'fail postgres.query terminating connection due to administrator command');
+    assert.equal(wireTrace.at(-1), 'info postgres.query terminating connection due to administrator command (57P01)');
   });
 });
 

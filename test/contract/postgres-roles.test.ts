@@ -64,6 +64,23 @@ describe('a Postgres login role', function () {
     );
   });
 
+  for (const change of [
+    "PASSWORD 'another'",
+    "VALID UNTIL '2000-01-01'",
+    "SET session_preload_libraries = 'missing'",
+  ]) {
+    it(`fails the next reset if it is the administrator and is locked out by ${change}`, async () => {
+      const locked = await testRuntime.runtime.start(uniqueId('postgres'), 'postgres', startOptions());
+      try {
+        await service.reset(locked.endpoint);
+        await service.fill?.(locked.endpoint, `ALTER ROLE lab ${change}`);
+        await assert.rejects(service.reset(locked.endpoint), { severity: 'FATAL' });
+      } finally {
+        await locked.stop();
+      }
+    });
+  }
+
   it('is reported as the owner of its tables', async () => {
     await service.fill?.(
       node.endpoint,

@@ -94,6 +94,24 @@ describe('the Postgres transaction observer', () => {
     assert.deepEqual([[...ids], seen.all.map(balance)], [['seen'], [100, 50]]);
   });
 
+  it('repeats unchanged rows, and notices a commit that is older than the latest transaction', async () => {
+    await fill();
+    await observe('accounts');
+    const balances = async (): Promise<number[]> => {
+      seen.all.length = 0;
+      await observation?.look();
+      return seen.all.filter(({ cause }) => cause === 'seen').map(balance);
+    };
+    const older = await session('accounts');
+    await older.query('BEGIN');
+    await add(older, 'alice', 1);
+    await add(await session('orders'), 'bob', 1);
+    assert.deepEqual(await balances(), [100, 51]);
+    assert.deepEqual(await balances(), [100, 51]);
+    await older.query('COMMIT');
+    assert.deepEqual(await balances(), [101, 51]);
+  });
+
   it('tracks two prepared transactions when no transaction finishes between them', async () => {
     await fill();
     await observe('prepared/');

@@ -3,6 +3,7 @@ import type { ClaimableAdmin, Endpoint, Login } from '../core/admin.ts';
 import { accessDenied } from '../core/external-claim.ts';
 import { serverVersion, withPooledPostgres, withPostgres } from './connection.ts';
 import { claimPostgres } from './external/claim.ts';
+import { checkLogin } from './login-check.ts';
 import { observePostgres } from './observer.ts';
 import { fingerprint, wipeServer } from './stored-data.ts';
 
@@ -23,10 +24,10 @@ function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly vers
 }
 
 async function reset(endpoint: Endpoint): Promise<void> {
-  // Open a new connection to check that no client has changed the password. Pooled connections are already
-  // authenticated, so they would keep working after a password change.
-  await withPostgres(endpoint, async () => {});
-  await withPooledPostgres(endpoint, (client) => wipeServer(endpoint, client));
+  await withPooledPostgres(endpoint, async (client) => {
+    await checkLogin(endpoint, client);
+    await wipeServer(endpoint, client);
+  });
 }
 
 function fill(endpoint: Endpoint, content: string): Promise<void> {

@@ -39,6 +39,11 @@ export class Journal {
     return rows[0]?.there ? new Journal(client, rows[0].snapshot) : undefined;
   }
 
+  /** Returns whether any transaction ended between the previous read and the given snapshot. */
+  isBehind(snapshot: string): boolean {
+    return snapshot !== this.#snapshot;
+  }
+
   /**
    * Returns the changes committed since the previous read. If the caller's transaction has a fixed snapshot, this
    * method returns only the changes that are visible in that snapshot.

@@ -29,7 +29,15 @@ export const postgresSettings: Readonly<Record<string, string>> = {
 
 /** Overrides {@link postgresSettings}. */
 export const settingsByPurpose: Readonly<Record<Purpose, Readonly<Record<string, string>>>> = {
-  lab: {},
+  // A search starts many servers with tiny tables, and every run creates new tables and sessions.
+  lab: {
+    shared_buffers: '16MB',
+    shared_preload_libraries: 'plpgsql',
+    jit: 'off',
+    // Avoids a disk sync for each new index. Commits stay durable, but the server cannot have replicas.
+    wal_level: 'minimal',
+    max_wal_senders: '0',
+  },
   sandbox: {
     // Allow enough connections for several pools. Each connection uses a process, so stay below the container's default
     // limit of 256 processes.

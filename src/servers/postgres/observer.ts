@@ -16,6 +16,13 @@ const channel = 'distributed_lab';
 /** Polling interval for state that Postgres does not push. */
 const pollIntervalMs = 100;
 
+/**
+ * A cheap query that shows whether the expensive ones are needed. Every commit of a write changes the snapshot. Locks
+ * and prepared transactions are checked only if the parameter is true.
+ */
+const activityQuery = `SELECT pg_current_snapshot()::text AS snapshot,
+  $1 AND (EXISTS (SELECT FROM pg_prepared_xacts) OR EXISTS (SELECT FROM pg_locks WHERE NOT granted)) AS pending`;
+
 const connections = new ConnectionPools();
 
 class PostgresObserver implements Observation {
@@ -26,11 +33,16 @@ class PostgresObserver implements Observation {
   readonly #transactions: Transactions | undefined;
   readonly #reportsOwners: boolean;
   #journal: Journal | undefined;
-  #rowKeys = new Set<string>();
+  /** The rows from the last read of the tables, and a snapshot taken just before that read. */
+  #lastRead: { readonly snapshot: string; readonly rows: readonly ObservedState[] } | undefined;
   readonly #queue = serialQueue();
   readonly #closed = new AbortController();
   #closing: Promise<void> | undefined;
-  readonly #notified = ({ payload }: Notification): void => this.#report(parseNotification(payload));
+  readonly #notified = ({ payload }: Notification): void => {
+    // A notification can arrive together with an older snapshot. The cached rows must not be reported after it.
+    if (this.#lastRead) this.#lastRead = { ...this.#lastRead, snapshot: '' };
+    this.#report(parseNotification(payload));
+  };
   readonly #ended: () => void;
 
   constructor(
@@ -62,24 +74,46 @@ class PostgresObserver implements Observation {
 
   look(): Promise<void> {
     return this.#serially(async () => {
-      const transactions = await this.#transactions?.read(true);
-      // This round trip also delivers pending notifications, so the row snapshot is reported after the changes that
-      // produced it.
-      const tables = await tablesOf(this.#client, this.#prefixes);
-      await this.#client.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
-      try {
-        this.#report(...((await this.#journal?.read()) ?? []));
-        const rows = await readRows(this.#client, tables, this.#journal !== undefined);
-        if (this.#reportsOwners) rows.push(...(await readOwners(this.#client)));
-        const now = new Set(rows.map(({ key }) => key));
-        const gone = [...this.#rowKeys].filter((key) => !now.has(key));
-        this.#report(...rows, ...gone.map((key) => ({ key, value: null, left: null, cause: 'seen' })));
-        this.#rowKeys = now;
-      } finally {
-        await this.#client.query('COMMIT');
-      }
-      this.#report(...(transactions ?? []));
+      const { snapshot, transactions } = await this.#readActivity(true);
+      if (snapshot === this.#lastRead?.snapshot) this.#report(...this.#lastRead.rows);
+      else this.#lastRead = { snapshot, rows: await this.#reportTables() };
+      this.#report(...transactions);
     });
+  }
+
+  /** Reports new journal entries, current rows and deleted rows. Returns the current rows. */
+  async #reportTables(): Promise<ObservedState[]> {
+    // This round trip also delivers pending notifications, so the row snapshot is reported after the changes that
+    // produced it.
+    const tables = await tablesOf(this.#client, this.#prefixes);
+    await this.#client.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
+    try {
+      this.#report(...((await this.#journal?.read()) ?? []));
+      const rows = await readRows(this.#client, tables, this.#journal !== undefined);
+      if (this.#reportsOwners) rows.push(...(await readOwners(this.#client)));
+      const now = new Set(rows.map(({ key }) => key));
+      const gone = this.#lastRead?.rows.filter(({ key }) => !now.has(key)) ?? [];
+      this.#report(...rows, ...gone.map(({ key }) => ({ key, value: null, left: null, cause: 'seen' })));
+      return rows;
+    } finally {
+      await this.#client.query('COMMIT');
+    }
+  }
+
+  /** Returns the result of {@link Transactions.read}, and a snapshot that is at least as recent. */
+  async #readActivity(all: boolean): Promise<{ snapshot: string; transactions: ObservedState[] }> {
+    const source = this.#transactions;
+    if (!source?.hasPending) {
+      const { snapshot, pending } = await this.#probe(source !== undefined);
+      if (!pending) return { snapshot, transactions: [] };
+    }
+    const transactions = (await source?.read(all)) ?? [];
+    return { snapshot: (await this.#probe(false)).snapshot, transactions };
+  }
+
+  async #probe(checksLocks: boolean): Promise<{ snapshot: string; pending: boolean }> {
+    const { rows } = await this.#client.query({ name: 'activity', text: activityQuery, values: [checksLocks] });
+    return rows[0];
   }
 
   close(): Promise<void> {
@@ -99,8 +133,9 @@ class PostgresObserver implements Observation {
    * transaction's row changes are reported before its commit.
    */
   async #poll(): Promise<void> {
-    const transactions = await this.#transactions?.read(false);
-    this.#report(...((await this.#journal?.read()) ?? []), ...(transactions ?? []));
+    const { snapshot, transactions } = await this.#readActivity(false);
+    const changes = this.#journal?.isBehind(snapshot) ? await this.#journal.read() : [];
+    this.#report(...changes, ...transactions);
   }
 
   #report(...seen: readonly (ObservedState | undefined)[]): void {

@@ -50,16 +50,17 @@ export function tablesOf(client: Client, prefixes: readonly string[]): Promise<T
  * when a journal already records which client wrote each row.
  */
 export async function readRows(client: Client, tables: readonly Table[], ownerless: boolean): Promise<ObservedState[]> {
-  const seen: ObservedState[] = [];
-  for (const { name, table, id } of tables) {
-    const { rows } = await client.query<{ id: string; value: string }>(
-      `SELECT ${id} AS id, to_jsonb(t)::text AS value FROM ${table} t ORDER BY 1 LIMIT ${limit}`,
-    );
-    const whose = ownerless ? { whose: null } : {};
-    for (const { id: row, value } of rows)
-      seen.push({ key: `${name}/${row}`, value, left: null, ...whose, cause: 'seen' });
-  }
-  return seen;
+  if (tables.length === 0) return [];
+  const selects = tables.map(
+    ({ name, table, id }) => `SELECT ${client.escapeLiteral(name)} AS name, ${id} AS id, to_jsonb(t)::text AS value
+      FROM ${table} t ORDER BY 2 LIMIT ${limit}`,
+  );
+  // The driver returns an array of results if the query has several statements.
+  const results = [await client.query<{ name: string; id: string; value: string }>(selects.join(';'))].flat();
+  const whose = ownerless ? { whose: null } : {};
+  return results.flatMap(({ rows }) =>
+    rows.map(({ name, id, value }) => ({ key: `${name}/${id}`, value, left: null, ...whose, cause: 'seen' })),
+  );
 }
 
 /**

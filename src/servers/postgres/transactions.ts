@@ -107,6 +107,11 @@ export class Transactions {
     this.#client = client;
   }
 
+  /** Whether the previous read found a prepared transaction or a lock wait. */
+  get hasPending(): boolean {
+    return this.#reported.size > 0;
+  }
+
   /**
    * Returns the changes since the previous read. Prepared transactions are keyed by 'prepared/<gid>', and waiting
    * sessions by 'waiting/<connection name>'.

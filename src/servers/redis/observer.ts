@@ -11,7 +11,7 @@ import { reconnecting } from '../core/reconnecting-observer.ts';
 import { connectRedis, escapeGlob, scanKeys } from './connection.ts';
 import { isChange, type KeyState, type LastRead, readKeys, sinceRead } from './read-keys.ts';
 import { observeReplication, replicationKey } from './replication.ts';
-import { entryChanges } from './streams.ts';
+import { entryChanges, readStream } from './streams.ts';
 
 /** Polling interval for all keys if notifications cannot be enabled. */
 const pollIntervalMs = 25;
@@ -95,7 +95,12 @@ class RedisObserver implements Observation {
   /** Reads the known streams and reports any new consumer activity. */
   readStreams(): Promise<void> {
     return this.#serially(async () => {
-      const keys = [...this.#known.values()].flatMap(({ key, truth }) => (truth.entries ? key : []));
+      const keys: string[] = [];
+      for (const { key, truth } of [...this.#known.values()].filter(({ truth }) => truth.entries)) {
+        // A full read takes three round trips, so check the summary first. The full read also handles any error.
+        const stream = await readStream(this.#redis, key).catch(() => null);
+        if (stream?.summary !== truth.value) keys.push(key);
+      }
       if (keys.length === 0) return;
       await this.#read(keys, 'pending', (key, truth) => this.#hasChanged(key, truth));
     });

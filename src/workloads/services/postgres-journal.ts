@@ -2,12 +2,13 @@
  * SQL to append to a Postgres schema when a lab needs to see every row change and uses prepared transactions. It adds a
  * trigger to every existing table that has a primary key. The triggers write to a journal, which the lab's observer
  * reads. NOTIFY would have lower latency, but a transaction that has run NOTIFY cannot be prepared.
+ * Every new session plans the trigger function again, so the function uses simple expressions instead of subqueries.
  * Source: https://www.postgresql.org/docs/current/sql-prepare-transaction.html
  */
 export const postgresJournal = `
 CREATE SCHEMA distributed_lab;
 CREATE TABLE distributed_lab.journal (
-  seq bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+  seq bigint GENERATED ALWAYS AS IDENTITY,
   made timestamptz NOT NULL DEFAULT clock_timestamp(),
   xid xid8 NOT NULL DEFAULT pg_current_xact_id(),
   made_by text NOT NULL DEFAULT current_setting('application_name'),
@@ -19,19 +20,21 @@ CREATE TABLE distributed_lab.journal (
 CREATE INDEX ON distributed_lab.journal (xid);
 CREATE FUNCTION distributed_lab.write_down() RETURNS trigger LANGUAGE plpgsql AS $$
 DECLARE
-  was jsonb := CASE WHEN TG_OP <> 'INSERT' THEN to_jsonb(OLD) END;
-  is_now jsonb := CASE WHEN TG_OP <> 'DELETE' THEN to_jsonb(NEW) END;
-  id text := (SELECT string_agg(coalesce(is_now, was) ->> name, ',' ORDER BY place)
-    FROM unnest(TG_ARGV) WITH ORDINALITY AS part (name, place));
+  was jsonb := to_jsonb(OLD);
+  is_now jsonb := to_jsonb(NEW);
+  part text;
+  old_id text;
+  id text;
 BEGIN
-  IF TG_OP = 'UPDATE' THEN
-    INSERT INTO distributed_lab.journal (key, cause, before)
-    SELECT TG_TABLE_NAME || '/' || before, 'delete', was
-    FROM (SELECT string_agg(was ->> name, ',' ORDER BY place) AS before FROM unnest(TG_ARGV) WITH ORDINALITY AS part (name, place)) old
-    WHERE before <> id;
+  FOREACH part IN ARRAY TG_ARGV LOOP
+    old_id := concat_ws(',', old_id, coalesce(was, is_now) ->> part);
+    id := concat_ws(',', id, coalesce(is_now, was) ->> part);
+  END LOOP;
+  IF old_id <> id THEN
+    INSERT INTO distributed_lab.journal (key, cause, before) VALUES (concat_ws('/', TG_TABLE_NAME, old_id), 'delete', was);
   END IF;
   INSERT INTO distributed_lab.journal (key, cause, before, after)
-  VALUES (TG_TABLE_NAME || '/' || id, lower(TG_OP), was, is_now);
+  VALUES (concat_ws('/', TG_TABLE_NAME, id), lower(TG_OP), was, is_now);
   RETURN NULL;
 END $$;
 DO $$

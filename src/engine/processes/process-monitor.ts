@@ -10,6 +10,9 @@ import { HealthCheck, memoryOf, sampleInterval } from '../../platform/processes/
 /** A command prefix that makes the kernel kill a process when its parent exits. Source: prctl(2), PR_SET_PDEATHSIG. */
 export const dieWithParent = ['setpriv', '--pdeathsig', 'KILL'] as const;
 
+/** Memory use is read once per this many heartbeats, and at every sample while the process is blocked. */
+const heartbeatsPerMemoryRead = 3;
+
 let possible: boolean | undefined;
 
 /** Returns whether external monitoring is supported. Minimal systems may lack a compatible `setpriv`. */
@@ -31,9 +34,16 @@ export function monitorProcess(
   notify: ConstructorParameters<typeof HealthCheck>[0],
 ): () => void {
   const watch = new HealthCheck(notify);
+  let previousTurns = 0;
+  let memory = { bytes: 0, turns: 0 };
   const timer = setInterval(() => {
     const now = at();
-    if (now) watch.sample(now.turns, now.frozen, memoryOf(pid));
+    if (!now) return;
+    const { turns, frozen } = now;
+    const isBlocked = turns === previousTurns && !frozen;
+    if (isBlocked || turns - memory.turns >= heartbeatsPerMemoryRead) memory = { bytes: memoryOf(pid), turns };
+    previousTurns = turns;
+    watch.sample(turns, frozen, memory.bytes);
   }, sampleInterval);
   return () => clearInterval(timer);
 }

@@ -1,7 +1,9 @@
 /** Measures event loop lag, which shows when an overloaded machine is delaying a run. */
 
-/** Sampling interval in milliseconds. */
-const interval = 20;
+/** Sampling interval in milliseconds. Every sample wakes a process, and a search keeps dozens of them waiting. */
+const interval = 50;
+/** Added to each reported lag, in milliseconds, because a stall usually begins well before the next sample is due. */
+const unmeasured = 30;
 /** Minimum lag to report, in milliseconds. Timers and short tasks cause smaller delays on any machine. */
 const minLag = 40;
 
@@ -41,7 +43,7 @@ export class LagMonitor {
   #sample(): void {
     const late = performance.now() - this.#last - interval - (this.#excludedTime() - this.#used);
     this.reset();
-    if (late >= minLag) this.#notify(late);
+    if (late >= minLag) this.#notify(late + unmeasured);
   }
 }
 

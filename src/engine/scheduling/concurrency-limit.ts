@@ -46,7 +46,7 @@ export const thisMachine: Machine = {
 /** The machine's load at the time a run requests admission. */
 export interface Load {
   readonly running: number;
-  /** The average number of idle processors since the last run began. */
+  /** The average number of idle processors in the latest sample. */
   readonly idle: number;
   /** Whether an unused server set is available. */
   readonly hasServers: boolean;

@@ -43,6 +43,8 @@ export class RunScheduler {
   #alone = false;
   #idle: NodeJS.Timeout | undefined;
   #looking: NodeJS.Timeout | undefined;
+  /** The number of idle processors in the latest sample. */
+  #spare = 0;
   #begun = Promise.withResolvers<void>();
 
   constructor(options: SchedulerOptions) {
@@ -111,7 +113,8 @@ export class RunScheduler {
       if (this.#running === 1) await this.#pool.cancelStarts();
       this.#running -= 1;
       this.#alone = false;
-      this.#next();
+      // Replacing a finished run adds no load, so it does not need a new sample.
+      this.#next(Math.min(this.#spare, 1));
       const close = (): void => void this.close().catch((error) => this.#options.log(String(error)));
       if (this.#running === 0) this.#idle = setTimeout(close, idleTimeout).unref();
     }
@@ -156,8 +159,6 @@ export class RunScheduler {
     next.begin();
     this.#begun.resolve();
     this.#begun = Promise.withResolvers();
-    clearTimeout(this.#looking);
-    this.#looking = undefined;
     // A run uses about two processors during startup.
     this.#next(idle - 2);
   }
@@ -167,7 +168,8 @@ export class RunScheduler {
     const idle = this.#options.machine.idle();
     this.#looking = setTimeout(() => {
       this.#looking = undefined;
-      this.#next(idle());
+      this.#spare = idle();
+      this.#next(this.#spare);
     }, loadSampleInterval);
   }
 }

@@ -15,6 +15,8 @@ export interface FaultCase extends Pick<PlannedFault, 'meanwhile' | 'crowd'> {
   appliesAt?(point: InjectionPoint): boolean;
   /** Returns true if the case runs at this point only when coverage suggests it. */
   guidedAt?(point: InjectionPoint): boolean;
+  /** The execution of the command that gets the fault, for commands in a loop. Default: the first. */
+  readonly nth?: number;
   /** Returns the script to use at this point instead of the base script. */
   script?(point: InjectionPoint): Script | undefined;
   /**
@@ -28,6 +30,11 @@ export interface FaultCase extends Pick<PlannedFault, 'meanwhile' | 'crowd'> {
 export interface FaultCasePlan {
   readonly visited: readonly PointFilter[];
   readonly each: readonly FaultCase[];
+  /**
+   * An operation whose outcome recovery must determine. Every pause in it is also followed by a crash, and every crash
+   * by an outage during recovery, because the same recovery code must reach a different decision each time.
+   */
+  readonly recovered?: string | undefined;
 }
 
 /** A fault case paired with the injection point where it will be tested. */
@@ -80,7 +87,7 @@ function faultAt(point: InjectionPoint, faultCase: FaultCase): PlannedFault | un
   // Search results list a link fault at the injection point after the command. However, the fault must be injected
   // before the command is sent.
   const at: InjectionPoint = on === 'link' ? { ...point, side: 'before' } : point;
-  const from: Trigger = { when: 'crash-point', process, nth: 1, at };
+  const from: Trigger = { when: 'crash-point', process, nth: faultCase.nth ?? 1, at };
   if (!until) return { kind, target, from };
   const { moment, ...limits } = until;
   const end = { ...limits, ...(moment && { moment: { ...moment, process } }), ...(sever && { sever }) };

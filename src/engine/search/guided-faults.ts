@@ -34,7 +34,8 @@ export function crashesAfter(tested: readonly Tested[], usual: ReadonlySet<strin
     const { point, caseId, fault, trace, script } = run;
     const isInDoubt =
       hasEffect(point) && (caseId === 'cut:refuse' || (caseId === 'hold:discard-once' && !isRetried(run)));
-    if (fault.kind === 'kill' || !(novel.has(run) || isInDoubt)) return [];
+    const isOvertaken = caseId === 'stop' && point.side === 'after' && point.during === plan.recovered;
+    if (fault.kind === 'kill' || !(novel.has(run) || isInDoubt || isOvertaken)) return [];
     const later = distinct(trace.afterFault).filter((one) => pointKey(one) !== pointKey(point));
     const effects = later.filter(hasEffect).slice(0, novel.has(run) ? 2 : 1);
     // After a pause, others may have acted on work that is still uncommitted.
@@ -69,6 +70,23 @@ export function otherErrors(tested: readonly Tested[], usual: ReadonlySet<string
       fastForward: plan.each.find(({ until }) => until?.fastForward)?.until?.fastForward,
     };
     return [...others, { point, caseId: 'reject:repeatedly' as const, fault: { ...fault, until }, script }];
+  });
+}
+
+/**
+ * Plans an outage during the recovery from each crash. See {@link FaultCasePlan.recovered}.
+ * @param recovery The injection points that the code reaches only after a fault.
+ */
+export function outagesAfter(
+  tested: readonly Tested[],
+  recovery: readonly InjectionPoint[],
+  plan: FaultCasePlan,
+): Injection[] {
+  const each = plan.each.filter(({ id }) => id === 'cut:refuse');
+  return tested.flatMap(({ caseId, point, fault, trace, script }) => {
+    if (caseId !== 'kill' || point.during !== plan.recovered) return [];
+    const reached = recovery.filter((one) => trace.points.map(pointKey).includes(pointKey(one)));
+    return injectionsAt(reached, { ...plan, each }).map((one) => ({ ...one, behind: fault, script }));
   });
 }
 

@@ -7,7 +7,7 @@ import type { Script } from '../workload/script.ts';
 import { describeFault } from './descriptions.ts';
 import { type FaultCasePlan, type Injection, injectionsAt } from './fault-case-plan.ts';
 import type { PlannedFault, Schedule } from './fault-schedule.ts';
-import { crashesAfter, novelRuns, otherErrors, type Tested } from './guided-faults.ts';
+import { crashesAfter, novelRuns, otherErrors, outagesAfter, type Tested } from './guided-faults.ts';
 import { type InjectionPoint, pointKey } from './injection-points.ts';
 import { randomFrom, seedAt, shuffled } from './random.ts';
 import { type CaseOutcome, type ObservedRun, outcomeOf, type Trace, traceOf } from './run-trace.ts';
@@ -121,12 +121,13 @@ export class InjectionCoverage {
     const recovery = tested
       .toSorted((a, b) => rank(a) - rank(b))
       .flatMap(({ fault, script, trace }) => this.#atNewPoints(trace, { behind: fault, script }));
-    const crashes = crashesAfter(tested, this.#usualBranches(), this.#cases).filter(
+    const outages = outagesAfter(tested, [...new Set(recovery.map(({ point }) => point))], this.#cases);
+    const guided = [...crashesAfter(tested, this.#usualBranches(), this.#cases), ...outages].filter(
       (one) => !recovery.some(({ point, behind }) => behind === one.behind && pointKey(point) === pointKey(one.point)),
     );
     const errors = otherErrors(tested, this.#usualBranches(), this.#cases);
     return [
-      ...crashes,
+      ...guided,
       ...new Map(errors.map((one) => [`${pointKey(one.point)} ${one.caseId}`, one])).values(),
       ...recovery,
     ];

@@ -6,7 +6,7 @@ import { backlogScript } from '../workload/generate-scripts.ts';
 import type { Activity } from '../workload/script.ts';
 import type { Workload } from '../workload/workload.ts';
 import { realIdleMs } from '../workload/workload-run.ts';
-import type { FaultCase } from './fault-case-plan.ts';
+import type { FaultCase, FaultCasePlan } from './fault-case-plan.ts';
 import type { FaultRange } from './fault-schedule.ts';
 import { hasEffect, type InjectionPoint, isCall } from './injection-points.ts';
 import type { SearchSpace } from './search-plan.ts';
@@ -20,7 +20,7 @@ const outage = { tries: 40, most: 2500, fastForward: true } as const;
 const boundaries = 40;
 const overtaking: readonly Activity[] = ['others', 'duplicates', 'recovery', 'time', 'another'];
 
-export interface ServiceSystem<Request> {
+export interface ServiceSystem<Request> extends Pick<FaultCasePlan, 'recovered'> {
   /** A process without a file of its own runs the code under test. */
   readonly processes: readonly Participant[];
   readonly workload: Workload<Request>;
@@ -61,6 +61,7 @@ export function withServiceFaults<Request>(
       ...outages.map((kind) => ({ kind, targets: targets(links), from, until: { most: silence ?? 0 }, weight: 1 })),
     ],
     faultCases: {
+      recovered: system.recovered,
       visited: [
         ...faulted.map((process) => ({ process })),
         ...callers.map((process) => ({ process, services: faulted, caller: true })),

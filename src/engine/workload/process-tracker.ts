@@ -41,7 +41,7 @@ export class ProcessTracker {
   keepRunning(process: string, begin: () => Operation): Operation {
     const run = async (first: Operation): Promise<void> => {
       for (let i = 0; i < maxStarts; i += 1) {
-        const { type } = await (i === 0 ? first : begin()).done;
+        const type = await this.#endOf(i === 0 ? first : begin());
         const death = this.#deaths.get(process);
         if (type === 'ok' || this.#gone.has(process)) return;
         await delay(i * backOff, undefined, { signal: this.#stage.signal });
@@ -61,6 +61,16 @@ export class ProcessTracker {
   /** Runs `prepare` after each restart of a process. The process counts as down until `prepare` has finished. */
   onRestart(process: string, prepare: () => unknown): void {
     this.#onRestart[process] = prepare;
+  }
+
+  /** Waits for a service to end. Unlike a request, it may run for longer than the timeout of an operation. */
+  #endOf({ op, done }: Operation): Promise<string> {
+    const { promise, resolve } = Promise.withResolvers<string>();
+    const unlisten = this.#stage.listen((event) => {
+      if (isCompletion(event) && event.op === op) resolve(event.type);
+    });
+    done.then(({ type }) => resolve(type)).catch(() => {});
+    return promise.finally(unlisten);
   }
 
   #onEvent(event: Unrecorded): void {

@@ -10,7 +10,7 @@ import type { Schedule } from '../search/fault-schedule.ts';
 import { randomFrom } from '../search/random.ts';
 import { type Bystanders, ScheduleInjector } from '../search/schedule-injector.ts';
 import type { Stage } from '../stage/stage.ts';
-import { finishes } from './blocking.ts';
+import { blockedAfter, finishes } from './blocking.ts';
 import { baseSteps } from './generate-scripts.ts';
 import { inLockstep } from './lockstep.ts';
 import { ProcessTracker } from './process-tracker.ts';
@@ -92,14 +92,20 @@ export class WorkloadRun implements Bystanders {
   }
 
   async perform(activities: readonly Activity[]): Promise<void> {
-    const attempt = (work: Promise<unknown>): Promise<boolean> => finishes(this.#stage, work);
+    const blocked: Promise<unknown>[] = [];
+    // Once one activity is blocked, the next ones usually wait for the same lock, so they get less time.
+    const attempt = async (work: Promise<unknown>): Promise<void> => {
+      if (!(await finishes(this.#stage, work, blockedAfter / (1 + 2 * blocked.length)))) blocked.push(work);
+    };
     for (const activity of activities) {
       if (activity === 'time') await this.#skipTime(1 / 2);
       else if (activity === 'duplicates') await this.#redeliver(attempt);
-      else if (activity === 'recovery') await attempt(this.recover());
+      else if (activity === 'recovery')
+        await finishes(this.#stage, this.recover(), this.#setup.workload.recoveryTimeout);
       else if (activity === 'another') await attempt(this.send('ordinary'));
       else for (const input of Object.keys(this.#setup.workload.inputs)) await attempt(this.send(input));
     }
+    if (blocked.length > 1) await finishes(this.#stage, Promise.all(blocked), blockedAfter / 2);
   }
 
   async fastForward(until: Promise<unknown>, steps: number): Promise<void> {
@@ -135,7 +141,7 @@ export class WorkloadRun implements Bystanders {
   /** Waits for faults to heal and for work to finish. Returns whether the history is free of violations. */
   async #checkpoint(): Promise<boolean> {
     const driver = await this.#started.promise;
-    for (let injected = -1; injected !== this.#injector.injected; ) {
+    for (let injected = -1; injected !== this.#injector.injected || this.#injector.isActive; ) {
       injected = this.#injector.injected;
       await this.#injector.healed();
       await this.#restarted();

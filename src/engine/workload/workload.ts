@@ -25,6 +25,8 @@ export interface Workload<Request = unknown> {
   readonly horizon: number;
   /** The maximum number of requests in a generated script. Default: 120. */
   readonly capacity?: number;
+  /** How long a recovery pass may go without a new command before it counts as blocked, in milliseconds. */
+  readonly recoveryTimeout?: number;
   readonly contract: Contract;
   /** Called once per run, before the first request. */
   start(context: RunContext): Driver<Request> | Promise<Driver<Request>>;

@@ -71,7 +71,7 @@ describe('the diagnosis of a failure', () => {
         { type: 'ok', ...task },
       ];
     };
-    const after = (length: number) => {
+    const skipping = (length: number) => {
       const skip = { type: 'fault', fault: 'time-skip', target: '*', id: 0 };
       const events = [
         ...acquire('A', 0),
@@ -82,11 +82,11 @@ describe('the diagnosis of a failure', () => {
       const { verdict } = recordedFailure('seed-one-node').failing;
       return diagnosisOf({ file, source: `const take = \`${script}\`;`, failing: { events, verdict }, passing: [] });
     };
-    const { fault, reaction, line } = after(7200e9);
+    const { fault, reaction, line } = skipping(7200e9);
     assert.equal(fault.en, '2 h passes.');
     assert.match(reaction.en, /set a TTL of 60 min.* on `fence`/);
     assert.equal(line?.line, 3);
-    assert.doesNotMatch(after(60e9).reaction.en, /TTL/);
+    assert.doesNotMatch(skipping(60e9).reaction.en, /TTL/);
   });
 
   it('always states the number of replays', () => {

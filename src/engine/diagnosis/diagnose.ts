@@ -21,7 +21,7 @@ export interface Diagnosis extends Omit<VerdictDiagnosis, 'replays'> {
 }
 
 export interface DiagnosisOptions extends CodeUnderTest {
-  /** The run that `failing` replays. Its branch coverage is used if both runs failed in the same way. */
+  /** The run that `failing` replays. Its branch coverage is used if both runs went wrong at the same command. */
   readonly original?: ObservedRun | undefined;
 }
 
@@ -47,8 +47,8 @@ export function diagnose(
   }
   const { original = failing } = options;
   const covered = original === failing ? main : findingsOf(evidenceOf(original, files, options))[0];
-  const isAlike = covered?.command?.signature === main.command?.signature && original.verdict.name === verdict.name;
-  const branches = covered && isAlike ? newBranches(original, covered, passing) : [];
+  const isAlike = covered?.command?.signature === main.command?.signature;
+  const branches = covered && isAlike ? rareBranches(original, covered, passing) : [];
   const reaction = sentences(
     ...findings
       .toSorted((a, b) => a.time - b.time)
@@ -59,8 +59,8 @@ export function diagnose(
     !main.isMistake && earlierChange(evidence, main.sequel ?? main.task),
     branches.length > 0 &&
       phrase(
-        'The run reached code that no passing run executed: {0}.',
-        '这次运行执行到了所有通过的运行都没有执行过的代码：{0}。',
+        'The run reached code that passing runs rarely or never executed: {0}.',
+        '这次运行执行到了通过的运行很少或从未执行的代码：{0}。',
         listOf(branches.map(({ line }) => phrase('line {0}', '第 {0} 行', line))),
       ),
     evidence.hasMatchedLines && text('(Lines are inferred from the source text.)', '（行号根据源代码文本推断。）'),
@@ -138,14 +138,12 @@ function missingCommands(evidence: Evidence, { task, command }: Finding, passing
   );
 }
 
-/** Returns the lines that only the failing run executed between a failed command and the operation's next step. */
-function newBranches({ coverage }: ObservedRun, { task, command }: Finding, passing: PassingRuns): SourceLine[] {
+/** Returns the rarely executed lines that ran between a failed command and the operation's next step. */
+function rareBranches({ coverage }: ObservedRun, { task, command }: Finding, passing: PassingRuns): SourceLine[] {
   if (!coverage || !command || !hasFailed(command)) return [];
   const { time, process } = command.invoke;
   const to = task.commands.find(({ invoke }) => invoke.time > time)?.invoke.time ?? endOf(task) + coverageLag;
   return coverage.hits
-    .filter(
-      (hit) => hit.process === process && hit.time >= time && hit.time <= to && passing.neverExecuted(hit.branch.id),
-    )
+    .filter((hit) => hit.process === process && hit.time >= time && hit.time <= to && passing.isRare(hit.branch.id))
     .map(({ branch: { file, line } }) => ({ file, line }));
 }

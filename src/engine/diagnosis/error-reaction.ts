@@ -78,7 +78,8 @@ function attemptsOf(evidence: Evidence): Attempts | undefined {
     (!retry && last.task.completion?.type === 'ok' ? 2 : 0) +
     (evidence.cited.includes(last.task) ? 1 : 0) -
     (isBackground(last) ? 3 : 0);
-  return all.sort((a, b) => score(b) - score(a))[0];
+  // If several commands failed, the code gave up on the one that it tried most often.
+  return all.sort((a, b) => score(b) - score(a) || b.count - a.count)[0];
 }
 
 function following(command: Command): Command[] {

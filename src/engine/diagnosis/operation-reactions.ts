@@ -14,7 +14,16 @@ import {
   sentences,
   taskText,
 } from './phrases.ts';
-import { endOf, hasFailed, isBackground, isBoundary, isChange, isSameRequest, type Task } from './trace.ts';
+import {
+  type Command,
+  endOf,
+  hasFailed,
+  isBackground,
+  isBoundary,
+  isChange,
+  isSameRequest,
+  type Task,
+} from './trace.ts';
 
 /** An operation that sends nothing for this long, in nanoseconds, is waiting rather than retrying. */
 const idle = 2e9;
@@ -52,9 +61,32 @@ export function stuckReaction({ verdict, tasks, cited, events }: Evidence): Find
     exchangeText(last),
     formatDuration(silence),
   );
+  const open = last.completion
+    ? undefined
+    : tasks.flatMap((one) => openTransaction(one, last.invoke.service) ?? []).at(-1);
+  if (open) {
+    return {
+      ...found,
+      command: open,
+      reaction: sentences(
+        phrase(
+          '{0} sent {1} and never ended that transaction.',
+          '{0} 发送了 {1}，却一直没有结束这个事务。',
+          taskText(open.task),
+          commandText(open),
+        ),
+        reaction,
+      ),
+      advice: text(
+        'An open transaction keeps its locks. Commit or roll it back on every path.',
+        '未结束的事务会一直持有锁。请在每条路径上都提交或回滚。',
+      ),
+      isMistake: true,
+    };
+  }
   const notified = events.some((event) => event.type === 'watch' && event.setBy === last.invoke.op);
   const advice = !last.completion
-    ? text('Put a timeout on this command.', '请给这条命令设置超时。')
+    ? undefined
     : hasFailed(last)
       ? text(
           'No command reached the server after this error. Retry it, and open a new connection or session if the old one has ended.',
@@ -70,6 +102,14 @@ export function stuckReaction({ verdict, tasks, cited, events }: Evidence): Find
             '收到这个响应后，没有任何事件唤醒该操作。请检查这个响应是否已经表明不必再等，并在超时或重连后重新检查状态。',
           );
   return { ...found, command: last, reaction, advice };
+}
+
+/** Returns the BEGIN of a transaction that an operation left open on a working connection when it returned. */
+function openTransaction({ commands, completion }: Task, service: string | undefined): Command | undefined {
+  const last = commands.findLast(
+    (one) => one.invoke.service === service && (isBoundary(one) || hasFailed(one) || one.name.startsWith('PREPARE')),
+  );
+  return completion?.type === 'ok' && last?.name === 'BEGIN' && last.outcome === 'ok' ? last : undefined;
 }
 
 /** An aborted run's verdict identifies the operation only in its sentence. */

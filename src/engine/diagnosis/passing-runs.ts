@@ -21,12 +21,15 @@ const limits = { operations: 64, paths: 100, steps: 40 } as const;
 export class PassingRuns {
   /** The distinct paths through each operation. */
   readonly #paths = new Map<string, Map<string, Path>>();
-  readonly #branches = new Set<string>();
+  /** The number of runs that executed each branch. */
+  readonly #branches = new Map<string, number>();
+  #measuredRuns = 0;
 
   /** Ignores a run that did not pass. */
   add({ events, verdict, coverage }: ObservedRun): void {
     if (verdict.outcome !== 'holds') return;
-    for (const branch of coverage?.branches ?? []) this.#branches.add(branch);
+    for (const branch of coverage?.branches ?? []) this.#branches.set(branch, (this.#branches.get(branch) ?? 0) + 1);
+    if (coverage) this.#measuredRuns++;
     for (const task of tasksOf(events)) {
       const kind = kindOf(task);
       if (!this.#paths.has(kind) && this.#paths.size < limits.operations) this.#paths.set(kind, new Map());
@@ -37,9 +40,9 @@ export class PassingRuns {
     }
   }
 
-  /** Returns whether passing runs reported coverage and none of them executed the branch. */
-  neverExecuted(branch: string): boolean {
-    return this.#branches.size > 0 && !this.#branches.has(branch);
+  /** Returns whether under a fifth of the runs executed the branch. A run can execute a faulty branch and still pass. */
+  isRare(branch: string): boolean {
+    return (this.#branches.get(branch) ?? 0) < this.#measuredRuns / 5;
   }
 
   /**

@@ -24,6 +24,8 @@ export function sentences(...parts: readonly (Text | undefined | false)[]): Text
 export function quote(value: unknown, limit = 70): string {
   const line = (typeof value === 'string' && value !== '' ? value : JSON.stringify(value ?? null))
     .replace(/[\s`\p{Cc}]+/gu, ' ')
+    // Abbreviate random tokens and hashes.
+    .replace(/\b([\da-f]{8})[\da-f-]{24,}/g, '$1…')
     .trim();
   return `\`${line.length > limit ? `${line.slice(0, limit - 1)}…` : line}\``;
 }

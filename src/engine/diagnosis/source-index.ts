@@ -18,6 +18,7 @@ const definitions = [
   /^\s*(?:export\s+)?(?:const\s+)?(\w+)\s*[:=]\s*(?:async\s*)?\(.*=>/,
   /^\s*(?!\s|(?:if|for|while|switch|catch|else|return|await|new|defer|go)\b|(?:try|synchronized) \()(?:[\w<>[\],.?]+ )*(\w+)\([^()]*\)[^()=;]*\{/,
 ];
+const dispatch = /["'](\w+)["'][:,]\s*(?:\w+(?:\(|::))?(\w+)/g;
 /** Driver methods whose names do not start with the name of the command that they send. */
 const methods: Readonly<Record<string, string>> = {
   children: 'get_?children',
@@ -99,7 +100,7 @@ export class SourceIndex {
 
   #candidates({ operation, name, code }: Pick<Step, 'operation' | 'name' | 'code'>): number[] {
     if (operation.startsWith('call ')) {
-      const calls = this.#matching(/\bcall\(/i).filter((at) => this.#enclosing(at)?.from !== at);
+      const calls = this.#matching(/\bcall[(<[]/i).filter((at) => this.#enclosing(at)?.from !== at);
       const named = this.#quoting(name).filter((at) => this.#enclosing(at));
       return named.length > 0 ? named : calls;
     }
@@ -157,9 +158,14 @@ export class SourceIndex {
 
   #entry(operation: string): Definition | undefined {
     const wanted = plain(operation);
+    // A dispatch table can give the handler another name, as in `"order": on(place)`.
+    const handlers = this.#lines.flatMap((line) =>
+      [...line.matchAll(dispatch)].flatMap(([, key, handler]) => (key === operation ? [handler] : [])),
+    );
     return (
       this.#functions.find(({ name }) => plain(name) === wanted) ??
-      this.#functions.find(({ name }) => plain(name).startsWith(wanted))
+      this.#functions.find(({ name }) => plain(name).startsWith(wanted)) ??
+      this.#functions.find(({ name }) => handlers.includes(name))
     );
   }
 

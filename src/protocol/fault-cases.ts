@@ -43,6 +43,8 @@ const definitions = {
   'kill:under-load': { ...crash, label: text('crashes under load and restarts late', '繁忙时宕机，很久才重启') },
   stop: { ...pause, label: text('is overtaken by other requests', '被其他请求赶超') },
   'freeze:long': { ...pause, label: text('has a long pause', '长时间停顿') },
+  'freeze:overtaken': { ...pause, label: text('pauses until another client finishes', '停顿到另一个客户端用完锁') },
+  'hold:discard-late': { ...lostReply, label: text('notices a lost response late', '很晚才发现响应丢失') },
   'freeze:short': { ...pause, label: text('has a short pause', '短暂停顿') },
   'hold:discard-once': { ...lostReply, label: text('misses a response', '丢失响应') },
   'hold:discard-repeatedly': { ...lostReply, label: text('misses several responses', '连续丢失响应') },

@@ -24,6 +24,8 @@ export const publishedNames = {
   'cut:server': 'cut-off',
   'kill:under-load': 'crash-under-load',
   stop: 'overtaken',
+  'freeze:overtaken': 'paused-and-overtaken',
+  'hold:discard-late': 'response-lost-late',
   'reject:repeatedly': 'repeated-errors',
   ...errorNames,
 } as const satisfies Record<FaultCaseId, string>;

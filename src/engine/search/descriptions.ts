@@ -27,13 +27,16 @@ export function describeFault(fault: PlannedFault): Text {
       `${serverName(fault.target)} 刚刚重启，脚本缓存为空。`,
     );
   }
-  const what = faults[fault.kind].action(targetName(fault.target));
+  const names = [fault.target, ...(fault.also ?? [])].map(targetName);
+  const what = faults[fault.kind].action(
+    text(formatList(names.map(({ en }) => en)).en, names.map((name) => name['zh-cn']).join('、')),
+  );
   if (fault.from.when === 'start' && !fault.until) return spaced(`${what.en}.`, `${what['zh-cn']}。`);
   const from = describeTrigger(fault.from);
   const opening = `When ${from.en}, ${what.en.charAt(0).toLowerCase()}${what.en.slice(1)}`;
   if (!fault.until) return spaced(`${opening}.`, `${from['zh-cn']}时，${what['zh-cn']}。`);
   const { en, 'zh-cn': zh } = finalStep(fault);
-  const lasting = fault.kind === 'kill' ? `${opening} and leave it down` : opening;
+  const lasting = fault.kind === 'kill' ? `${opening} and leave ${fault.also ? 'them' : 'it'} down` : opening;
   const most = fault.until.most / 1000;
   if (!fault.until.moment) {
     return spaced(`${lasting} for ${most} s${en}.`, `${from['zh-cn']}时，${what['zh-cn']}，持续${most}秒${zh}。`);
@@ -141,9 +144,9 @@ function spaced(en: string, zh: string): Text {
 }
 
 /** Describes any additional action that is taken when a fault ends, such as dropping the connection. */
-function finalStep({ kind, until }: PlannedFault): Text {
+function finalStep({ kind, until, also }: PlannedFault): Text {
   if (until?.sever) return text(', then drop the connection', '，然后断开连接');
-  return kind === 'kill' ? text(', then restart it', '，然后重新启动') : text('', '');
+  return kind === 'kill' ? text(`, then restart ${also ? 'them' : 'it'}`, '，然后重新启动') : text('', '');
 }
 
 function targetName(target: string): Text {

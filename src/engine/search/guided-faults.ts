@@ -32,6 +32,15 @@ export function crashesAfter(tested: readonly Tested[], usual: ReadonlySet<strin
   const crash = plan.each.filter(({ id }) => id === 'kill').map(({ appliesAt: _, ...always }) => always);
   return tested.flatMap((run) => {
     const { point, caseId, fault, trace, script } = run;
+    if (faultCases[caseId].wholeRun) {
+      // What a process writes with a wrong clock matters most when others must clean up after it.
+      const written = trace.points.filter((one) => one.process === point.process && hasEffect(one));
+      return injectionsAt(written.slice(0, 2), { ...plan, each: crash }).map((one) => ({
+        ...one,
+        fault: { ...one.fault, follows: true as const },
+        behind: fault,
+      }));
+    }
     const isInDoubt =
       hasEffect(point) && (caseId === 'cut:refuse' || (caseId === 'hold:discard-once' && !isRetried(run)));
     const isOvertaken = caseId === 'stop' && point.side === 'after' && point.during === plan.recovered;

@@ -33,6 +33,8 @@ interface Entry extends Omit<Injection, 'behind'> {
   trace?: Trace;
 }
 
+type Row = [Entry, ...Entry[]];
+
 export class InjectionCoverage {
   readonly #cases: FaultCasePlan;
   /** Injection points by key. The points found in the fault-free run come first, in execution order. */
@@ -135,7 +137,7 @@ export class InjectionCoverage {
 
   #inOtherScripts(): readonly Injection[] {
     return this.#faultFree.flatMap(({ script, trace }) =>
-      script?.lockstep ? [] : this.#atNewPoints(trace, { script }),
+      script?.lockstep || script?.faultFree ? [] : this.#atNewPoints(trace, { script }),
     );
   }
 
@@ -242,14 +244,13 @@ export class InjectionCoverage {
     return entries.map(({ schedule }) => schedule);
   }
 
-  /** Returns the planned cases, grouped by injection point. A crash that follows another fault has its own row. */
-  #rows(): readonly (readonly [Entry, ...Entry[]])[] {
-    const groups = Map.groupBy(this.#entries, ({ point, fault }) => (fault.follows ? undefined : point));
-    const rows = [...this.#points.values()].flatMap((point) => {
-      const [first, ...others] = groups.get(point) ?? [];
-      return first ? [[first, ...others] as const] : [];
-    });
-    return [...rows, ...(groups.get(undefined) ?? []).map((entry) => [entry] as const)];
+  /** Returns the planned cases, grouped by injection point and first fault. */
+  #rows(): readonly Row[] {
+    const byPoint = Map.groupBy(this.#entries, ({ point }) => pointKey(point));
+    const rows = [...new Set([...this.#points.keys(), ...byPoint.keys()])].flatMap((key) => [
+      ...Map.groupBy(byPoint.get(key) ?? [], ({ planned }) => planned).values(),
+    ]) as Row[];
+    return rows.sort(([a], [b]) => Number(Boolean(a.planned)) - Number(Boolean(b.planned)));
   }
 }
 

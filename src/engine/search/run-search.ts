@@ -19,7 +19,7 @@ import type { Schedule } from './fault-schedule.ts';
 import { InjectionCoverage } from './injection-coverage.ts';
 import { isCall } from './injection-points.ts';
 import { InterleavingCoverage } from './interleaving-coverage.ts';
-import { partitionsOf, systematicPartitions } from './partitions.ts';
+import { partitionsOf, systematicCount } from './partitions.ts';
 import { randomFrom, seedAt } from './random.ts';
 import { stepsOf } from './run-interleaving.ts';
 import { type Capacity, isFailure, isInconclusive } from './schedule-runner.ts';
@@ -102,7 +102,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
       ...(space.scenarios ?? []).map((scenario) => ({ scenario })),
       ...(generates ? systematicScripts(plan.workload, batchSize) : []).map((script) => ({ script })),
     ].map((one) => ({ seed: seedAt(seed, 0), faults: [], ...one }));
-    const cuts = partitions().slice(0, systematicPartitions);
+    const cuts = partitions().slice(0, systematicCount(space.partitions));
     for (const schedule of [...workloads, ...cuts]) untried.add(schedule);
     return [...workloads, ...map.schedules(seed), ...cuts];
   };
@@ -114,7 +114,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     rounds: [firstRound, ...map.followUps(seed)],
     orders: () => orders?.schedules(seed) ?? [],
     *extras() {
-      const cuts = partitions().slice(systematicPartitions);
+      const cuts = partitions().slice(systematicCount(space.partitions));
       for (const pair of map.pairs(seed)) yield* [pair, ...cuts.splice(0, 1)];
     },
     vary: (one) =>

@@ -82,7 +82,8 @@ export class TimeSkipper {
     return this.#recorded(async (jump) => {
       const timers = await this.#settle(patience.beforeSkip, true);
       const horizon = this.#hasHiddenDeadline() ? most : Math.max(await this.#servers.horizon(), ...timers);
-      if ((horizon === 0 && timers.length === 0) || this.#underTest.some((name) => this.#reliesOnLease(name))) return;
+      if ((horizon === 0 && timers.length === 0) || this.#underTest.some((name) => this.#reliesOnLease(name, most)))
+        return;
       await jump(Math.min(most, horizon + margin));
     });
   }
@@ -179,14 +180,16 @@ export class TimeSkipper {
    * Returns whether a single jump would unfairly take a lease from the process. A running holder would have renewed its
    * lease in the meantime, and an external program cannot tell that time has passed.
    */
-  #reliesOnLease(name: string): boolean {
+  #reliesOnLease(name: string, most: number): boolean {
     const { faults, recorder } = this.#options;
     if (faults.isActive('kill', name) || (this.canSkipTimers && faults.isActive('freeze', name))) return false;
     const last = recorder.last(
       (event) => 'op' in event && event.process === name && /^(acquire|release)$/.test(event.operation),
     );
     if (last?.type === 'invoke') return !this.canSkipTimers && last.operation === 'acquire';
-    return last?.type === 'ok' && (last.lease?.length ?? 0) > 0;
+    const lease = last?.type === 'ok' ? (last.lease?.length ?? 0) / 1e6 : 0;
+    // A jump of a tenth of the lease only delays a renewal slightly.
+    return lease > 0 && !(this.canSkipTimers && most <= lease / 10);
   }
 }
 

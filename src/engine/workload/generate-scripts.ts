@@ -33,6 +33,10 @@ export function systematicScripts(workload: Workload, batchSize: number): Script
       steps: [['ordinary', name]],
       lockstep: true,
     })),
+    ...Object.keys(workload.separateInputs ?? {}).map((name) => ({
+      ...scriptOf(workload, [[name]]),
+      faultFree: true,
+    })),
     {
       id: 'idle',
       description: text('Requests arrive before and after a long idle period.', '请求在长时间空闲的前后到达。'),
@@ -62,6 +66,11 @@ export function backlogScript({ inputs }: Workload, size: number): Script {
   const steps = inSequence([...names, ...times(Math.max(2, size - names.length), 'ordinary')]);
   const description = text(`${steps.length} requests form a backlog.`, `${steps.length} 个请求形成积压。`);
   return { id: 'backlog', description, steps, backlog: true };
+}
+
+export function scriptOf(workload: Workload, steps: readonly Step[]): Script {
+  const inputs = { ...workload.inputs, ...workload.separateInputs };
+  return { id: steps.flat().join('-'), description: describeSteps({ ...workload, inputs }, steps), steps };
 }
 
 export function randomScript(workload: Workload, random: Random): Script {

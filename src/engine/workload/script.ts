@@ -18,6 +18,8 @@ export interface Script {
   readonly steps: readonly Step[];
   /** Whether concurrent requests advance one command at a time, so that all of them read before any of them writes. */
   readonly lockstep?: boolean;
+  /** Set if no faults may be injected into the script. */
+  readonly faultFree?: boolean;
   /** Whether background processes start only after the requests were sent, and therefore find a backlog. */
   readonly backlog?: boolean;
 }

@@ -209,7 +209,7 @@ export class WorkloadRun implements Bystanders {
 
   #generate(input: string): unknown {
     if (input === same) return this.#sent.at(-1);
-    const generator = this.#setup.workload.inputs[input];
+    const generator = this.#setup.workload.inputs[input] ?? this.#setup.workload.separateInputs?.[input];
     if (!generator) throw new Error(`The workload has no input '${input}'.`);
     this.#sent.push(generator.generate(this.#sent.length + 1, this.#sent));
     return this.#sent.at(-1);

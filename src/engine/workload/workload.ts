@@ -13,6 +13,8 @@ import type { Step } from './script.ts';
 export interface Workload<Request = unknown> {
   /** Input generators by name. A healthy system must serve every request that `ordinary` generates. */
   readonly inputs: { readonly ordinary: Input<Request> } & Readonly<Record<string, Input<Request>>>;
+  /** Inputs that are too slow to repeat, or unfair under faults. Each runs once, alone, and in scripts that name it. */
+  readonly separateInputs?: Readonly<Record<string, Input<Request>>>;
   /** The script into which faults are injected. Default: one request of each input, in sequence. */
   readonly steps?: readonly Step[];
   /** Processes whose `run` operation is started before the first request, and again whenever it fails. */

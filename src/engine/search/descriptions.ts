@@ -89,6 +89,12 @@ function describeAtPoint(
       `${process}在${where['zh-cn']}宕机，当时还有其他请求在处理，过了很久才重启。`,
     );
   }
+  if (meanwhile && kind === 'cut' && !target.includes('>')) {
+    return spaced(
+      `${target} is partitioned from the other servers ${side} ${process}'s ${call}, while other operations continue.`,
+      `在${process}执行${where['zh-cn']}，${target}与其他节点断开，其间其他操作照常进行。`,
+    );
+  }
   if (meanwhile && kind !== 'kill') {
     return spaced(
       `${process} ${kind === 'stop' ? 'is delayed' : 'freezes'} ${where.en} while other operations run to completion.`,

@@ -9,6 +9,7 @@ import type { Trigger } from './triggers.ts';
 
 export interface FaultCase extends Pick<PlannedFault, 'meanwhile' | 'crowd'> {
   readonly id: FaultCaseId;
+  readonly repeats?: PlannedFault['repeats'];
   /** The processes, servers or links ('A>redis') that the fault may be injected into. Default: all. */
   readonly targets?: readonly string[];
   /** Returns false to skip an injection point where another fault case would have the same effect. */
@@ -99,5 +100,6 @@ function faultAt(point: InjectionPoint, faultCase: FaultCase): PlannedFault | un
     ...(error && { error }),
     ...(meanwhile && { meanwhile }),
     ...(crowd && { crowd }),
+    ...(faultCase.repeats && { repeats: faultCase.repeats }),
   };
 }

@@ -30,6 +30,8 @@ export interface PlannedFault {
   readonly meanwhile?: readonly Activity[];
   /** The number of further requests that advance to the same injection point before the fault begins. */
   readonly crowd?: number;
+  /** The number of later visits to the injection point at which the fault recurs. */
+  readonly repeats?: number;
   /** Set if the trigger becomes active only after the previous fault in the schedule has been injected. */
   readonly follows?: true;
 }

@@ -130,6 +130,7 @@ export class ScheduleInjector {
     if (fault.meanwhile && kind !== 'kill') await this.#healed.get(target);
     const next = this.#faults[this.#faults.indexOf(fault) + 1];
     if (next?.follows) await this.#arm(next);
+    if (fault.repeats && !this.#over) await this.#arm({ ...fault, repeats: fault.repeats - 1 });
   }
 
   /** Resolves when the fault is injected. */

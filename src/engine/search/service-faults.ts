@@ -32,6 +32,8 @@ export interface ServiceSystem<Request> extends Pick<FaultCasePlan, 'recovered'>
   readonly silence?: number;
   /** Additional fault cases, which are tested first. */
   readonly cases?: readonly FaultCase[];
+  /** Changes to the standard fault cases. An empty `targets` list disables a case. */
+  readonly overrides?: Partial<Record<FaultCase['id'], Partial<FaultCase>>>;
 }
 
 /** Returns a system's declaration together with all the faults that apply to it. */
@@ -66,7 +68,10 @@ export function withServiceFaults<Request>(
         ...faulted.map((process) => ({ process })),
         ...callers.map((process) => ({ process, services: faulted, caller: true })),
       ],
-      each: [...(system.cases ?? []), ...casesOf(system, faulted, links)],
+      each: [
+        ...(system.cases ?? []),
+        ...casesOf(system, faulted, links).map((one) => ({ ...one, ...system.overrides?.[one.id] })),
+      ],
     },
     partitions: { links, until: { most: silence ?? down, sever: true } },
   };

@@ -31,7 +31,7 @@ export function page(frame: Frame): TemplateResult {
   // Avoid rendering the scene's text and buttons in every frame of a live run.
   const shownBy = [lab, scene, view.client, view.phase, view.results, frame.exercise, frame.language, hasRun];
   const description = guard([...shownBy, frame.folds.isOpen('scene')], () => sceneCard(frame, lab, scene, hasRun));
-  const exercise = guard(shownBy, () => exerciseCard(frame, lab));
+  const exercise = guard([...shownBy, frame.coverage], () => exerciseCard(frame, lab));
   // After a run, place the exercise card below the timeline so that the learner sees the result first.
   const facts = statusLine(frame, lab, shown);
   return html`${panelHeader(frame, lab)} ${hasRun ? nothing : facts} ${description} ${hasRun ? nothing : exercise} ${failureNote(frame)}

@@ -57,7 +57,7 @@ describe('the code coverage of a run', function () {
   function run(file: string, faults: FaultInjector[], reused?: ProcessPool): Promise<RunResult> {
     const plan: TestPlan = {
       servers: [{ id: 'redis', kind: 'redis' }],
-      watch: [],
+      watch: ['账户:'],
       processes: [{ ...part('bank', { operations: ['transfer'], reaches: ['redis'] }), file }],
       workload: async (stage) => void (await stage.client('bank').ask('transfer', {}).done),
       faults,

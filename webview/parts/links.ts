@@ -7,6 +7,8 @@ import type { Frame } from '../state/frame.ts';
 export function link(text: string, label: string, open: () => void, style?: string): TemplateResult {
   return html`<vscode-link href="#" class=${style ?? nothing} aria-label=${label} @click=${(e: Event) => {
     e.preventDefault();
+    // VS Code scrolls the page to the top if a click on a '#' link reaches the body.
+    e.stopPropagation();
     open();
   }}>${text}</vscode-link>`;
 }

@@ -27,8 +27,11 @@ export class CoverageView implements vscode.Disposable {
   readonly #types = {
     unexecuted: gutterMark(diamond),
     partial: gutterMark(`${diamond} ${leftHalf}`),
-    // A line has room for only one gutter icon, so a line that already has one gets a label instead.
+    // A line has room for only one gutter icon, so a line that already has one is underlined and labeled instead.
     label: vscode.window.createTextEditorDecorationType({
+      borderColor: new vscode.ThemeColor('editorWarning.foreground'),
+      borderStyle: 'none none dashed',
+      borderWidth: '1px',
       after: { color: new vscode.ThemeColor('editorWarning.foreground'), fontStyle: 'italic', margin: '0 0 0 2em' },
     }),
   };

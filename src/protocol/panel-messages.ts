@@ -34,6 +34,8 @@ export const exerciseProgress = v.object({
    * done.
    */
   scenes: v.record(v.string(), v.picklist(['passed', 'marked'])),
+  /** The scenes whose faults the learner's code does not trigger. */
+  untested: v.optional(v.array(v.string())),
   /** Whether the code passed at every injection point. */
   places: v.optional(v.boolean()),
   /** The number of hints revealed. */

@@ -45,6 +45,26 @@ describe('the exercise in the panel', () => {
     assert.match(await page.locator('.exercise .prose').innerText(), /all four scenes pass/);
   });
 
+  it('shows untested scenes, which neither solve nor block the exercise', async () => {
+    const shown = await open();
+    const { page } = shown;
+    const incomplete = { reason: 'fault-not-injected', note: text('No COMMIT.', '没有 COMMIT。') } as const;
+    const events = wrongRelease('reference').events.map((event) =>
+      event.type === 'verdict' ? { ...event, incomplete } : event,
+    );
+    const [scene = '', ...untested] = lab.scenes.map(({ id }) => id);
+    const latest = { scene, client: 'mine', outcome: 'holds', expected: true, untested: true } as const;
+    await shown.snapshot(viewOf({ ...own, events }, { lab, client: 'mine', results: [latest] }));
+    await shown.send({ ...progress, untested });
+    await page.locator('.verdict.unknown').getByText('No COMMIT.').waitFor();
+    await page.getByText('does not trigger every planned fault').waitFor();
+    assert.equal(await page.locator('.passes .untested').count(), lab.scenes.length);
+    const next = page.locator('.exercise').getByRole('button', { name: 'Next lab' });
+    assert.equal(await next.count(), 0);
+    await shown.send({ ...progress, untested, places: true });
+    await next.waitFor();
+  });
+
   it('posts the matching action for each button', async () => {
     const shown = await open();
     await shown.snapshot(mine);

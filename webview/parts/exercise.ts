@@ -11,9 +11,15 @@ import { richText } from './markdown.ts';
 
 type Action = Extract<FromPanel, { type: 'exercise' }>['action'];
 /** The learner's result for a scene. It comes from the latest run, or from saved progress if there is no run. */
-type State = 'holds' | 'violated' | 'unknown' | 'aborted' | 'passed' | 'marked' | 'none';
+type State = 'holds' | 'violated' | 'unknown' | 'aborted' | 'untested' | 'passed' | 'marked' | 'none';
 
-const signs = { ...outcomeIcons, passed: icons.check, marked: icons.check, none: icons.dash };
+const signs = {
+  ...outcomeIcons,
+  passed: icons.check,
+  marked: icons.check,
+  untested: outcomeIcons.unknown,
+  none: icons.dash,
+};
 
 export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeof nothing {
   const { t, view, act } = frame;
@@ -23,14 +29,14 @@ export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeo
   const scenes = lab.scenes.filter(({ beyond }) => !beyond);
   const states = scenes.map((scene) => stateOf(frame, scene));
   const done = frame.exercise?.scenes[view.scene];
-  const allHold = states.every((state) => state === 'holds' || state === 'passed');
+  const allHold = states.every((state) => state === 'holds' || state === 'passed' || state === 'untested');
   const isSolved = allHold && (!lab.searched || frame.exercise?.places === true);
   const ask = (action: Action) => () => act.post({ type: 'exercise', action });
   return html`<section class="exercise card" aria-labelledby="exercise-title">
     <h3 id="exercise-title">${t.exercise}<span class="dim">${view.mine?.split(/[/\\]/).at(-1) ?? `${lab.id}.ts`}</span></h3>
     <div class="prose">${richText(say(frame, text))}</div>
     <ol class="passes" aria-label=${t.exerciseScenes}>${scenes.map((scene, i) => sceneState(frame, scene, states[i] ?? 'none'))}${lab.searched ? searchState(frame) : nothing}</ol>
-    ${allHold ? html`<p class="all-hold">${t.allHold}${lab.searched && !frame.exercise?.places ? ` ${t.tryPlaces}` : nothing}</p>` : nothing}
+    ${allHold ? html`<p class="all-hold">${states.includes('untested') ? t.noneFails : t.allHold}${lab.searched && !frame.exercise?.places ? ` ${t.tryPlaces}` : nothing}</p>` : nothing}
     ${codeCoverage(frame)}
     <div class="actions">
       ${isSolved ? html`<vscode-button @click=${ask('next')}>${t.nextLab} ›</vscode-button>` : nothing}
@@ -58,7 +64,7 @@ function sceneState(frame: Frame, scene: SceneInfo, state: State): TemplateResul
     <span class="sign" role="img" aria-label=${label}>${signs[state]}</span>${say(frame, scene.title)}</li>`;
 }
 
-/** Shows whether the code has passed the fault search at every injection point. */
+/** Shows whether the code has passed a complete fault search. */
 function searchState({ t, exercise }: Frame): TemplateResult {
   const state = exercise?.places ? 'passed' : 'none';
   return html`<li class=${state} title=${t.sceneStates[state]}>
@@ -67,5 +73,7 @@ function searchState({ t, exercise }: Frame): TemplateResult {
 
 function stateOf({ view, exercise }: Frame, scene: SceneInfo): State {
   const last = view.results.findLast((result) => result.scene === scene.id && result.client === mine);
-  return last?.outcome ?? exercise?.scenes[scene.id] ?? 'none';
+  if (last) return last.untested ? 'untested' : last.outcome;
+  const saved = exercise?.scenes[scene.id] ?? 'none';
+  return saved !== 'passed' && exercise?.untested?.includes(scene.id) ? 'untested' : saved;
 }

@@ -5,7 +5,6 @@ import { withSearchPass } from '../../course/exercises/progress.ts';
 import { mine } from '../../protocol/catalogue.ts';
 import { coverageToShow } from '../../protocol/code-coverage.ts';
 import type { SourceLine } from '../../protocol/history.ts';
-import { isFullyTested } from '../../protocol/injection-results.ts';
 import { publishedCaseNames } from '../../protocol/published-faults.ts';
 import type { SearchResult } from '../../protocol/search-result.ts';
 import { isComplete, searchSceneId, searchSeconds, searchSummary } from '../../protocol/search-result.ts';
@@ -18,10 +17,10 @@ import { resolveLab, selectExercise } from './lab-actions.ts';
 import { prepareExercise, runScene, setLatestHistory } from './run-scene.ts';
 
 /**
- * Runs a fault search on the learner's code. If the code passes at every injection point, the learner's progress is
+ * Runs a fault search on the learner's code. If the code passes a complete search, the learner's progress is
  * updated.
  * @param ask whether to prompt for a time limit. If false, the search uses the configured limit but may run longer to
- * finish testing every injection point.
+ * finish testing every injection point and interleaving.
  */
 export async function breakMyCode(host: Host, target: Target, ask: boolean): Promise<void> {
   const lab = await resolveLab(host, target.lab);
@@ -48,7 +47,7 @@ export async function breakMyCode(host: Host, target: Target, ask: boolean): Pro
   await showCoverage(host, result, exercise.mine);
   if (result.found) await setLatestHistory(host, result.file);
   showResult(result, host);
-  if (!found && places !== undefined && isFullyTested(places)) {
+  if (!found && isComplete(result)) {
     await host.progress.change(lab, (before) => withSearchPass(before, new Date()));
   }
 }

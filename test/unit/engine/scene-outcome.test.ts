@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import type { CheckResult } from '../../../src/checkers/core/check-result.ts';
 import { outcomeOf } from '../../../src/engine/run/outcome.ts';
+import { localMessageTable } from '../../../src/labs/local-message-table/lab.ts';
 import { HumanError } from '../../../src/protocol/errors.ts';
 import { text } from '../../../src/protocol/text.ts';
+import { rechecked } from '../../support/recheck-recording.ts';
 
 const sentence = text('Text.', '文本。');
 const scene = { missedFault: sentence };
@@ -14,6 +16,11 @@ describe('the outcome of a scene that did not run as planned', () => {
   it('qualifies a pass without its fault, but not a violation', () => {
     assert.equal(outcomeOf(check('holds'), undefined, 0, undefined, scene).incomplete?.reason, 'fault-not-injected');
     assert.equal(outcomeOf(check('violated'), undefined, 0, undefined, scene).incomplete, undefined);
+  });
+
+  it('names only the orders that were placed', () => {
+    const { verdict } = rechecked(localMessageTable, 'local-message-table/naive/poison');
+    assert.match(verdict.sentence.en, /message order-3\.$/);
   });
 
   for (const reason of ['threw', 'hung', 'scene-stuck']) {

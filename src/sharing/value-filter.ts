@@ -27,7 +27,8 @@ export class ValueFilter {
 
   /** Collects the information needed for filtering. Pass every event to this method before calling {@link filter}. */
   learn(event: HistoryEvent): void {
-    if ('error' in event && event.error?.includes('unknown command')) this.#unknownCommands.add(event.operation);
+    if ('op' in event && 'error' in event && event.error?.includes('unknown command'))
+      this.#unknownCommands.add(event.operation);
     const change = changeOf(event);
     if (change?.type === 'server' && change.record) this.#kinds.set(change.id, change.record.kind);
     if (change?.type === 'lock' && change.record) this.#lockKeys.add(`${change.record.server}/${change.record.name}`);

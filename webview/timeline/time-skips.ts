@@ -16,7 +16,7 @@ export function timeSkips({ model, layout, scale, frame, font }: Picture): SVGTe
     if (hasRoom) labelEnd = left + width;
     return svg`<g class="time-skip">
       <path d="M${x} ${layout.axis + 6}V${layout.track}" stroke="currentColor" stroke-dasharray="2 3"></path>
-      ${hasRoom ? svg`<text x=${left} y=${layout.track - 5} fill="currentColor">${label}</text>` : nothing}
+      ${hasRoom ? svg`<text x=${left} y=${layout.track - 5}>${label}</text>` : nothing}
     </g>`;
   });
 }

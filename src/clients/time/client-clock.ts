@@ -70,13 +70,14 @@ export class ClientClock {
     SkippableTimer.reschedule();
   }
 
-  /** Waits for due timers and for commands. A command that is older than `patience` counts as blocked. */
+  /** Waits for due timers and for commands. A command that is older than `patience` counts as blocked from then on. */
   async #settle(patience: number): Promise<void> {
     const deadline = realNow() + patience;
     do {
       await delay(1);
       await nextTurn();
-    } while (realNow() < deadline && [...this.#inFlight.values()].some((began) => realNow() - began < patience));
+      for (const [work, began] of this.#inFlight) if (realNow() - began >= patience) this.#inFlight.delete(work);
+    } while (realNow() < deadline && this.#inFlight.size > 0);
   }
 
   #report(use: TimeUse, service?: string): void {

@@ -1,1 +1,0 @@
-export { ClientClocks } from '../processes/client-clocks.ts';

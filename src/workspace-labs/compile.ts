@@ -31,7 +31,7 @@ export function compileLab(id: string, folder: string, lab: LabFile): Lab {
  */
 function searchOf({ role, services, key }: LabFile): Pick<Lab, 'search'> {
   if (role !== 'lock' || services.join() !== 'redis') return {};
-  return { search: lockSearch({ key, services, survivesRestart: true }) };
+  return { search: lockSearch({ key, services, survivesRestart: true, anyResults: true }) };
 }
 
 function compileScene(scene: SceneData, lab: LabFile): Scene {

@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import type { Lab } from '../../src/course/lab.ts';
 import type { InjectionPoint } from '../../src/engine/search/injection-points.ts';
 import type { Stage } from '../../src/engine/stage/stage.ts';
+import type { Workload } from '../../src/engine/workload/workload.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { narrowSearch } from './narrow-search.ts';
 
@@ -47,5 +48,18 @@ export function staleHolderSearch({ renews }: { readonly renews: boolean }): Lab
     await Promise.all([release('B'), acquired]);
     await release('C');
   };
-  return { ...redisLock, search: { ...search, run, faultCases: { visited: [{ process: 'A' }], each } } };
+  assert.ok(search.workload);
+  const workload: Workload = {
+    ...search.workload,
+    steps: [['ordinary']],
+    start({ stage }) {
+      let running: Promise<void> | undefined;
+      return { send: () => (running ??= run(stage)) };
+    },
+  };
+  const { partitions: _, ...rest } = search;
+  return {
+    ...redisLock,
+    search: { ...rest, workload, generateScripts: false, faultCases: { visited: [{ process: 'A' }], each } },
+  };
 }

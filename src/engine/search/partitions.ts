@@ -14,7 +14,7 @@ export interface PartitionPlan {
 }
 
 /** The number of link subsets that every search tests. */
-export const systematicPartitions = 4;
+const systematicPartitions = 4;
 
 /** Returns the partitions to test, starting with those that {@link systematicCount} counts. */
 export function partitionsOf(plan: PartitionPlan, points: readonly InjectionPoint[]): PlannedFault[] {

@@ -2,14 +2,14 @@ import { randomBytes } from 'node:crypto';
 import type { WritingLockFactory } from 'distributed-lab';
 
 // The `release` method is already correct. Make the store reject late writes, and hold the lock
-// until the work is finished.
+// until the work is finished. The lock can be idle for up to 12 hours.
 //
 //   acquire  waits until you hold the lock on `key`.
 //   write    writes `value` to the order `key`. Returns false if nothing was written.
 //   release  releases your own lock, never another client's.
 //
 // Store schema: orders (id text PRIMARY KEY, status text, fence bigint). fence starts at 0.
-//zh-cn 释放已经写对了。你要做的是：不让迟到的写入进存储，业务没执行完时不丢锁。
+//zh-cn 释放已经写对了。你要做的是：不让迟到的写入进存储，业务没执行完时不丢锁。锁最长可能空闲 12 小时。
 //zh-cn
 //zh-cn   acquire  一直等到 key 归你。
 //zh-cn   write    把 `value` 写进订单 `key`。没写成就返回 false。

@@ -1,6 +1,7 @@
 /** The ZooKeeper client passed to the code under test. Every request and watch event is traced. */
 
 import { AsyncResource } from 'node:async_hooks';
+import { skippedTime } from '../../instrumentation/skipped-time.ts';
 import type { Tracer, WatchListener } from '../../instrumentation/tracer.ts';
 import type { NodeStat, Watch, ZooKeeper } from '../../learner-api/api.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
@@ -55,7 +56,8 @@ function traced(client: ZooKeeper, tracer: Tracer, service: string): ZooKeeper {
       return client.sessionTimeout;
     },
     get validUntil() {
-      return client.validUntil;
+      // The code under test compares this time with a clock that includes skipped time.
+      return client.validUntil && client.validUntil + skippedTime.total;
     },
     onState: (listener) => client.onState(listener),
     create: (path, data, mode) => sendTraced('create', [path, data, mode], () => client.create(path, data, mode)),

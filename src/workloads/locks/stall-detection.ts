@@ -1,38 +1,58 @@
-/** Ends a lock workload when no client is making progress. */
-import type { Stage } from '../../engine/stage/stage.ts';
+/** Ends a lock workload when no client is making progress, so that the liveness checker can report it. */
+import { isCompletion, type Stage } from '../../engine/stage/stage.ts';
+import { isTimeSkip } from '../../engine/time/checked-history.ts';
+import { twelveHours } from '../../engine/workload/workload.ts';
+import type { Completion, Unrecorded } from '../../protocol/history.ts';
 
 export interface StallOptions {
   readonly key: string;
   /** A server that stores the lock. */
   readonly service: string;
-  /** Stall timeout in milliseconds. It must exceed the time that any client needs to start or finish an operation. */
+  /** Stall timeout in milliseconds. Commands sent within an operation do not count as progress. */
   readonly quiet: number;
 }
 
-/**
- * Runs a workload until it finishes or stalls. A workload has stalled if `quiet` milliseconds pass without any
- * operation, process lifecycle or fault events. Commands sent within an operation do not count as progress.
- * @param run The workload function. Its argument is a promise that resolves when a stall is detected. The workload can
- * use this promise to avoid starting further operations.
- */
-export async function runUntilStalled(
-  stage: Stage,
-  { key, service, quiet }: StallOptions,
-  run: (reached: Promise<void>) => Promise<unknown>,
-): Promise<void> {
-  const { promise: reached, resolve } = Promise.withResolvers<void>();
-  // Record the lock's state when the workload stalls. If all clients are sleeping, no other event shows how long the
-  // lock has been free.
-  const timer = setTimeout(() => stage.refreshKey(service, key).then(resolve, () => resolve()), quiet);
-  const unlisten = stage.listen((event) => {
-    const isProgress = event.type === 'fault' || event.type === 'life' || ('op' in event && event.parent === undefined);
-    if (isProgress) timer.refresh();
-  });
-  stage.signal.addEventListener('abort', () => resolve(), { once: true });
-  try {
-    await Promise.race([run(reached), reached]);
-  } finally {
-    unlisten();
-    clearTimeout(timer);
+export class StallDetector {
+  isStalled = false;
+  readonly #pending = new Map<number, (end?: Unrecorded<Completion>) => void>();
+  #working = 0;
+
+  constructor(stage: Stage, { key, service, quiet }: StallOptions) {
+    // A client that waited through skipped time may have backed off for as long, so it gets further skips.
+    let skips: number | undefined;
+    const end = (): void => {
+      this.isStalled = true;
+      clearTimeout(timer);
+      for (const resolve of this.#pending.values()) resolve();
+    };
+    const onQuiet = async (): Promise<unknown> => {
+      if (this.#pending.size === 0 || this.#working > 0) return;
+      // If all clients are sleeping, only a new state event shows how long the lock has been free.
+      if (!skips) return stage.refreshKey(service, key).then(end);
+      skips -= 1;
+      await stage.skipTime({ most: twelveHours / 8 });
+      return timer.refresh();
+    };
+    const timer = setTimeout(() => onQuiet().catch(end), quiet).unref();
+    stage.signal.addEventListener('abort', end, { once: true });
+    stage.listen((event) => {
+      if (isTimeSkip(event) && this.#pending.size > 0) skips ??= 2;
+      if (event.type === 'fault' || event.type === 'life' || ('op' in event && event.parent === undefined))
+        timer.refresh();
+      if (isCompletion(event)) this.#pending.get(event.op)?.(event);
+    });
+  }
+
+  /** Waits for an operation that was just invoked. Resolves with undefined if the run stalls or ends first. */
+  completionOf(op: number): Promise<Unrecorded<Completion> | undefined> {
+    const { promise, resolve } = Promise.withResolvers<Unrecorded<Completion> | undefined>();
+    this.#pending.set(op, resolve);
+    return promise.finally(() => this.#pending.delete(op));
+  }
+
+  /** Suspends detection during a long hold. */
+  except<T>(work: Promise<T>): Promise<T> {
+    this.#working += 1;
+    return work.finally(() => this.#working--);
   }
 }

@@ -23,13 +23,13 @@ export function trackMinimumWork(
   stage: Pick<Stage, 'listen'>,
   { duringStall, afterNewSession }: MinimumWork,
 ): (process: string) => number {
-  /** Names of frozen processes and of links that are currently blocking responses. */
+  /** Names of frozen processes and of links that are currently blocking traffic. */
   const stalled = new Set<string>();
   const sessions = new Map<string, string>();
   const due = new Map<string, number>();
   const prolong = (process: string, ms: number): unknown => due.set(process, Math.max(ms, due.get(process) ?? 0));
   stage.listen((event) => {
-    if (event.type === 'fault' && (event.fault === 'freeze' || event.fault === 'hold')) {
+    if (event.type === 'fault' && ['freeze', 'hold', 'cut'].includes(event.fault)) {
       if (event.phase === 'begin') stalled.add(event.target);
       else stalled.delete(event.target);
     }

@@ -8,8 +8,8 @@ import { operationsOf, statesOf } from '../../core/operations.ts';
 
 /**
  * Detects a client that is running but stuck. The check applies only if the run ends with a long quiet period, during
- * which nothing progresses and no faults occur. A client is stuck if its `acquire` or `release` call is still pending
- * after that period.
+ * which nothing progresses and no faults occur. A client is stuck if its `acquire`, `write` or `release` call is still
+ * pending after that period.
  * @param quiet the minimum length of the quiet period, in ms. This value must exceed the lease duration plus the
  * longest retry interval.
  */
@@ -18,20 +18,22 @@ export function checkLiveness(events: readonly HistoryEvent[], key: string, quie
   const last = events.findLast(isProgress)?.time ?? 0;
   if (end - last < quiet * 1e6) return undefined;
   const operations = operationsOf(events);
-  const pending = [...operations.values()].find(
+  const stuck = [...operations.values()].filter(
     ({ invoke, completion }) =>
       completion === undefined &&
       invoke.parent === undefined &&
       invoke.key === key &&
-      (invoke.operation === 'acquire' || invoke.operation === 'release'),
+      ['acquire', 'write', 'release'].includes(invoke.operation),
   );
+  // A holder that is stuck in a write also blocks the waiting clients.
+  const pending = stuck.find(({ invoke }) => invoke.operation === 'write') ?? stuck[0];
   if (!pending) return undefined;
   const { op, operation } = pending.invoke;
   return {
     outcome: 'violated',
-    name: operation === 'release' ? 'release-without-end' : 'waited-in-vain',
+    name: operation === 'acquire' ? 'waited-in-vain' : `${operation}-without-end`,
     sentence: sentence(pending.invoke, key, end - last),
-    cause: cause(events, key, pending.invoke),
+    cause: operation === 'write' ? undefined : cause(events, key, pending.invoke),
     operations: [op],
     guilty: op,
     line: sourceLinesOf(events, [op])[0]?.line,
@@ -50,10 +52,10 @@ function isProgress(event: HistoryEvent): boolean {
 
 function sentence({ process, operation }: Invoke, key: string, ns: number): Text {
   const length = formatDuration(ns);
-  if (operation === 'release') {
+  if (operation !== 'acquire') {
     return text(
-      `${process}'s release of ${key} had not finished after ${length}, even though no fault was active.`,
-      `没有任何故障，${process} 释放 ${key} 却过了 ${length} 还没有结束。`,
+      `${process}'s ${operation} of ${key} had not finished after ${length}, even though no fault was active.`,
+      `没有任何故障，${process} ${operation === 'write' ? '写入' : '释放'} ${key} 却过了 ${length} 还没有结束。`,
     );
   }
   return text(

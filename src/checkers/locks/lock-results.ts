@@ -1,0 +1,171 @@
+/** Checks each result of a lock's operations against what the exercises promise. */
+import { formatDuration } from '../../protocol/duration.ts';
+import type { Fault, HistoryEvent } from '../../protocol/history.ts';
+import { serverErrorIn } from '../../protocol/server-errors.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { blame } from '../core/blame.ts';
+import { type CheckResult, inconclusive } from '../core/check-result.ts';
+import { faultIntervalsOf } from '../core/fault-intervals.ts';
+import {
+  type Completed,
+  childrenOf,
+  lastCommandOf,
+  type Operation,
+  type Operations,
+  operationsNamed,
+  operationsOf,
+  successfulAcquires,
+} from '../core/operations.ts';
+import { explainMissedRenewal } from './fencing/explain-missed-renewal.ts';
+import { turnsAtOneServer } from './fencing/lock-turns.ts';
+import { quorumOf } from './quorum/majority-view.ts';
+
+/** A slower response may exceed the client's own timeout, in ns. Quorum locks use very short timeouts. */
+const slowResponse = 20e6;
+/** The number of commands per server that belong to an operation's last attempt: a request and its cleanup. */
+const lastAttempt = 2;
+/** A holder that works this long past its lease, in ns, has really outlasted it. */
+const expiryMargin = 100e6;
+
+const isDisruption = (event: HistoryEvent): event is Fault =>
+  event.type === 'fault' && !/^(clock-|time-skip)/.test(event.fault);
+
+/** Returns whether an operation completed a turn or made it fail. {@link checkLockResults} covers fault-free runs. */
+export function turnServed({ invoke, completion }: Completed, events: readonly HistoryEvent[]): boolean | undefined {
+  const { operation, process, time } = invoke;
+  if (!events.some((event) => isDisruption(event) && event.time < time)) return undefined;
+  if (operation !== 'release') return completion.type === 'ok' ? undefined : false;
+  // A successful release does not make up for a failed write.
+  const write = events.findLast(
+    (one) => 'op' in one && one.process === process && one.operation === 'write' && one.time <= time,
+  );
+  return write?.type === 'info' ? undefined : completion.type === 'ok';
+}
+
+/**
+ * Checks that `acquire` and `release` fail only for a reason, and that `release` reports whether the lock was held.
+ * @param servers The servers that store the lock. If there are several, `acquire` must tolerate a failed minority.
+ */
+export function checkLockResults(
+  events: readonly HistoryEvent[],
+  key: string,
+  servers: readonly string[],
+): CheckResult | undefined {
+  const operations = operationsOf(events);
+  const faults = events.filter(isDisruption);
+  const acquires = successfulAcquires(operations, key);
+  let doubt: CheckResult | undefined;
+  for (const { invoke, completion } of ['acquire', 'release'].flatMap((one) => operationsNamed(operations, one, key))) {
+    const { process, operation, op, time } = invoke;
+    if (!completion || events.some((one) => one.type === 'life' && one.phase === 'exit' && one.of === process))
+      continue;
+    const commands = childrenOf(operations, op).filter((one) => one.invoke.time <= completion.time);
+    // Any earlier fault counts, because a driver may discover a broken connection only when it next uses it.
+    const targets = faults.filter((one) => one.time <= completion.time).map(({ target }) => target);
+    const isImpaired = (server: string): boolean =>
+      targets.some((target) => [process, server, `${process}>${server}`].includes(target)) ||
+      commands
+        .filter((one) => one.invoke.service === server)
+        .slice(-lastAttempt)
+        .some(isSlowOrLost);
+    const used = new Set([...servers, ...commands.flatMap((one) => one.invoke.service ?? [])]);
+    const impaired = [...used].filter(isImpaired).length;
+    if (completion.type !== 'ok') {
+      const [after, { error }] = [formatDuration(completion.time - time), completion];
+      const failure = (en: string, zh: string): Text =>
+        text(
+          `${process}'s ${operation}() failed after ${after} with '${error}', ${en}.`,
+          `${process} 的 ${operation}() 在 ${after} 后报错“${error}”，${zh}。`,
+        );
+      const needless =
+        servers.length > 1
+          ? failure('although a majority of the masters were responding', '而多数节点都在正常响应')
+          : failure('although no fault had affected it', '而它没有遇到任何故障');
+      const hasCause = impaired >= (operation === 'acquire' ? quorumOf(servers.length) : 1);
+      if (!hasCause) return violation('needless-refusal', needless, operations, op);
+      const slow = failure('possibly because the machine was busy', '原因可能是机器繁忙');
+      if (faults.length === 0) doubt ??= inconclusive('failed-after-slow-response', slow, [op]);
+    } else if (operation === 'release') {
+      const earlier = acquires.filter((one) => one.completion.time <= time);
+      const own = earlier.findLast((one) => one.invoke.process === process);
+      if (!own) continue;
+      const successor = earlier.find((one) => one.completion.time > own.completion.time && !wasDelayed(one, faults));
+      const isAnswered = commands.length > 0 && commands.every((one) => one.completion?.type === 'ok');
+      if (completion.value !== false && successor && isAnswered) {
+        const sentence = text(
+          `${process}'s release() returned true, although ${key} had already passed to ${successor.invoke.process}. It must return false if the lock was lost.`,
+          `${key} 已经转到 ${successor.invoke.process} 手里，${process} 的 release() 却返回了 true。锁已丢失时应返回 false。`,
+        );
+        return violation('invalid-result', sentence, operations, op);
+      }
+      const isHeld = completion.time - own.invoke.time < (Number(own.invoke.value) || 1500) * 0.5e6;
+      if (completion.value === false && isHeld && faults.length === 0 && impaired === 0) {
+        const sentence = text(
+          `${process}'s release() returned false, although ${process} still held ${key}.`,
+          `${process} 仍然持有 ${key}，它的 release() 却返回了 false。`,
+        );
+        return violation('invalid-result', sentence, operations, op);
+      }
+    }
+  }
+  return doubt;
+}
+
+/** Returns whether a fault may have made an `acquire` call return long after the server granted the lock. */
+function wasDelayed({ invoke, completion }: Completed, faults: readonly Fault[]): boolean {
+  return faults.some(({ target, time }) => target.split('>')[0] === invoke.process && time <= completion.time);
+}
+
+function isSlowOrLost({ invoke, completion }: Operation): boolean {
+  if (!completion || completion.type === 'info' || completion.time - invoke.time > slowResponse) return true;
+  return serverErrorIn(completion.error) !== undefined || /ConnectionLoss|SessionExpired/.test(completion.error ?? '');
+}
+
+/**
+ * Checks that a working holder keeps renewing its lease on a single server. After a fault, the holder may stop its work
+ * through `lost` instead, and it is excused if too little of the lease remained for another renewal.
+ */
+export function checkRenewal(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
+  const operations = operationsOf(events);
+  const works = operationsNamed(operations, 'work', key);
+  const acquires = operationsNamed(operations, 'acquire', key);
+  for (const turn of turnsAtOneServer(events, key)) {
+    const { process, op, to } = turn;
+    const [acquire, next] = acquires.filter(({ invoke }) => invoke.process === process && invoke.op >= op);
+    const acquired = acquire?.completion?.time ?? to;
+    const work = works.find(({ invoke }) => invoke.process === process && invoke.time >= acquired);
+    const ended = work?.completion;
+    if (!work || ended?.type !== 'ok' || (next && next.invoke.time < ended.time)) continue;
+    const lease = Number(acquire?.invoke.value) * 1e6;
+    const faults = faultIntervalsOf(events, process).filter(
+      (one) => one.from < ended.time && one.to > turn.from - lease,
+    );
+    const lastChance = to - 0.55 * lease;
+    const tried = childrenOf(operations, op).some(
+      (one) => one.invoke.time > lastChance && one.invoke.time < to && isSlowOrLost(one),
+    );
+    if (ended.time < to + expiryMargin || tried) continue;
+    if (
+      faults.some(
+        (one) => one.to > lastChance || (one.to > turn.from && (one.from < acquired || ended.value === false)),
+      )
+    )
+      continue;
+    return {
+      outcome: 'violated',
+      name: 'lost-while-working',
+      sentence: text(
+        `${process} was still working and could reach the server, but it lost ${key}.`,
+        `${process} 仍在执行业务，也连得上服务器，却丢掉了 ${key}。`,
+      ),
+      operations: [op, work.invoke.op],
+      ...explainMissedRenewal(events, { write: work, turn, taken: false }),
+      interval: { from: to, to: ended.time },
+    };
+  }
+  return undefined;
+}
+
+function violation(name: string, sentence: Text, operations: Operations, op: number): CheckResult {
+  return { outcome: 'violated', name, sentence, operations: [op], ...blame(operations, lastCommandOf(operations, op)) };
+}

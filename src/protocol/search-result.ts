@@ -26,8 +26,7 @@ export const searchSeconds = { most: 3600, usual: 60 } as const;
 
 /**
  * Search modes. By default, a search runs until its time budget is used up.
- * - 'whole' tests every injection point, even if that exceeds the budget.
- * - 'complete' is like 'whole', but also runs every interleaving.
+ * - 'whole' and 'complete' finish every systematic phase, even if that exceeds the budget.
  * - 'brief' stops at the first failure, and skips shrinking and random schedules.
  */
 export const searchExtents = ['whole', 'complete', 'brief'] as const;
@@ -58,8 +57,10 @@ export const searchResult = v.variant('found', [
   v.object({
     found: v.literal(false),
     ...common,
-    /** Descriptions of the scripted scenarios that did not run as intended. Absent if there are none. */
+    /** Descriptions of the generated workloads, partitions and scenarios that did not run as intended. Absent if there are none. */
     untriedSituations: v.optional(v.array(bilingual)),
+    /** How many of `untriedSituations` ran and passed, but missed a timing window because a server was too slow. */
+    missedWindows: v.optional(count),
   }),
   v.object({
     found: v.literal(true),
@@ -83,12 +84,18 @@ export type SearchResult = v.InferOutput<typeof searchResult>;
 
 /**
  * Returns whether the search is complete. A complete search has either found a failure or tested every injection point,
- * scripted scenario and interleaving.
+ * workload, partition and interleaving.
  */
 export function isComplete(result: SearchResult): boolean {
   if (result.found) return true;
   const { places, orders, untriedSituations } = result;
   return places !== undefined && isFullyTested(places) && !orders?.untried && !untriedSituations?.length;
+}
+
+/** Returns whether a search solves an exercise. The learner's code cannot affect a missed timing window. */
+export function solvesExercise(result: SearchResult): boolean {
+  if (result.found || (result.untriedSituations?.length ?? 0) > (result.missedWindows ?? 0)) return false;
+  return isComplete({ ...result, untriedSituations: [] });
 }
 
 /** Summarizes a search in a few sentences. If the search found a failure, its verdict comes first. */
@@ -100,8 +107,8 @@ export function searchSummary(result: SearchResult): Text {
     const left = result.untriedSituations;
     if (!left) return summary;
     return text(
-      `${summary.en} ${left.length === 1 ? 'This scenario' : 'These scenarios'} could not be tested: ${joinSentences(left, 'en')}`,
-      `${summary['zh-cn']}以下预设场景未能测试：${joinSentences(left, 'zh-cn')}`,
+      `${summary.en} Not tested: ${joinSentences(left, 'en')}`,
+      `${summary['zh-cn']}以下情形未能测试：${joinSentences(left, 'zh-cn')}`,
     );
   }
   const { verdict, shrunk, playbacks } = result;
@@ -137,7 +144,8 @@ function randomSummary(tries: number, seconds: number): Text {
 }
 
 /** Summarizes the coverage of a search that found no failure, including anything that was left untested. */
-function coverageSummary(places: readonly PointResult[], { tries, orders }: SearchResult, seconds: number): Text {
+function coverageSummary(places: readonly PointResult[], result: SearchResult, seconds: number): Text {
+  const { tries, orders } = result;
   const { trials, unknown, untried, unreached } = countOutcomes(places);
   const count = places.length;
   const where = counted(count, 'injection point');
@@ -180,9 +188,10 @@ function coverageSummary(places: readonly PointResult[], { tries, orders }: Sear
           `有 ${unreached} 个用例中代码走了别的分支，故障没有触发。`,
         )
       : text('', '');
+  const status = isComplete(result) ? text('Passed', '守住了') : text('Incomplete', '搜索未完成');
   return text(
-    `Passed: no failure in ${cases} at ${where}${additional.en}. Faults tested: ${kinds.en}.${open.en}${missed.en}${ordered.en}`,
-    `守住了：在 ${count} 个注入点测试了 ${trials} 个故障用例${additional['zh-cn']}，都没有攻破。测试的故障：${kinds['zh-cn']}。${open['zh-cn']}${missed['zh-cn']}${ordered['zh-cn']}`,
+    `${status.en}: no failure in ${cases} at ${where}${additional.en}. Faults tested: ${kinds.en}.${open.en}${missed.en}${ordered.en}`,
+    `${status['zh-cn']}：在 ${count} 个注入点测试了 ${trials} 个故障用例${additional['zh-cn']}，都没有攻破。测试的故障：${kinds['zh-cn']}。${open['zh-cn']}${missed['zh-cn']}${ordered['zh-cn']}`,
   );
 }
 

@@ -5,14 +5,14 @@ import type { Scenario } from '../../src/engine/search/scenario.ts';
 import type { PublishedCaseName } from '../../src/protocol/published-faults.ts';
 import { publishedNames } from '../../src/protocol/published-faults.ts';
 
-/** Restricts a lab's search to the named fault cases, without scenarios or interleavings. */
+/** Restricts a lab's search to the named fault cases, without any other systematic runs. */
 export function narrowSearch(lab: Lab, ...names: readonly PublishedCaseName[]): Lab {
   assert.ok(lab.search?.faultCases);
-  const { faultCases, race: _, scenarios: __, ...search } = lab.search;
+  const { faultCases, race: _, scenarios: __, partitions: ___, ...search } = lab.search;
   const each = faultCases.each.filter(({ id }) => names.includes(publishedNames[id]));
   const unknown = names.filter((name) => !each.some(({ id }) => publishedNames[id] === name));
   assert.deepEqual(unknown, [], `Lab ${lab.id} has no fault case '${unknown[0]}'.`);
-  return { ...lab, search: { ...search, faultCases: { ...faultCases, each } } };
+  return { ...lab, search: { ...search, generateScripts: false, faultCases: { ...faultCases, each } } };
 }
 
 /** Restricts a lab's search to the injection points of the given processes. */

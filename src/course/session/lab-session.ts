@@ -4,7 +4,7 @@
 
 import { namesOf } from '../../engine/processes/process-spec.ts';
 import type { RunRequest } from '../../engine/run/run.ts';
-import { describeFault } from '../../engine/search/descriptions.ts';
+import { describeSchedule } from '../../engine/search/descriptions.ts';
 import type { InjectionCoverage } from '../../engine/search/injection-coverage.ts';
 import { extensionOf, languages } from '../../platform/programming-languages.ts';
 import type { LabInfo, SceneInfo } from '../../protocol/catalogue.ts';
@@ -225,7 +225,7 @@ export class LabSession {
     const lab = this.#lab();
     const schedule = this.#open?.map?.scheduleOf(index, caseName);
     if (!lab.search || !schedule) throw noSearch(lab.id);
-    const info = faultCaseSceneInfo(namesOf(lab.search.processes), schedule.faults.map(describeFault));
+    const info = faultCaseSceneInfo(namesOf(lab.search.processes), describeSchedule(schedule));
     this.#addScene(scheduledScene(lab.search, schedule), info);
   }
 

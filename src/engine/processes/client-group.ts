@@ -126,7 +126,10 @@ export class ClientGroup {
   /** Invokes an operation on a client and returns the operation's ID. */
   invoke(process: string, operation: string, key: string | undefined, value: unknown): number {
     const asked = this.#operations.ask(process, operation, key, value);
-    this.clients.get(process)?.send({ type: 'invoke', name: process, ...asked });
+    const life = this.#recorder?.last((event) => event.type === 'life' && event.of === process);
+    // A request to a process that is down fails at once, as a refused connection would.
+    if (life?.type === 'life' && life.phase === 'exit') queueMicrotask(() => this.#operations.died(process));
+    else this.clients.get(process)?.send({ type: 'invoke', name: process, ...asked });
     return asked.op;
   }
 

@@ -89,7 +89,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
   const orders = space.race && new InterleavingCoverage(space.race);
   const [code, passing] = [new CodeCoverage(), new PassingRuns()];
   const generates = space.generateScripts ?? true;
-  let batchSize = 0;
+  let [batchSize, missedWindows] = [0, 0];
   const partitions = (): Schedule[] =>
     (space.partitions ? partitionsOf(space.partitions, map.usualPoints) : []).map((fault) => ({
       seed,
@@ -156,6 +156,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
         };
       }
       if (retries(tried) === 0) untried.delete(schedule);
+      else if (tried.verdict.outcome === 'holds' && schedule.scenario?.missed?.(tried.events)) missedWindows++;
       map.record(schedule, tried);
       orders?.record(schedule, tried);
       return tried.verdict;
@@ -167,7 +168,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     const common = { seed, ms, ...map.result, ...orders?.result, ...code.result };
     if (!outcome.found || !evidence) {
       const left = untried.size > 0 ? { untriedSituations: [...untried].flatMap(describeSchedule) } : {};
-      return { found: false, tries: outcome.tries, ...common, ...left };
+      return { found: false, tries: outcome.tries, ...common, ...left, ...(missedWindows > 0 && { missedWindows }) };
     }
     const { tries, schedule, shrunk, replays } = outcome;
     return {

@@ -7,7 +7,13 @@ import { coverageToShow } from '../../protocol/code-coverage.ts';
 import type { SourceLine } from '../../protocol/history.ts';
 import { publishedCaseNames } from '../../protocol/published-faults.ts';
 import type { SearchResult } from '../../protocol/search-result.ts';
-import { isComplete, searchSceneId, searchSeconds, searchSummary } from '../../protocol/search-result.ts';
+import {
+  isComplete,
+  searchSceneId,
+  searchSeconds,
+  searchSummary,
+  solvesExercise,
+} from '../../protocol/search-result.ts';
 import { commands, section } from '../manifest-ids.ts';
 import { withEditorPaths } from '../search/coverage-paths.ts';
 import { localize, showingErrors } from '../ui/notifications.ts';
@@ -42,12 +48,12 @@ export async function breakMyCode(host: Host, target: Target, ask: boolean): Pro
     ),
   );
   const result = (await import('../processes/message-validation.ts')).readSearchResult(answer);
-  const { found, places } = result;
+  const { places } = result;
   host.faultMap.show(exercise.mine, places ?? [], blamedBy(result));
   await showCoverage(host, result, exercise.mine);
   if (result.found) await setLatestHistory(host, result.file);
   showResult(result, host);
-  if (!found && isComplete(result)) {
+  if (solvesExercise(result)) {
     await host.progress.change(lab, (before) => withSearchPass(before, new Date()));
   }
 }

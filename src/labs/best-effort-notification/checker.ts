@@ -11,7 +11,7 @@ import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { findFalseSuccess } from './false-success-checker.ts';
 import { receiver, sender } from './harness.ts';
-import { attemptsOf, checkRetries } from './retry-checker.ts';
+import { attemptsOf, checkRetries, findEndlessRetries } from './retry-checker.ts';
 import { checkShipments } from './shipment-checker.ts';
 import { orderIn, paymentIn, statusLabel } from './tables.ts';
 
@@ -24,11 +24,17 @@ export function checkWithRetries(events: readonly HistoryEvent[]): CheckResult {
   return allOf(checkRetries(events), checkNotifications(events));
 }
 
+/** Checks a run of the fault search. */
+export function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
+  const result = checkNotifications(events);
+  return result.outcome === 'violated' ? result : (findFailedReconcile(events) ?? findEndlessRetries(events) ?? result);
+}
+
 /**
  * Detects a `reconcile` operation that throws even though no fault was injected. The error prevents the remaining
  * orders from being reconciled.
  */
-export function findFailedReconcile(events: readonly HistoryEvent[]): CheckResult | undefined {
+function findFailedReconcile(events: readonly HistoryEvent[]): CheckResult | undefined {
   if (events.some(({ type }) => type === 'fault')) return undefined;
   const operations = operationsOf(events);
   const query = [...operations.values()].findLast(({ invoke }) => invoke.operation === 'reconcile');
@@ -107,7 +113,7 @@ function explain(events: readonly HistoryEvent[], { id, status }: Paid, orderSta
   const paid = lastStates(events).find((state) => paymentIn(state)?.id === id);
   const latest = attempts.at(-1) ?? (paid && commandOf(operations, paid));
   const from = latest?.invoke.time ?? orderState.time;
-  const idle = attempts.length > 1 ? idleReconcile(operations, id) : undefined;
+  const idle = attempts.length > 1 ? idleReconcile(operations, id, paid?.time ?? 0) : undefined;
   if (idle) return { ...wrong, ...idle, interval: { from, to: Math.max(from, events.at(-1)?.time ?? from) } };
   const acknowledged = attempts.find(({ completion }) => completion?.type === 'ok');
   const guilty = acknowledged ? answeredBy(operations, acknowledged) : latest?.invoke.op;
@@ -123,9 +129,14 @@ function explain(events: readonly HistoryEvent[], { id, status }: Paid, orderSta
 /**
  * Blames the `reconcile` operation if it never queried this order. The sender may stop retrying, so the receiver is
  * responsible for finding missed updates.
+ * @param since the time of the payment's last change
  */
-function idleReconcile(operations: Operations, id: string): Pick<CheckResult, 'cause' | 'operations'> | undefined {
-  const all = [...operations.values()];
+function idleReconcile(
+  operations: Operations,
+  id: string,
+  since: number,
+): Pick<CheckResult, 'cause' | 'operations'> | undefined {
+  const all = [...operations.values()].filter(({ invoke }) => invoke.time >= since);
   const reconcile = all.findLast(({ invoke }) => invoke.process === receiver && invoke.operation === 'reconcile');
   const isQuery = ({ invoke: { process, service, value } }: Operation): boolean =>
     process === receiver && service === sender && JSON.stringify(value).includes(`"${id}"`);

@@ -1,7 +1,7 @@
 import type { ServiceTools } from 'distributed-lab';
 
 // Each order must end up in the same state as its payment, and each paid order must ship exactly
-// one book.
+// one book. A notification can arrive more than once, and up to 12 hours late.
 //
 //   accountService  pay, refund  Update the payment and notify the order service.
 //                   run          Sends pending notifications until the process exits. Retry an
@@ -27,7 +27,7 @@ import type { ServiceTools } from 'distributed-lab';
 //             shipment (id, order_id)
 //               Postgres generates `id`.
 //             received (key text PRIMARY KEY, version bigint NOT NULL)
-//zh-cn 最后，订单服务要知道每笔付款是什么状态，而且每笔付了款的订单恰好发一本书。
+//zh-cn 最后，订单服务要知道每笔付款是什么状态，而且每笔付了款的订单恰好发一本书。通知可能重复，最多晚到 12 小时。
 //zh-cn
 //zh-cn   accountService  pay、refund  改变付款的状态，并通知订单服务。
 //zh-cn                   run          只要进程还在，就不停地发送待发的通知。没有确认的，隔 50、100、200、400 ms

@@ -3,9 +3,10 @@
 import { isCompletion, type Operation, type Stage } from '../../engine/stage/stage.ts';
 import type { Unrecorded } from '../../protocol/history.ts';
 import { ServiceHarness } from '../../workloads/services/service-harness.ts';
+import { maxAttempts } from '../../workloads/services/service-search.ts';
 import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
 import type { Payment } from './naive.ts';
-import { orderIn } from './tables.ts';
+import { orderIn, paymentIn, shipmentIn } from './tables.ts';
 
 export const [sender, receiver] = ['account-service', 'order-service'] as const;
 /** The link that carries notifications. */
@@ -75,9 +76,34 @@ export class NotificationHarness extends ServiceHarness {
       const isQuiet = await Promise.race([this.waitForAttempts(), this.sleep(quietPeriod).then(() => true)]);
       if (isQuiet) break;
     }
-    const isSettled = (): boolean =>
-      this.rows<{ state: string }>('notification').every((row) => row.state !== 'pending');
-    return this.waitUntil(isSettled, 'no notification is pending');
+    return this.waitUntil(() => this.pending === 0, 'no notification is pending');
+  }
+
+  /** The number of pending rows in the `notification` table. */
+  get pending(): number {
+    return this.rows<{ state: string }>('notification').filter(({ state }) => state === 'pending').length;
+  }
+
+  /** The IDs of the orders whose status or shipment does not reflect their payment yet. */
+  get outdated(): string[] {
+    const states = [...this.latestStates.values()];
+    const orders = new Map(states.flatMap((state) => orderIn(state) ?? []).map(({ id, status }) => [id, status]));
+    const shipped = new Set(states.map((state) => shipmentIn(state)?.id));
+    return states
+      .flatMap((state) => paymentIn(state) ?? [])
+      .flatMap(({ id, status }) => (orders.get(id) !== status || (status === 'paid' && !shipped.has(id)) ? id : []));
+  }
+
+  /** Runs `reconcile`, and repeats it if a failed command may have caused it to skip orders. */
+  async reconcile(): Promise<void> {
+    for (let i = 0, isInterrupted = true; i < maxAttempts && isInterrupted; i++) {
+      if (i > 0) await this.sleep(50 * i);
+      isInterrupted = false;
+      const unlisten = this.stage.listen(({ type }) => {
+        isInterrupted ||= type === 'fail' || type === 'info';
+      });
+      await this.stage.client(receiver).ask('reconcile', {}).done.finally(unlisten);
+    }
   }
 
   /** Waits until the receiver has marked the order as paid. */

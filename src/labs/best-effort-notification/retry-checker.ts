@@ -7,13 +7,14 @@ import { type Operation, operationsOf } from '../../checkers/core/operations.ts'
 import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
-import { notifyCall, receiver, sender } from './harness.ts';
+import { rowOf } from '../../workloads/services/table-rows.ts';
+import { link, notifyCall, receiver, sender } from './harness.ts';
 import type { Notice } from './naive.ts';
 import { statusLabel } from './tables.ts';
 
 /** The maximum number of attempts per notification. Exceeding this limit is reported as retrying forever. */
 const maxAttempts = 10;
-/** The minimum number of attempts needed to detect backoff. */
+/** The number of attempts that the exercise requires, which is also enough to detect backoff. */
 const minAttempts = 5;
 /**
  * The minimum growth in retry intervals that qualifies as backoff. Growth is measured by comparing the second half of
@@ -32,6 +33,32 @@ export function attemptsOf(operations: Iterable<Operation>, id: string, state: s
 
 function isAttempt({ process, operation }: Operation['invoke']): boolean {
   return process === sender && operation === notifyCall;
+}
+
+/** Returns whether the sender has tried hard enough to leave an order to reconciliation. */
+export function mayGiveUp(events: readonly HistoryEvent[], id: string): boolean {
+  const mention = new RegExp(`${id}(?!\\d)`);
+  const failed = [...operationsOf(events).values()].filter(
+    ({ invoke, completion }) =>
+      isAttempt(invoke) && completion && completion.type !== 'ok' && mention.test(JSON.stringify(invoke.value)),
+  );
+  const isGivenUp = (event: HistoryEvent): boolean =>
+    event.type === 'state' && rowOf<{ state: string }>('notification', event)?.state === 'given up';
+  return failed.length >= minAttempts || (mayMiscount(events) && events.some(isGivenUp));
+}
+
+/** Finds a notification with too many attempts. Backoff is not checked, because time skips distort the intervals. */
+export function findEndlessRetries(events: readonly HistoryEvent[]): CheckResult | undefined {
+  const result = mayMiscount(events) ? undefined : checkRetries(events);
+  return result?.name === 'never-gives-up' ? result : undefined;
+}
+
+/** Returns whether a fault may have made the sender count an attempt that it never made, or forget one that it made. */
+function mayMiscount(events: readonly HistoryEvent[]): boolean {
+  return events.some(
+    (event) =>
+      event.type === 'fault' && event.fault !== 'stop' && event.target.startsWith(sender) && event.target !== link,
+  );
 }
 
 /** Checks that the most-retried notification has a bounded number of attempts, at increasing intervals. */

@@ -3,13 +3,14 @@
 import { blame, blameCommands, type Explanation } from '../../checkers/core/blame.ts';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { type Operation, type Operations, operationsOf } from '../../checkers/core/operations.ts';
-import { commandOf } from '../../checkers/core/row-changes.ts';
+import { commandOf, lastStates } from '../../checkers/core/row-changes.ts';
 import type { ExpectationReader } from '../../checkers/messaging/message-effects.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { committedOrders } from '../../workloads/messaging/stock-withdrawals.ts';
 import { checkWithdrawals } from '../../workloads/messaging/withdrawal-checker.ts';
+import { stream } from './tables.ts';
 
 /**
  * Checks that stock was deducted correctly, and explains the cause of any violation.
@@ -33,7 +34,7 @@ export function checkDelivery(
         `The order's message was sent at ${at} but never took effect.`,
         `它的消息在 ${at} 就发出去了，却没有下文。`,
       );
-      return { ...result, cause, ...tooSoon(events, operations, sends) };
+      return { ...result, cause, ...(tooSoon(events, operations, sends) ?? leftPending(events, operations, sends)) };
     }
     case 'unwanted': {
       // Blame the producer that sent the message, not the consumer that acted on it.
@@ -100,6 +101,25 @@ function tooSoon(
     return { cause, ...blame(operations, op) };
   }
   return undefined;
+}
+
+/** Detects a consumer that keeps reading new messages while the order's message is pending in its group. */
+function leftPending(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+  sends: readonly Operation[],
+): Explanation | undefined {
+  const summary = lastStates(events).find(({ key }) => key === stream)?.value;
+  const groups: readonly { pending: readonly { id: string }[] }[] = JSON.parse(summary ?? '{}').groups ?? [];
+  const pending = new Set<unknown>(groups.flatMap((group) => group.pending.map(({ id }) => id)));
+  const last = [...operations.values()].findLast(({ invoke }) => invoke.process === 'stock-service')?.invoke;
+  const readsNew = last?.operation === 'redis.xreadgroup' && String(last.value).endsWith('>');
+  if (!readsNew || !sends.some(({ completion }) => pending.has(completion?.value))) return undefined;
+  const cause = text(
+    `The message is still pending in the consumer group, but ${last.process} is reading only new messages ('>'). Reread or claim all pending messages after every restart and every error.`,
+    `消息还留在消费者组的待确认列表里，${last.process} 却只读新消息（'>'）。每次重启或出错之后，都要重新读取或认领所有待确认的消息。`,
+  );
+  return { cause, ...blame(operations, last.op) };
 }
 
 /** Returns the first successful XACK of each stream entry, by entry ID. */

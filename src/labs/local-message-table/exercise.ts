@@ -1,7 +1,7 @@
 import type { BrokerTools, ServiceTools } from 'distributed-lab';
 
 // A message must be sent if and only if its order commits. Each message must take effect exactly
-// once, no matter how many times it is delivered.
+// once and in its key's order, no matter how many times it is delivered.
 //
 //   order  Writes the order and notifies the stock service.
 //   run    Consumes the stream until the process exits. Park (dead-letter) a message after five
@@ -10,7 +10,7 @@ import type { BrokerTools, ServiceTools } from 'distributed-lab';
 // Each service has its own Postgres database, and the broker is Redis. The lab provides a relay
 // that publishes each committed `outbox` row to the `messages` stream, with the fields key, number
 // and payload. The key is the customer. The relay publishes each key's messages in order, but may
-// publish duplicates after a crash.
+// publish duplicates after a crash, up to 12 hours later.
 //
 //   orders     orders (id, customer, item, quantity, amount, status)
 //              outbox (id, key, number, payload, sent_at)
@@ -22,7 +22,7 @@ import type { BrokerTools, ServiceTools } from 'distributed-lab';
 //              inbox (key text, number bigint, PRIMARY KEY (key, number))
 //              inbox_trouble (key, number, payload, tries, error, parked boolean,
 //                             PRIMARY KEY (key, number))
-//zh-cn 订单和它的消息要么都在，要么都不在；每条消息不管来几次，效果都只有一次。
+//zh-cn 订单和它的消息要么都在，要么都不在；每条消息不管来几次，效果都只有一次，同一个 key 按顺序生效。
 //zh-cn
 //zh-cn   order  写订单，并且通知库存服务。
 //zh-cn   run    只要进程还在，就不停地从队列里取消息。失败五次的转死信：同一个 key 后面的消息等着它，
@@ -30,7 +30,7 @@ import type { BrokerTools, ServiceTools } from 'distributed-lab';
 //zh-cn
 //zh-cn 每个服务都有自己的 Postgres；broker 是一台 Redis。
 //zh-cn 实验自带的 relay 把 `outbox` 里每一条已提交的行发到 `messages` 这个 Stream，字段是 key、number、payload，
-//zh-cn 同一个 key 按顺序发；它宕机之后可能会重发几条。key 就是客户。
+//zh-cn 同一个 key 按顺序发；它宕机之后可能会重发几条，最晚在 12 小时后。key 就是客户。
 //zh-cn
 //zh-cn   orders     orders (id, customer, item, quantity, amount, status)
 //zh-cn              outbox (id, key, number, payload, sent_at)：`id` 由 Postgres 填，`sent_at` 由 relay 填

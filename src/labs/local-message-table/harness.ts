@@ -18,17 +18,31 @@ interface Group {
 /** How long a consumer gets to finish with a message after its effect is visible, in milliseconds. */
 const gracePeriod = 1500;
 
+/** Finds the order ID in a message. The exercise does not prescribe the payload's format. */
+export function orderIdIn(payload: string): string {
+  return /order-\d+(-retry-\d+)?/.exec(payload)?.[0] ?? payload;
+}
+
 /** Reads the order ID and attempt count from the row of a parked message. */
 export function parked(state: ServerState): { id: string; tries: number } | undefined {
   const row = rowOf<{ payload: string; tries: number; parked: boolean }>('inbox_trouble', state);
-  return row?.parked ? { id: JSON.parse(row.payload).id, tries: row.tries } : undefined;
+  return row?.parked ? { id: orderIdIn(row.payload), tries: row.tries } : undefined;
+}
+
+/** Returns the committed orders that have not taken effect, except those of a customer with a parked message. */
+export function unhandledOrders(states: readonly ServerState[]): Order[] {
+  const orders = states.flatMap((state) => rowOf<Order>('orders', state) ?? []);
+  const withdrawn = new Set(states.map((state) => withdrawalIn(state)?.id));
+  const dead = new Set(states.map((state) => parked(state)?.id));
+  const blocked = new Set(orders.flatMap(({ id, customer }) => (dead.has(id) ? customer : [])));
+  return orders.filter(({ id, customer }) => !withdrawn.has(id) && !blocked.has(customer));
 }
 
 export class OutboxHarness extends ServiceHarness {
   /** The content of each stream entry, by entry ID. A consumer may delete an entry before the observer reports it. */
   readonly #added = new Map<string, string>();
-  /** How the consumer reads the stream. The exercise does not require a consumer group. */
-  #reads: 'with-group' | 'without-group' | undefined;
+  /** The exercise does not require a consumer group. */
+  #usesGroup = false;
 
   constructor(stage: Stage) {
     super(stage);
@@ -38,10 +52,7 @@ export class OutboxHarness extends ServiceHarness {
         this.#added.set(event.key.slice(stream.length + 1), event.value);
       if (event.type === 'invoke' && event.operation === 'redis.xadd' && event.key === stream)
         adding.set(event.op, JSON.stringify(event.value));
-      if (event.type === 'invoke' && event.process === 'stock-service') {
-        if (event.operation === 'redis.xreadgroup') this.#reads = 'with-group';
-        if (/^redis\.(xread|xrange)$/.test(event.operation)) this.#reads ??= 'without-group';
-      }
+      this.#usesGroup ||= event.type === 'invoke' && event.operation === 'redis.xreadgroup';
       const content = event.type === 'ok' && adding.get(event.op);
       if (content && /^\d+-\d+$/.test(`${event.value}`)) this.#added.set(`${event.value}`, content);
     });
@@ -82,11 +93,8 @@ export class OutboxHarness extends ServiceHarness {
     return isReached;
   }
 
-  /**
-   * Starts the services, places an order, and kills the relay before it marks the order's message as sent.
-   * @param meanwhile runs before the relay restarts
-   */
-  async sendTwice(first: Order, meanwhile?: () => Promise<void>): Promise<void> {
+  /** Starts the services, places an order, and kills the relay before it marks the order's message as sent. */
+  async sendTwice(first: Order): Promise<void> {
     const beforeMark = await this.stage.crashPoint('relay', {
       side: 'before',
       service: 'orders',
@@ -98,7 +106,6 @@ export class OutboxHarness extends ServiceHarness {
     // If the code does not use the outbox, the relay has nothing to send.
     const sent = (): boolean => this.isOrdered(first) && this.isWithdrawn(first) && this.isAllSent;
     if (!(await this.reachesCrashPoint(beforeMark, relaying, sent, `${first.id} is sent and handled`))) return;
-    await meanwhile?.();
     await this.restart('relay');
     this.startService('relay');
   }
@@ -137,9 +144,21 @@ export class OutboxHarness extends ServiceHarness {
     return this.rows<{ sent_at: string | null }>('outbox').every(({ sent_at }) => sent_at !== null);
   }
 
-  /** Returns whether a stream entry for the order has been delivered or, without a consumer group, requested. */
-  isDelivered({ id }: Order): boolean {
-    return (this.#reads === 'without-group' ? this.#entries(id) : this.#handedOut(id)).length > 0;
+  /** The amount of work that the relay and the consumer have left. */
+  get outstanding(): number {
+    return unhandledOrders([...this.latestStates.values()]).length + (this.isAllSent ? 0 : 1);
+  }
+
+  /** Waits until a consumer group has acknowledged every entry in the stream. */
+  waitUntilCaughtUp(): Promise<void> {
+    const isCaughtUp = ({ delivered, pending }: Group): boolean =>
+      pending.length === 0 && [...this.#added.keys()].every((entry) => isUpTo(entry, delivered));
+    return this.waitUntil(() => this.#groups.some(isCaughtUp), 'all messages are acknowledged');
+  }
+
+  get #groups(): readonly Group[] {
+    const value = this.latestStates.get(`broker ${stream}`)?.value;
+    return value ? JSON.parse(value).groups : [];
   }
 
   /** Returns whether an entry for the order has been delivered, and its consumer group has no pending entries. */
@@ -158,9 +177,7 @@ export class OutboxHarness extends ServiceHarness {
    * order.
    */
   isSettled(last: Order): boolean {
-    return (
-      this.#hasTakenEffect(last) && (this.#reads === 'with-group' ? this.isAcknowledged(last) : this.#isAllHandled)
-    );
+    return this.#hasTakenEffect(last) && (this.#usesGroup ? this.isAcknowledged(last) : this.#isAllHandled);
   }
 
   #hasTakenEffect(one: Order): boolean {
@@ -179,10 +196,10 @@ export class OutboxHarness extends ServiceHarness {
 
   /** Returns the pending entries of each consumer group that has received an entry for the order. */
   #handedOut(id: string): Group['pending'][] {
-    const value = this.latestStates.get(`broker ${stream}`)?.value;
-    const groups: readonly Group[] = value ? JSON.parse(value).groups : [];
     const ids = this.#entries(id);
-    return groups.flatMap(({ delivered, pending }) => (ids.some((one) => isUpTo(one, delivered)) ? [pending] : []));
+    return this.#groups.flatMap(({ delivered, pending }) =>
+      ids.some((one) => isUpTo(one, delivered)) ? [pending] : [],
+    );
   }
 
   /** Returns the IDs of the order's stream entries. */

@@ -23,7 +23,7 @@ const maxFailures = 10;
  */
 const processes = [
   part('order-service', { part: 'orderService', operations: ['order'], reaches: ['orders', 'broker'] }),
-  part('relay', { file: 'local-message-table/relay.ts', operations: ['run'], reaches: ['orders', 'broker'] }),
+  part('relay', { file: 'local-message-table/relay.ts', operations: ['run', 'resend'], reaches: ['orders', 'broker'] }),
   part('stock-service', { part: 'stockService', operations: ['run'], reaches: ['inventory', 'broker'] }),
 ];
 

@@ -10,4 +10,9 @@ export const relay = ({ database, broker }: ServiceTools & BrokerTools) => ({
     const streams = { xadd: (...entry: Parameters<Streams['xadd']>) => broker.xadd(...entry) };
     await carry(database, streams, { ...options, signal: new AbortController().signal });
   },
+
+  /** Forgets which rows were sent, as a crash before the relay's COMMIT does. The relay then publishes them again. */
+  async resend() {
+    await database.query('UPDATE outbox SET sent_at = NULL WHERE sent_at IS NOT NULL');
+  },
 });

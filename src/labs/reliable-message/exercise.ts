@@ -1,7 +1,7 @@
 import type { ServiceTools } from 'distributed-lab';
 
 // Write a reliable message producer. A message must be delivered if and only if its order commits,
-// no matter which process crashes or when.
+// no matter which process crashes or when. A transaction or a check can be up to 12 hours late.
 //
 //   order  Writes the order and notifies the stock service.
 //   check  Handles the broker's status check for an unresolved half message. It receives
@@ -26,7 +26,7 @@ import type { ServiceTools } from 'distributed-lab';
 //   orders (id, customer, item, quantity, amount, status)
 //   message_transaction (id text PRIMARY KEY, state text, decided_at)
 //     `state` is 'committed' or 'rolled-back'. Postgres sets `decided_at`.
-//zh-cn 写可靠消息的生产者：不管谁、什么时候宕机，订单和它的消息要么都在，要么都不在。
+//zh-cn 写可靠消息的生产者：不管谁、什么时候宕机，订单和它的消息要么都在，要么都不在。事务和回查最多可能晚 12 小时。
 //zh-cn
 //zh-cn   order  写订单，并且通知库存服务。
 //zh-cn   check  broker 一直没收到某条半消息的结果，就来回查：{ transaction }。返回

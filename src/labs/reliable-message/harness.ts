@@ -50,9 +50,8 @@ export class MessageHarness extends ServiceHarness {
    * Places an order. If the order service reaches the given crash point, runs a status check while the service is
    * paused. A faulty service may report 'rolled-back' and then commit anyway. Such a service is killed before it sends
    * the commit to the broker, because RocketMQ would still deliver the message on receiving that commit.
-   * @param meanwhile runs after the status check, before the service resumes
    */
-  async checkAt(one: Order, where: CrashPointFilter, meanwhile?: () => Promise<void>): Promise<void> {
+  async checkAt(one: Order, where: CrashPointFilter): Promise<void> {
     const point = await this.stage.crashPoint('order-service', where);
     const ordering = this.placeOrder(one);
     if (await point.reached(ordering)) {
@@ -60,7 +59,6 @@ export class MessageHarness extends ServiceHarness {
       const checking = this.checkBack();
       // Without a half message, there is no status check.
       const isDenied = (await Promise.race([answered, checking.done])) === 'rolled-back';
-      await meanwhile?.();
       const late =
         isDenied &&
         (await this.stage.crashPoint('order-service', { side: 'before', operation: 'call commit', optional: true }));

@@ -7,7 +7,7 @@ import type { RocketMqTools } from 'distributed-lab';
 //                       send neither, the broker checks again.
 //   stockService.run    Inserts a withdrawal for each order.
 //
-// Each service has its own `database`:
+// A transaction, check or duplicate can be 12 hours late. Each service has its own `database`:
 //
 //   orders (id, customer, item, quantity, amount, status)
 //   message_transaction (id PRIMARY KEY, state)
@@ -21,7 +21,7 @@ import type { RocketMqTools } from 'distributed-lab';
 //zh-cn   orderService.run    响应 broker 的回查：commit、rollback，或者不响应，等它再次回查。
 //zh-cn   stockService.run    为每笔订单写一条出库记录。
 //zh-cn
-//zh-cn 两个服务各有自己的 `database`：
+//zh-cn 事务、回查和重复消息最多可能晚 12 小时。两个服务各有自己的 `database`：
 //zh-cn
 //zh-cn   orders (id, customer, item, quantity, amount, status)
 //zh-cn   message_transaction (id PRIMARY KEY, state)：'committed' 或 'rolled-back'

@@ -85,9 +85,26 @@ export class BrokerHarness extends ServiceHarness {
    */
   async settle(): Promise<void> {
     await this.waitUntilIdle();
-    if (this.rows('half').length === 0) return;
+    if (await this.resume()) await this.waitUntilIdle();
+  }
+
+  /** Restarts the status checks that the broker has given up on. Returns false if no half message is left. */
+  async resume(): Promise<boolean> {
+    if (this.rows('half').length === 0) return false;
     await this.stage.client('operator').ask('resume', {}).ok();
-    await this.waitUntilIdle();
+    return true;
+  }
+
+  /** Waits until each half message is resolved, or has stayed unresolved after a status check. */
+  async waitForChecks(): Promise<void> {
+    await this.stage.refreshState();
+    const isChecked = (): boolean => this.rows<HalfMessage>('half').every(({ checks }) => checks > 1);
+    await this.waitUntil(isChecked, 'the broker checks every half message');
+  }
+
+  /** The number of unacknowledged messages, plus one if the broker is still sending status checks. */
+  get outstanding(): number {
+    return this.rows('messages').length + (this.#isChecking ? 1 : 0);
   }
 
   get #isChecking(): boolean {

@@ -12,7 +12,7 @@ const common = {
   processes: [
     part(producer, { part: 'orderService', operations: ['order', 'run'], reaches: ['orders', 'rocketmq'] }),
     part(consumer, { part: 'stockService', operations: ['run'], reaches: ['inventory', 'rocketmq'] }),
-    part('operator', { file: 'rocketmq/operator.ts', operations: ['resume', 'abandon'], reaches: ['rocketmq'] }),
+    part('operator', { file: 'rocketmq/operator.ts', operations: ['resume'], reaches: ['rocketmq'] }),
   ],
   watch: ['orders', 'message_transaction', 'withdrawal', 'inbox', 'half/', 'messages/'],
   check: checkDelivery,

@@ -1,7 +1,8 @@
 /** The data model for the messaging labs. An order in one database causes a stock withdrawal in another database. */
 
+import type { Completed } from '../../checkers/core/operations.ts';
 import { committed, type Effect } from '../../checkers/messaging/message-effects.ts';
-import type { ServerState } from '../../protocol/history.ts';
+import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import type { DataAnnotations } from '../../protocol/lab-data-annotations.ts';
 import { shop } from '../orders/shop-databases.ts';
 import { rowOf } from '../services/table-rows.ts';
@@ -44,6 +45,20 @@ export function withdrawalIn(state: ServerState): Effect | undefined {
 
 /** Lists the committed orders, each of which must have a withdrawal. */
 export const committedOrders = committed((state) => rowOf<{ id: string }>('orders', state)?.id);
+
+/** Returns whether an order request was served. A producer may refuse an order after a status check has overtaken it. */
+export function orderCommitted(
+  { invoke, completion }: Completed,
+  events: readonly HistoryEvent[],
+): boolean | undefined {
+  if (invoke.operation !== 'order') return undefined;
+  const { id } = invoke.value as Order;
+  const key = `orders/${id}`;
+  if (completion.type === 'ok' && events.some((event) => event.type === 'state' && event.key === key)) return true;
+  const isCheck = (event: HistoryEvent): boolean =>
+    'op' in event && event.operation.endsWith('check') && JSON.stringify(event.value ?? '').includes(`"${id}"`);
+  return events.some((event) => event.time < completion.time && isCheck(event)) ? undefined : false;
+}
 
 /** The tables whose rows show that an order has taken effect in each database. */
 export const orderBranches: DataAnnotations['branches'] = [

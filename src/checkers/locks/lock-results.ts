@@ -22,8 +22,10 @@ import { quorumOf } from './quorum/majority-view.ts';
 
 /** A slower response may exceed the client's own timeout, in ns. Quorum locks use very short timeouts. */
 const slowResponse = 20e6;
-/** The number of commands per server that belong to an operation's last attempt: a request and its cleanup. */
-const lastAttempt = 2;
+/** The number of commands per server in an attempt: a request, its cleanup and a retry after NOSCRIPT. */
+const lastAttempt = 3;
+/** No lease or session in the search expires within this time, in ns. */
+const surelyHeld = 300e6;
 /** A holder that works this long past its lease, in ns, has really outlasted it. */
 const expiryMargin = 100e6;
 
@@ -62,12 +64,13 @@ export function checkLockResults(
     const commands = childrenOf(operations, op).filter((one) => one.invoke.time <= completion.time);
     // Any earlier fault counts, because a driver may discover a broken connection only when it next uses it.
     const targets = faults.filter((one) => one.time <= completion.time).map(({ target }) => target);
-    const isImpaired = (server: string): boolean =>
-      targets.some((target) => [process, server, `${process}>${server}`].includes(target)) ||
-      commands
-        .filter((one) => one.invoke.service === server)
-        .slice(-lastAttempt)
-        .some(isSlowOrLost);
+    const isImpaired = (server: string): boolean => {
+      if (targets.some((target) => [process, server, `${process}>${server}`].includes(target))) return true;
+      const sent = commands.filter((one) => one.invoke.service === server);
+      // A request that times out while its driver is still connecting never appears in the history.
+      const startedLate = (sent[0]?.invoke.time ?? completion.time) - time > slowResponse;
+      return (startedLate && sent.length <= lastAttempt) || sent.slice(-lastAttempt).some(isSlowOrLost);
+    };
     const used = new Set([...servers, ...commands.flatMap((one) => one.invoke.service ?? [])]);
     const impaired = [...used].filter(isImpaired).length;
     if (completion.type !== 'ok') {
@@ -98,7 +101,7 @@ export function checkLockResults(
         );
         return violation('invalid-result', sentence, operations, op);
       }
-      const isHeld = completion.time - own.invoke.time < (Number(own.invoke.value) || 1500) * 0.5e6;
+      const isHeld = completion.time - own.invoke.time < surelyHeld;
       if (completion.value === false && isHeld && faults.length === 0 && impaired === 0) {
         const sentence = text(
           `${process}'s release() returned false, although ${process} still held ${key}.`,

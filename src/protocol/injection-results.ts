@@ -16,6 +16,8 @@ export const pointResult = v.object({
   /** The command's display name, such as 'COMMIT'. */
   command: v.string(),
   line: v.optional(sourceLine),
+  /** Present if the faults target a later execution of the command, counted from 1. */
+  visit: v.optional(v.number()),
   /**
    * A description of the fault that must occur before the code can reach this injection point. That fault is injected
    * first, followed by the fault case being tested.
@@ -92,7 +94,9 @@ export function describePrecondition(behind: Text): Text {
 }
 
 /** Returns a short description of an injection point's location. */
-export function describePoint({ during, side, command }: Pick<PointResult, 'during' | 'side' | 'command'>): Text {
+export function describePoint(point: Pick<PointResult, 'during' | 'side' | 'command' | 'visit'>): Text {
+  const { during, side } = point;
+  const command = point.visit ? `${point.command} #${point.visit}` : point.command;
   if (side === 'before') return text(`${during}, before ${command}`, `${during}：发出 ${command} 之前`);
   return text(`${during}, after ${command}`, `${during}：${command} 之后`);
 }

@@ -45,6 +45,8 @@ const common = {
   orders: v.optional(v.object({ commands: count, all: count, played: count, untried: count })),
   /** The code that the runs executed. Only TypeScript and JavaScript are measured, and built-in clients are not. */
   coverage: v.optional(coverageReport),
+  /** Set if time skips were impossible, so that only a few seconds passed between requests. */
+  timeNotSkipped: v.optional(v.boolean()),
   /** The seed that reproduces the same schedules in the same order. */
   seed: count,
   /** The number of fault schedules that ran until the code failed or the search ended. */
@@ -59,7 +61,7 @@ export const searchResult = v.variant('found', [
     ...common,
     /** Descriptions of the generated workloads, partitions and scenarios that did not run as intended. Absent if there are none. */
     untriedSituations: v.optional(v.array(bilingual)),
-    /** How many of `untriedSituations` ran and passed, but missed a timing window because a server was too slow. */
+    /** How many of `untriedSituations` ran and passed, but missed the moment that they test. */
     missedWindows: v.optional(count),
   }),
   v.object({
@@ -92,7 +94,7 @@ export function isComplete(result: SearchResult): boolean {
   return places !== undefined && isFullyTested(places) && !orders?.untried && !untriedSituations?.length;
 }
 
-/** Returns whether a search solves an exercise. The learner's code cannot affect a missed timing window. */
+/** Returns whether a search solves an exercise. A missed timing window is not the code's fault. */
 export function solvesExercise(result: SearchResult): boolean {
   if (result.found || (result.untriedSituations?.length ?? 0) > (result.missedWindows ?? 0)) return false;
   return isComplete({ ...result, untriedSituations: [] });
@@ -168,7 +170,7 @@ function coverageSummary(places: readonly PointResult[], result: SearchResult, s
       `目前还没有攻破，但 ${count} 个注入点中有 ${more.length + 1} 个未能测试：注入故障时，代码没有经过“${zh}”${others['zh-cn']}。这取决于时序，请再搜索一次。`,
     );
   }
-  const kinds = listFaultGroups(all);
+  const kinds = listFaultGroups(all.filter(({ outcome }) => outcome === 'holds'));
   // Do not count the fault-free run.
   const others = Math.max(0, tries - trials - 1);
   const additional =
@@ -188,10 +190,16 @@ function coverageSummary(places: readonly PointResult[], result: SearchResult, s
           `有 ${unreached} 个用例中代码走了别的分支，故障没有触发。`,
         )
       : text('', '');
+  const timeless = result.timeNotSkipped
+    ? text(
+        ' Long delays were not tested, because time cannot be skipped on external servers or for code that reads certain server clocks.',
+        '长时间延迟未经测试：使用外部服务器，或代码读取了某些服务器时钟时，无法跳过时间。',
+      )
+    : text('', '');
   const status = isComplete(result) ? text('Passed', '守住了') : text('Incomplete', '搜索未完成');
   return text(
-    `${status.en}: no failure in ${cases} at ${where}${additional.en}. Faults tested: ${kinds.en}.${open.en}${missed.en}${ordered.en}`,
-    `${status['zh-cn']}：在 ${count} 个注入点测试了 ${trials} 个故障用例${additional['zh-cn']}，都没有攻破。测试的故障：${kinds['zh-cn']}。${open['zh-cn']}${missed['zh-cn']}${ordered['zh-cn']}`,
+    `${status.en}: no failure in ${cases} at ${where}${additional.en}. Faults tested: ${kinds.en}.${open.en}${missed.en}${ordered.en}${timeless.en}`,
+    `${status['zh-cn']}：在 ${count} 个注入点测试了 ${trials} 个故障用例${additional['zh-cn']}，都没有攻破。测试的故障：${kinds['zh-cn']}。${open['zh-cn']}${missed['zh-cn']}${ordered['zh-cn']}${timeless['zh-cn']}`,
   );
 }
 

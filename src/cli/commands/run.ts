@@ -79,8 +79,8 @@ export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promi
 }
 
 /** Returns whether a scene revealed a problem that must be fixed before a search is worthwhile. */
-function blocksSearch(scene: Scene, { outcome, expected }: Verdict): boolean {
-  return isInExercise(scene) && outcome !== 'holds' && !expected;
+function blocksSearch(scene: Scene, { outcome }: Verdict): boolean {
+  return isInExercise(scene) && outcome !== 'holds';
 }
 
 /**

@@ -14,6 +14,8 @@ import { Run, type RunRequest } from './run.ts';
 export interface RunResult {
   readonly verdict: Verdict;
   readonly header: RunHeader;
+  /** Whether the plan allows time skips, but they would have been inconsistent. */
+  readonly declinedTimeSkip?: boolean;
   readonly events: readonly HistoryEvent[];
   /** Present if coverage was requested and the code under test can be measured. */
   readonly coverage?: RunCoverage | undefined;
@@ -66,6 +68,7 @@ export class PlanRunner {
           verdict,
           header: await header,
           coverage,
+          declinedTimeSkip: run.declinedTimeSkip,
           events,
           duration: Math.round(performance.now() - began),
           ...run.timing,

@@ -68,6 +68,7 @@ export interface RunOptions extends RunRequest, Pick<ProcessOptions, 'kept' | 'l
 
 export class Run {
   readonly id: string;
+  declinedTimeSkip = false;
   readonly #options: RunOptions;
   readonly #servers: RunServers;
   readonly #stopped = new AbortController();
@@ -184,6 +185,7 @@ export class Run {
       this.#turns?.end();
       clearTimeout(overdue);
       await this.#faults?.endAll().catch((error) => log(`Could not heal a fault: ${error}`));
+      this.declinedTimeSkip = plan.skipsTime === true && this.#time?.isDeclined === true;
       await this.#time?.close();
       // Stop the clients and close the links in the same tick. A pooled client sends requests to close its sessions
       // when it stops, and those requests must not reach a server.

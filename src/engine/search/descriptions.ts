@@ -20,7 +20,8 @@ export function describeSchedule({ faults: planned, script, scenario }: Schedule
 
 /** Returns a sentence that describes what a fault does, when it begins and when it ends. */
 export function describeFault(fault: PlannedFault): Text {
-  if (fault.from.at) return describeAtPoint(fault, fault.from.at);
+  const { at, nth } = fault.from;
+  if (at) return describeAtPoint(fault, nth > 1 ? { ...at, command: `${at.command} #${nth}` } : at);
   if (isCacheFlush(fault)) {
     return text(
       `${serverName(fault.target)} has just restarted, so its script cache is empty.`,

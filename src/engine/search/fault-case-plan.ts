@@ -4,7 +4,7 @@ import { isModule } from '../../platform/programming-languages.ts';
 import { type FaultCaseId, faultCases, faultKindOf } from '../../protocol/fault-cases.ts';
 import type { Script } from '../workload/script.ts';
 import type { FaultEnd, PlannedFault } from './fault-schedule.ts';
-import type { InjectionPoint, PointFilter } from './injection-points.ts';
+import { hasEffect, type InjectionPoint, type PointFilter } from './injection-points.ts';
 import type { Trigger } from './triggers.ts';
 
 export interface FaultCase extends Pick<PlannedFault, 'meanwhile' | 'crowd'> {
@@ -18,6 +18,8 @@ export interface FaultCase extends Pick<PlannedFault, 'meanwhile' | 'crowd'> {
   guidedAt?(point: InjectionPoint): boolean;
   /** The execution of the command that gets the fault, for commands in a loop. Default: the first. */
   readonly nth?: number;
+  /** Whether the case also runs at later executions of a write that differ in their arguments or result. */
+  readonly revisits?: boolean;
   /** Returns the script to use at this point instead of the base script. */
   script?(point: InjectionPoint): Script | undefined;
   /**
@@ -46,6 +48,8 @@ export interface Injection {
   /** The fault that must be injected first for the code to reach this injection point. */
   readonly behind?: PlannedFault | undefined;
   readonly script?: Script | undefined;
+  /** The execution of the command, if this case is additional to the one at its first execution. */
+  readonly visit?: number;
 }
 
 /**
@@ -65,6 +69,21 @@ export function injectionsAt(
       return [{ point, caseId: faultCase.id, fault, script: faultCase.script?.(point) }];
     }),
   );
+}
+
+/** Plans the cases that are marked with {@link FaultCase.revisits}. One line often sends several kinds of command. */
+export function laterVisits(points: readonly InjectionPoint[], plan: FaultCasePlan): readonly Injection[] {
+  const cases = plan.each.filter(({ revisits, nth }) => revisits && nth === undefined);
+  return points
+    .filter(hasEffect)
+    .flatMap((point) =>
+      (point.variants ?? []).flatMap((visit) =>
+        injectionsAt([point], { ...plan, each: cases.map((one) => ({ ...one, nth: visit })) }).map((one) => ({
+          ...one,
+          visit,
+        })),
+      ),
+    );
 }
 
 /**

@@ -5,7 +5,7 @@ import { type PublishedCaseName, publishedNames } from '../../protocol/published
 import type { SearchResult } from '../../protocol/search-result.ts';
 import type { Script } from '../workload/script.ts';
 import { describeFault } from './descriptions.ts';
-import { type FaultCasePlan, type Injection, injectionsAt } from './fault-case-plan.ts';
+import { type FaultCasePlan, type Injection, injectionsAt, laterVisits } from './fault-case-plan.ts';
 import type { PlannedFault, Schedule } from './fault-schedule.ts';
 import { crashesAfter, novelRuns, otherErrors, outagesAfter, type Tested } from './guided-faults.ts';
 import { type InjectionPoint, pointKey } from './injection-points.ts';
@@ -31,6 +31,7 @@ interface Entry extends Omit<Injection, 'behind'> {
   idle?: boolean;
   end?: CaseOutcome;
   trace?: Trace;
+  retried?: number;
 }
 
 type Row = [Entry, ...Entry[]];
@@ -80,7 +81,10 @@ export class InjectionCoverage {
     const points = [...this.#points.values()];
     const faults = cacheFlushesAt(points);
     const cacheFlushes = faults.length > 0 ? [{ seed: seedAt(seed, 0), faults }] : [];
-    return [...cacheFlushes, ...this.#plan(seed, injectionsAt(points, this.#cases))];
+    return [
+      ...cacheFlushes,
+      ...this.#plan(seed, [...injectionsAt(points, this.#cases), ...laterVisits(points, this.#cases)]),
+    ];
   }
 
   /**
@@ -92,6 +96,15 @@ export class InjectionCoverage {
       () => this.#plan(seed, [...this.#missed(), ...this.#secondFaults(), ...this.#inOtherScripts()]),
       ...Array.from({ length: retries.unreached }, (_, round) => () => this.#again(seed, round)),
     ];
+  }
+
+  /** Returns a crash that interrupts more than `size` requests, so that recovery needs more than one batch. */
+  crashBeyond(size: number): readonly Schedule[] {
+    const crashes = this.#entries.filter(
+      ({ fault, behind, script }) => !behind && !script && (fault.crowd ?? size) < size,
+    );
+    const entry = crashes[Math.min(1, crashes.length - 1)];
+    return entry ? [{ ...entry.schedule, faults: [{ ...entry.fault, crowd: size }] }] : [];
   }
 
   /** Returns whether two schedules test the same injection point or the same fault case. */
@@ -172,10 +185,11 @@ export class InjectionCoverage {
     const open = this.#rows().flatMap((row) => {
       // One case is enough to find out whether a point can be reached at all.
       if (row.every(({ end }) => end?.outcome === 'unreached'))
-        return round > 0 && row[0].fault.follows ? [] : [row[0]];
-      return round < retries.other ? row.filter(isOpen) : [];
+        return round > 0 && (row[0].fault.follows || row[0].visit) ? [] : [row[0]];
+      return row.filter((entry) => isOpen(entry) && (entry.retried ?? 0) < retries.other);
     });
     return open.map((entry) => {
+      entry.retried = (entry.retried ?? 0) + 1;
       if (entry.end?.outcome === 'unknown' || entry.fault.follows) return entry.schedule;
       const has = (points: readonly InjectionPoint[]): boolean =>
         points.some((one) => pointKey(one) === pointKey(entry.point));
@@ -183,7 +197,7 @@ export class InjectionCoverage {
         .filter(({ fault, trace }) => fault !== entry.planned && has(trace.points) && !has(trace.beforeFault))
         .map(({ fault }) => fault);
       const ways = [entry.planned, ...(entry.idle ? [] : shuffled(randomFrom(seed), others))];
-      entry.behind = ways[round % ways.length];
+      entry.behind = ways[(entry.retried - 1) % ways.length];
       entry.schedule = scheduleFor(seed, entry);
       return entry.schedule;
     });
@@ -210,7 +224,7 @@ export class InjectionCoverage {
   /** The coverage to include in the search result. Empty if no fault cases were planned. */
   get result(): Pick<SearchResult, 'places'> {
     const points = this.#rows().map((entries): PointResult => {
-      const [{ point, fault }] = entries;
+      const [{ point, fault, visit }] = entries;
       const injected = entries.filter(({ end }) => end && end.outcome !== 'unreached');
       const ways = injected.length > 0 ? injected.map(({ behind }) => behind) : entries.map(({ planned }) => planned);
       const behind = ways.includes(undefined) ? cacheFlushesFor([point])[0] : ways[0];
@@ -220,9 +234,11 @@ export class InjectionCoverage {
         outcome: 'untried',
         ...end,
       }));
-      const incidental = injected.length === 0 && (fault.follows || !this.usualPoints.includes(point));
+      const incidental =
+        injected.length === 0 && (fault.follows || visit !== undefined || !this.usualPoints.includes(point));
       const more = {
         ...(line && { line }),
+        ...(visit && { visit }),
         ...(behind && { behind: describeFault(behind) }),
         ...(incidental && { incidental }),
       };
@@ -248,7 +264,7 @@ export class InjectionCoverage {
   #rows(): readonly Row[] {
     const byPoint = Map.groupBy(this.#entries, ({ point }) => pointKey(point));
     const rows = [...new Set([...this.#points.keys(), ...byPoint.keys()])].flatMap((key) => [
-      ...Map.groupBy(byPoint.get(key) ?? [], ({ planned }) => planned).values(),
+      ...Map.groupBy(byPoint.get(key) ?? [], ({ planned, visit }) => visit ?? planned).values(),
     ]) as Row[];
     return rows.sort(([a], [b]) => Number(Boolean(a.planned)) - Number(Boolean(b.planned)));
   }

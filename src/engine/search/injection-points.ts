@@ -36,6 +36,8 @@ export interface InjectionPoint {
   readonly scriptUnknown?: true;
   /** Set if the command is known not to write. */
   readonly effect?: 'none' | 'reads';
+  /** The numbers of the later executions whose arguments or result were of a new kind. */
+  readonly variants?: readonly number[];
   /** The errors that a real server can return for the command. */
   readonly errors?: readonly ServerErrorCode[];
 }
@@ -67,6 +69,8 @@ export function findPoints(
   /** The injection points that are reachable without a NOSCRIPT error. */
   const usual = new Set<string>();
   const commands = commandsOf(events, visited);
+  const executions = Map.groupBy(commands, ({ point }) => pointKey(point));
+  const results = new Map(events.flatMap((event) => (event.type === 'ok' ? [[event.op, event.value]] : [])));
   for (const [i, { point: after, invoke, parent, afterNoScript }] of commands.entries()) {
     const operation = `${after.process} ${after.during}`;
     for (const point of begun.has(operation) ? [after] : [{ ...after, side: 'before' as const }, after]) {
@@ -80,11 +84,22 @@ export function findPoints(
         invoke,
         earlier.map((one) => one.invoke),
       );
-      points.set(name, errors.length > 0 ? { ...point, errors } : point);
+      const variants = variantsOf(executions.get(name) ?? [], results);
+      points.set(name, { ...point, ...(errors.length > 0 && { errors }), ...(variants.length > 0 && { variants }) });
     }
     begun.add(operation);
   }
   return [...points].map(([name, point]) => (usual.has(name) ? point : { ...point, scriptUnknown: true }));
+}
+
+const maxVariants = 2;
+
+/** Compares a command's executions. Words that contain a digit are ignored, because they are usually IDs or amounts. */
+function variantsOf(executions: readonly SentCommand[], results: ReadonlyMap<number, unknown>): number[] {
+  const kinds = executions.map(({ invoke }) =>
+    JSON.stringify([invoke.value, results.get(invoke.op)]).replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '' : word)),
+  );
+  return kinds.flatMap((kind, i) => (i > 0 && kinds.indexOf(kind) === i ? i + 1 : [])).slice(0, maxVariants);
 }
 
 interface SentCommand {

@@ -23,7 +23,7 @@ export class InterleavingCoverage {
   }
 
   record({ order }: Schedule, { verdict, events }: { verdict: Verdict; events: readonly HistoryEvent[] }): void {
-    if (!order || verdict.outcome === 'aborted') return;
+    if (!order || verdict.outcome === 'aborted' || verdict.outcome === 'unknown') return;
     this.#tried.add(order);
     this.#left.delete(order);
     const steps = stepsOf(events, this.#race);

@@ -10,6 +10,8 @@ export interface Contender {
   readonly process: string;
   /** An operation name. If set, only commands sent by that operation are interleaved. */
   readonly during?: string;
+  /** If set, only commands to this server are interleaved. */
+  readonly service?: string;
 }
 
 export interface Race {

@@ -96,7 +96,10 @@ export function stepsOf(events: readonly HistoryEvent[], { contenders, commands 
   for (const { process, operation, service, value, parent = -1 } of invokes.filter(({ time }) => time >= start)) {
     const asked = names.get(parent);
     const contender = ([0, 1] as const).find(
-      (i) => contenders[i].process === process && (contenders[i].during ?? asked) === asked,
+      (i) =>
+        contenders[i].process === process &&
+        (contenders[i].during ?? asked) === asked &&
+        (contenders[i].service ?? service) === service,
     );
     if (service === undefined || contender === undefined) continue;
     if (steps.filter((step) => step.contender === contender).length < commands)

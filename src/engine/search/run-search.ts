@@ -12,7 +12,7 @@ import { isReloadableFile } from '../processes/reloadable-code.ts';
 import type { PlanRunner, RunResult } from '../run/plan-runner.ts';
 import type { RunRequest } from '../run/run.ts';
 import { batchSizeOf } from '../workload/batch-size.ts';
-import { randomScript, systematicScripts } from '../workload/generate-scripts.ts';
+import { capacityOf, randomScript, systematicScripts } from '../workload/generate-scripts.ts';
 import { describeInterleaving, describeSchedule } from './descriptions.ts';
 import { casesForFile } from './fault-case-plan.ts';
 import type { Schedule } from './fault-schedule.ts';
@@ -22,6 +22,7 @@ import { InterleavingCoverage } from './interleaving-coverage.ts';
 import { partitionsOf, systematicCount } from './partitions.ts';
 import { randomFrom, seedAt } from './random.ts';
 import { stepsOf } from './run-interleaving.ts';
+import { outcomeOf } from './run-trace.ts';
 import { type Capacity, isFailure, isInconclusive } from './schedule-runner.ts';
 import { type Found, type SearchOptions, type SearchOutcome, search } from './search-loop.ts';
 import { type SearchPlan, type SearchSpace, scheduledPlan, testedIn } from './search-plan.ts';
@@ -106,12 +107,16 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     for (const schedule of [...workloads, ...cuts]) untried.add(schedule);
     return [...workloads, ...map.schedules(seed), ...cuts];
   };
+  // Batch sizes in recovery code are known only after faults have made that code run.
+  const lastRound = (): readonly Schedule[] =>
+    batchSize < capacityOf(plan.workload) ? map.crashBeyond(batchSize) : [];
+  let timeNotSkipped = false;
   const began = performance.now();
   let runs = 0;
   let firstFailure: Found | undefined;
   const strategy: SearchOptions = {
     faults: space.faults,
-    rounds: [firstRound, ...map.followUps(seed)],
+    rounds: [firstRound, ...map.followUps(seed), lastRound],
     orders: () => orders?.schedules(seed) ?? [],
     *extras() {
       const cuts = partitions().slice(systematicCount(space.partitions));
@@ -140,6 +145,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
       runs++;
       options.onRun?.(tried, schedule);
       code.record(tried);
+      timeNotSkipped ||= tried.declinedTimeSkip === true;
       if (tried.verdict.outcome === 'holds') passing.add(tried);
       batchSize = Math.max(batchSize, batchSizeOf(tried.events, testedIn(plan)));
       if (isFailure(tried.verdict)) {
@@ -156,7 +162,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
         };
       }
       if (retries(tried) === 0) untried.delete(schedule);
-      else if (tried.verdict.outcome === 'holds' && schedule.scenario?.missed?.(tried.events)) missedWindows++;
+      else if (tried.verdict.outcome === 'holds' && untried.has(schedule)) missedWindows++;
       map.record(schedule, tried);
       orders?.record(schedule, tried);
       return tried.verdict;
@@ -165,7 +171,14 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
   const reportOf = (outcome: SearchOutcome): SearchReport => {
     const ms = Math.round(outcome.ms);
     const evidence = outcome.found ? failedRuns.get(outcome.verdict) : undefined;
-    const common = { seed, ms, ...map.result, ...orders?.result, ...code.result };
+    const common = {
+      seed,
+      ms,
+      ...map.result,
+      ...orders?.result,
+      ...code.result,
+      ...(timeNotSkipped && { timeNotSkipped }),
+    };
     if (!outcome.found || !evidence) {
       const left = untried.size > 0 ? { untriedSituations: [...untried].flatMap(describeSchedule) } : {};
       return { found: false, tries: outcome.tries, ...common, ...left, ...(missedWindows > 0 && { missedWindows }) };
@@ -195,9 +208,9 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
  * Returns the number of retries allowed for a run that a complete search requires, or 0 if it ran as intended. Retries
  * do not run in parallel with other runs.
  */
-function retriesFor({ scenario }: Schedule, { events, verdict }: RunResult): number {
+function retriesFor({ scenario, faults }: Schedule, { events, verdict }: RunResult): number {
   if (isInconclusive(verdict)) return 2;
-  if (!scenario) return 0;
+  if (!scenario) return outcomeOf(faults, { events, verdict }).outcome === 'unreached' ? 2 : 0;
   // Retry several times after a load spike, because spikes are temporary. Retry only once after a missed timing window,
   // because a server that restarts too slowly will be just as slow next time.
   if (wasHindered(events)) return 3;

@@ -1,6 +1,7 @@
 /** Summarizes what the code did in a run, for planning further runs. */
 import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
 import type { PointResult } from '../../protocol/injection-results.ts';
+import { serverErrorIn } from '../../protocol/server-errors.ts';
 import { isCompletion } from '../stage/operation.ts';
 import type { PlannedFault } from './fault-schedule.ts';
 import { commandsOf, findPoints, type InjectionPoint, type PointFilter, pointKey } from './injection-points.ts';
@@ -75,5 +76,6 @@ export function outcomeOf(faults: readonly PlannedFault[], { verdict, events }: 
     (one) => one.type === 'fault' && one.phase === 'begin' && one.fault === last.kind && one.target === last.target,
   );
   const isReached = !last.from.at || last.kind !== 'stop' || pausesAt(events, last.from.at).length > 0;
-  return { outcome: isReached && injected.length >= planned.length ? 'holds' : 'unreached' };
+  const isDelivered = !last.error || events.some((one) => isCompletion(one) && serverErrorIn(one.error) === last.error);
+  return { outcome: isReached && isDelivered && injected.length >= planned.length ? 'holds' : 'unreached' };
 }

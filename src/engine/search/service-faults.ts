@@ -55,7 +55,7 @@ export function withServiceFaults<Request>(
   const outages = silence === undefined ? [] : (['cut', 'hold'] as const);
   return {
     processes,
-    workload,
+    workload: { eventual: true, ...workload },
     faults: [
       { kind: 'kill', targets: targets(faulted), from, until: { most: down }, weight: 4 },
       { kind: 'freeze', targets: targets(faulted), from, until: { most: down }, weight: 1 },
@@ -97,9 +97,15 @@ function casesOf(system: ServiceSystem<unknown>, faulted: readonly string[], lin
   const pause = { meanwhile: overtaking, until: { most: realIdleMs } };
   const crash = { targets: faulted, until: { most: down } };
   return [
-    { id: 'hold:discard-once', targets: links, until: { replies: 1, most: 2 * down } },
-    { id: 'kill', ...crash, appliesAt: changesState },
-    { id: 'cut:refuse', targets: outgoing, until: outage, appliesAt: (at) => !at.uncommitted && !calls(at) },
+    { id: 'hold:discard-once', revisits: true, targets: links, until: { replies: 1, most: 2 * down } },
+    { id: 'kill', revisits: true, ...crash, appliesAt: changesState },
+    {
+      id: 'cut:refuse',
+      revisits: true,
+      targets: outgoing,
+      until: outage,
+      appliesAt: (at) => !at.uncommitted && !calls(at),
+    },
     { id: 'cut:refuse', targets: outgoing, until: { ...outage, most: realIdleMs }, appliesAt: calls },
     { id: 'stop', targets: faulted, ...pause, script, appliesAt: (at) => at.side === 'before' || at.effect !== 'none' },
     { id: 'kill:under-load', ...crash, crowd: 2, meanwhile: ['time'], script, appliesAt: hasEffect },

@@ -113,6 +113,11 @@ export class TimeSkipper {
     });
   }
 
+  /** Whether the servers or the clocks that the code uses rule out time skips. Read it before {@link close}. */
+  get isDeclined(): boolean {
+    return !this.#isEnabled || this.#options.clocks.uses.some(({ use }) => use === 'fixed-clock');
+  }
+
   /** Stops any skip in progress, so that it cannot affect the next run on the same servers and processes. */
   close(): Promise<void> {
     this.#isEnabled = false;
@@ -164,8 +169,7 @@ export class TimeSkipper {
 
   /** Returns whether all the clocks that the code uses can move together. */
   #isConsistent(): boolean {
-    const usesFixedClock = this.#options.clocks.uses.some(({ use }) => use === 'fixed-clock');
-    return this.#isEnabled && !usesFixedClock && this.#servers.canSkip;
+    return !this.isDeclined && this.#servers.canSkip;
   }
 
   /** Returns whether the code has read a clock, or is frozen and cannot report its timers. */

@@ -24,3 +24,8 @@ export async function finishes(stage: Stage, work: Promise<unknown>, quiet = blo
   stage.signal.throwIfAborted();
   return result;
 }
+
+/** Resolves when the processes have stopped sending new commands. */
+export function untilQuiet(stage: Stage, quiet = blockedAfter): Promise<unknown> {
+  return finishes(stage, new Promise(() => {}), quiet);
+}

@@ -7,11 +7,12 @@ import type { Workload } from './workload.ts';
 
 /** Enough requests to reach two-digit sequence numbers and to exhaust a connection pool of the default size. */
 const many = 12;
-const defaultCapacity = 120;
 const repeated = text('the same request', '同一个请求');
 
 const inSequence = (names: readonly string[]): Step[] => names.map((name) => [name]);
 const times = <T>(count: number, one: T): T[] => Array.from({ length: count }, () => one);
+
+export const capacityOf = ({ capacity = 120 }: Workload): number => capacity;
 
 export function baseSteps({ steps, inputs }: Workload): readonly Step[] {
   return steps ?? inSequence(Object.keys(inputs));
@@ -22,7 +23,8 @@ export function baseSteps({ steps, inputs }: Workload): readonly Step[] {
  * @param batchSize The largest `LIMIT` or `COUNT` that the code has sent.
  */
 export function systematicScripts(workload: Workload, batchSize: number): Script[] {
-  const { inputs, repeatable, capacity = defaultCapacity } = workload;
+  const { inputs, repeatable } = workload;
+  const capacity = capacityOf(workload);
   const names = Object.keys(inputs);
   const each = Math.min(many, Math.floor(capacity / names.length));
   const burst = Math.min(capacity, Math.max(many, batchSize + 1));

@@ -4,13 +4,17 @@
  * first violation so that later requests cannot repair the damage.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { isLatestServed, probeDelays } from '../../checkers/core/contract.ts';
+import { needsFinishedRun } from '../../checkers/core/interrupted-run.ts';
+import { type Operation, operationsOf } from '../../checkers/core/operations.ts';
 import type { Checker } from '../plan.ts';
+import { ClientError } from '../processes/client-errors.ts';
 import type { Schedule } from '../search/fault-schedule.ts';
 import { randomFrom } from '../search/random.ts';
 import { type Bystanders, ScheduleInjector } from '../search/schedule-injector.ts';
 import type { Stage } from '../stage/stage.ts';
-import { blockedAfter, finishes } from './blocking.ts';
+import { blockedAfter, finishes, untilQuiet } from './blocking.ts';
 import { baseSteps } from './generate-scripts.ts';
 import { inLockstep } from './lockstep.ts';
 import { ProcessTracker } from './process-tracker.ts';
@@ -44,6 +48,8 @@ export class WorkloadRun implements Bystanders {
   readonly #calls = new Map<string, () => Work>();
   readonly #pending = new Set<Promise<unknown>>();
   #timeLeft: number;
+  /** The first request timeout. It fails the run if a request is still open after the faults have healed. */
+  #timeout: ClientError | undefined;
 
   constructor(stage: Stage, setup: RunSetup, schedule: Schedule) {
     this.#stage = stage;
@@ -133,23 +139,47 @@ export class WorkloadRun implements Bystanders {
   /** @param inTurn Whether each process works through its backlog before the next one starts. */
   async #startBackground(inTurn: boolean): Promise<void> {
     for (const [i, process] of (this.#setup.workload.background ?? []).entries()) {
-      if (inTurn && i > 0) await finishes(this.#stage, new Promise(() => {}));
+      if (inTurn && i > 0) await untilQuiet(this.#stage);
       this.#tracker.keepRunning(process, () => this.#stage.client(process).ask('run', {}));
     }
   }
 
   /** Waits for faults to heal and for work to finish. Returns whether the history is free of violations. */
   async #checkpoint(): Promise<boolean> {
+    let result = await this.#settle();
+    if (result.outcome === 'violated' && this.#setup.workload.eventual && needsFinishedRun(result)) {
+      // The code may still be finishing the work in the background.
+      await untilQuiet(this.#stage);
+      if (!this.#stage.canSkipTimers) await untilQuiet(this.#stage, recoveryInterval);
+      await this.#skipTime(1 / 4);
+      await untilQuiet(this.#stage);
+      result = await this.#settle();
+    }
+    const isOpen = ({ invoke, completion }: Operation): boolean =>
+      !completion && invoke.parent === undefined && invoke.operation !== 'run';
+    if (this.#timeout && [...operationsOf(this.#stage.history()).values()].some(isOpen)) throw this.#timeout;
+    return result.outcome !== 'violated';
+  }
+
+  async #settle(): Promise<CheckResult> {
     const driver = await this.#started.promise;
     for (let injected = -1; injected !== this.#injector.injected || this.#injector.isActive; ) {
       injected = this.#injector.injected;
       await this.#injector.healed();
       await this.#restarted();
       while (this.#pending.size > 0) await this.#wait(Promise.all(this.#pending));
-      await driver.settle?.(this.#sent);
+      const settling = driver.settle?.(this.#sent) ?? Promise.resolve();
+      while (!(await finishes(this.#stage, settling, recoveryInterval))) await this.#endBackoff();
+      await settling;
       await this.#stage.refreshState();
     }
-    return this.#setup.check(this.#stage.history()).outcome !== 'violated';
+    return this.#setup.check(this.#stage.history());
+  }
+
+  /** Skips the backoff or lease that stalled work may be waiting for after a fault. */
+  async #endBackoff(): Promise<void> {
+    const { injected, isActive } = this.#injector;
+    if (this.#setup.workload.eventual && injected > 0 && !isActive) await this.#skipTime(1 / 16);
   }
 
   /** Sends ordinary requests until one is served. The contract fails the run if none is. */
@@ -159,7 +189,8 @@ export class WorkloadRun implements Bystanders {
       if (ms > 0) await delay(ms, undefined, { signal: this.#stage.signal });
       const injected = this.#injector.injected;
       // A request that hangs in a healthy system fails the run.
-      await endOf(driver.send(this.#generate('ordinary'))).catch((error: unknown) => {
+      const request = this.#generate('ordinary');
+      await endOf(driver.probe?.(request) ?? driver.send(request)).catch((error: unknown) => {
         if (injected === this.#injector.injected) throw error;
       });
       if (!(await this.#checkpoint())) return false;
@@ -194,6 +225,7 @@ export class WorkloadRun implements Bystanders {
   async #wait(work: Promise<unknown>): Promise<void> {
     let isRecovering = false;
     while (!(await finishes(this.#stage, work, recoveryInterval))) {
+      await this.#endBackoff();
       if (isRecovering || this.#injector.isActive) continue;
       isRecovering = true;
       void this.recover().then(() => {
@@ -218,7 +250,9 @@ export class WorkloadRun implements Bystanders {
   #track(begin: (driver: Driver<unknown>) => Work | undefined): Promise<unknown> {
     const work: Promise<unknown> = this.#started.promise
       .then((driver) => endOf(begin(driver)))
-      .catch(() => {})
+      .catch((error: unknown) => {
+        if (error instanceof ClientError && error.code === 'hung') this.#timeout ??= error;
+      })
       .then(() => this.#pending.delete(work));
     this.#pending.add(work);
     return work;

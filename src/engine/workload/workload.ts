@@ -29,6 +29,8 @@ export interface Workload<Request = unknown> {
   readonly capacity?: number;
   /** How long a recovery pass may go without a new command before it counts as blocked, in milliseconds. */
   readonly recoveryTimeout?: number;
+  /** Whether work may finish in the background or after a long backoff. If so, time is skipped when work stalls. */
+  readonly eventual?: boolean;
   readonly contract: Contract;
   /** Called once per run, before the first request. */
   start(context: RunContext): Driver<Request> | Promise<Driver<Request>>;
@@ -60,6 +62,8 @@ export type Work = Operation | Promise<unknown>;
 /** Performs a lab's operations in one run. Calls can overlap, and can occur while a fault is active. */
 export interface Driver<Request> {
   send(request: Request): Work;
+  /** Replaces `send` after healing, if `send` could route a request around the process that had the fault. */
+  probe?(request: Request): Work;
   /** Performs one pass of the system's periodic recovery, which must be safe at any time. */
   recover?(): Work;
   /** Delivers the messages that a broker has carried once more. */

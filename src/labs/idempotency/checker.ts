@@ -201,9 +201,13 @@ function ownerOf(
 ): CompletedRequest {
   const first = others[0] as CompletedRequest;
   const answered = operations.get(first.op)?.completion?.time ?? 0;
+  // An earlier attempt can claim the key even if its own response was an error.
+  const wasSent = ({ payment }: CompletedRequest): boolean =>
+    [...operations.values()].some(
+      ({ invoke }) => invoke.time < answered && JSON.stringify(invoke.value) === JSON.stringify(payment),
+    );
   const charged = others.find(
-    ({ op, payment }) =>
-      (operations.get(op)?.invoke.time ?? 0) < answered && firstCharge(payment.order)?.amount === payment.amount,
+    (one) => firstCharge(one.payment.order)?.amount === one.payment.amount && (one === first || wasSent(one)),
   );
   return charged ?? first;
 }

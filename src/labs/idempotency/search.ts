@@ -1,6 +1,7 @@
 /** The fault search for the payment service. */
 
 import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { resultField } from '../../checkers/core/contract.ts';
 import { operationsOf } from '../../checkers/core/operations.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
@@ -47,7 +48,7 @@ const workload: Workload<Payment> = {
   steps: [['ordinary'], ...instances.map(() => [same])],
   repeatable: true,
   horizon: twelveHours,
-  contract: {},
+  contract: { served: (one) => (one.invoke.process === faulted ? resultField(one, 'status') === 201 : undefined) },
   start({ stage }) {
     const unanswered = new Set<Payment>();
     const send = async (one: Payment): Promise<void> => {
@@ -57,6 +58,7 @@ const workload: Workload<Payment> = {
     };
     return {
       send,
+      probe: (one) => stage.client(faulted).ask('pay', one),
       async settle() {
         for (let i = 0; i < maxAttempts; i++) for (const one of [...unanswered]) await send(one);
       },
@@ -86,5 +88,7 @@ function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
   const latest = new Map(all.map((one) => [JSON.stringify(one.payment), one]));
   const retriedErrors = all.filter((one) => !isFinal(one.answer) && latest.get(JSON.stringify(one.payment)) !== one);
   const unanswered = new Set(retriedErrors.map(({ op }) => op));
-  return checkIdempotency(events.filter((event) => !(event.type === 'ok' && unanswered.has(event.op))));
+  return checkIdempotency(
+    events.map((one) => (one.type === 'ok' && unanswered.has(one.op) ? { ...one, type: 'info' } : one)),
+  );
 }

@@ -2,6 +2,7 @@
 
 import type { LabSearch } from '../../course/lab-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
+import { untilQuiet } from '../../engine/workload/blocking.ts';
 import { type Input, twelveHours, type Workload } from '../../engine/workload/workload.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { maxAttempts } from '../../workloads/services/service-search.ts';
@@ -38,16 +39,17 @@ const workload: Workload<Change> = {
 
 export function cartSearch({ processes, watch, check }: Pick<LabSearch, 'processes' | 'watch' | 'check'>): LabSearch {
   return {
-    ...withServiceFaults({ processes, workload, faulted: instances, silence: 700 }),
+    ...withServiceFaults({ processes, workload, silence: 700 }),
     watch,
     check,
     race: {
       contenders: [
-        { process: instances[0], during: 'write' },
-        { process: instances[1], during: 'write' },
+        { process: instances[0], service: 'carts' },
+        { process: instances[1], service: 'carts' },
       ],
       commands: 3,
-      run: (_stage, _started, requests) => Promise.all([requests.send('update'), requests.send('removal')]),
+      run: (stage, _started, requests) =>
+        Promise.all([requests.send('update'), requests.send('removal')]).then(() => untilQuiet(stage)),
     },
   };
 }

@@ -1,12 +1,13 @@
 /** The fault search for saga coordinators. */
 
-import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { type CheckResult, passed } from '../../checkers/core/check-result.ts';
 import { type Operation, operationsOf } from '../../checkers/core/operations.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { succeeds } from '../../engine/workload/process-tracker.ts';
 import { twelveHours, type Workload } from '../../engine/workload/workload.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
+import { text } from '../../protocol/text.ts';
 import { orderInputs, orderServed, type ShopOrder, withFullStock } from '../../workloads/orders/order-inputs.ts';
 import { stillInProgress } from '../../workloads/services/service-search.ts';
 import { checkOrders } from './checker.ts';
@@ -48,11 +49,7 @@ export function sagaSearch({ processes, watch }: Pick<LabSearch, 'processes' | '
   return { ...withServiceFaults({ processes, workload, silence: 2600 }), watch, content: withFullStock, check };
 }
 
-/**
- * Checks the orders. A violation is reported as inconclusive in two situations:
- * - The coordinator is still processing an order.
- * - The coordinator has run out of retries because a service is unreachable.
- */
+/** Checks the orders, allowing for one that is still in progress or whose retries ran out during an outage. */
 function check(events: readonly HistoryEvent[]): CheckResult {
   const result = checkOrders(events);
   if (result.outcome !== 'violated') return result;
@@ -66,8 +63,13 @@ function check(events: readonly HistoryEvent[]): CheckResult {
   const abandoned = [...calls].find(
     ([id, made]) => trailingFailures(made) >= maxAttempts && !isLoggedAsFinished(rows.get(`saga_log/${id}`)),
   );
-  const left = unfinished ? ((unfinished.invoke.value as { readonly id?: string }).id ?? 'an order') : abandoned?.[0];
-  return left === undefined ? result : stillInProgress(left);
+  if (unfinished) return stillInProgress((unfinished.invoke.value as { readonly id?: string }).id ?? 'an order');
+  if (!abandoned) return result;
+  const [id] = abandoned;
+  return passed(
+    'left-for-operator',
+    text(`${id} was left for an operator after a long outage.`, `服务长时间不可用，${id} 已留待人工处理。`),
+  );
 }
 
 /** Returns whether the log marks a saga as finished, in which case neither recovery nor an operator revisits it. */

@@ -19,7 +19,10 @@ const workload: Workload<ShopOrder> = {
   steps: [['ordinary'], ['soldOut']],
   redelivered: { 'account-service': ['try', 'confirm', 'cancel'] },
   horizon: twelveHours,
-  contract: { served: orderServed('state', 'placed') },
+  contract: {
+    results: { confirm: { field: 'state', values: ['confirmed'] }, cancel: { field: 'state', values: ['cancelled'] } },
+    served: orderServed('state', 'placed'),
+  },
   start({ stage, tracker }) {
     const open = openKeys(stage, (state) => begunIn(state) !== undefined);
     const recover = (): Promise<boolean> => succeeds(stage.client('coordinator').ask('recover', {}));

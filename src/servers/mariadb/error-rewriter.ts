@@ -6,6 +6,7 @@ import { lengthPrefixed, MessageRewriter } from '../../network/message-rewriter.
 import { verbOf } from '../../protocol/command-classification.ts';
 import { serverErrors } from '../../protocol/server-errors.ts';
 import { mariaDbErrors } from '../../protocol/sql-error-rules.ts';
+import { dialectOf, statementPhrase } from '../../protocol/sql-statements.ts';
 import type { ErrorRewriter, TakeError } from '../core/error-injector.ts';
 
 /** Three bytes for the length, and one for the sequence number, which is 0 in the first packet of a command. */
@@ -42,7 +43,7 @@ export class MariaDbErrorRewriter implements ErrorRewriter {
     const sql = packet
       .toString('utf8', headerLength + 1)
       .replace(/^\/\*.*?\*\/( SET STATEMENT timestamp .*? FOR )?/, '');
-    const error = this.#take([verbOf(sql)], () => mariaDbErrors(sql));
+    const error = this.#take([verbOf(sql), statementPhrase(sql, dialectOf('mariadb.query'))], () => mariaDbErrors(sql));
     return error ? query(`KILL ${serverErrors[error].fatal ? 'CONNECTION' : 'QUERY'} CONNECTION_ID()`) : packet;
   }
 }

@@ -7,6 +7,7 @@ import { FieldReader } from '../../instrumentation/wire/field-reader.ts';
 import { lengthPrefixed, MessageRewriter } from '../../network/message-rewriter.ts';
 import { verbOf } from '../../protocol/command-classification.ts';
 import { isCommit, newSession, postgresErrors, sessionAfter } from '../../protocol/sql-error-rules.ts';
+import { statementPhrase } from '../../protocol/sql-statements.ts';
 import { type ErrorRewriter, marker, type TakeError } from '../core/error-injector.ts';
 import { framing, headerLength, readError, startupCodes } from './connector/messages.ts';
 
@@ -91,7 +92,7 @@ export class PostgresErrorRewriter implements ErrorRewriter {
 
   #onStatement(message: Buffer, sql: string): readonly Buffer[] {
     const session = this.#session;
-    const error = this.#take([verbOf(sql)], () =>
+    const error = this.#take([verbOf(sql), statementPhrase(sql)], () =>
       postgresErrors(sql, session).filter((code) => !this.#hasFailed || code === '57P01'),
     );
     if (!error) {

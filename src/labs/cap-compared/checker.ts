@@ -3,11 +3,12 @@
 import { blame } from '../../checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
 import { formatList } from '../../checkers/core/message-formatting.ts';
-import { lastCommandOf, operationsOf } from '../../checkers/core/operations.ts';
+import { type Completed, childrenOf, lastCommandOf, operationsOf } from '../../checkers/core/operations.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { type Lookup, lookupsOf } from '../../workloads/registry/lookup-history.ts';
-import { systems as all, type System } from './registries.ts';
+import { hasAddress } from '../../workloads/registry/registry.ts';
+import { systems as all, eureka, type System } from './registries.ts';
 
 export function checkRegistries(events: readonly HistoryEvent[], systems: readonly System[] = all): CheckResult {
   const operations = operationsOf(events);
@@ -44,6 +45,26 @@ export function checkRegistries(events: readonly HistoryEvent[], systems: readon
     `${unavailable.client} 在分区之前也没有返回地址。`,
   );
   return broken('needless-refusal', unavailable.decisive, cause);
+}
+
+/** Checks the Eureka client for stale reads only. In a search, {@link isLookupServed} covers availability. */
+export function checkEurekaReads(events: readonly HistoryEvent[]): CheckResult {
+  const result = checkRegistries(events, [eureka]);
+  return result.name === 'needless-refusal' ? inconclusive('nobody-answered', result.sentence) : result;
+}
+
+/** How long a client must wait for a server before it may give up, in nanoseconds. */
+const patience = 300e6;
+
+/** Returns whether a lookup returned an address, or undefined if a slow server excuses it. */
+export function isLookupServed(
+  { invoke, completion }: Completed,
+  events: readonly HistoryEvent[],
+): boolean | undefined {
+  if (invoke.operation !== 'lookup') return undefined;
+  if (hasAddress(completion.value)) return true;
+  const commands = childrenOf(operationsOf(events), invoke.op);
+  return commands.some((one) => (one.completion ?? completion).time - one.invoke.time > patience) ? undefined : false;
 }
 
 const none = text("returned 'unknown'", '返回了“未知”');

@@ -1,7 +1,7 @@
 /** Reads a run's reports from its history, each with the expected result that `dba` computed right afterward. */
 
 import { IntervalIndex, memoized } from '../../checkers/core/interval-index.ts';
-import { childrenOf, type Operation, operationsOf } from '../../checkers/core/operations.ts';
+import { childrenOf, type Operation, type Operations, operationsOf } from '../../checkers/core/operations.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import type { Line } from './naive.ts';
 import type { Owner } from './tables.ts';
@@ -31,21 +31,49 @@ export function isCall({ invoke }: Operation): boolean {
   return invoke.operation.startsWith('call ');
 }
 
-/** Returns the reports for which an expected result was recorded. */
+/**
+ * Returns the reports for which an expected result was recorded. The result belongs to the latest report, unless its
+ * request names another. Reports that failed after a crash or a database fault are omitted, because no code can avoid that.
+ */
 export function reportsOf(events: readonly HistoryEvent[]): Report[] {
   const operations = operationsOf(events);
   const freezesOf = memoized((process: string) => longFreezes(events, process));
-  let operation: Operation | undefined;
+  const faults = events.filter((event) => event.type === 'fault');
+  const crash = faults.find(({ fault, target }) => fault === 'kill' && target === 'orders');
+  const databaseFault = faults.find(({ target }) => target === 'orders>postgres');
+  let latest: Operation | undefined;
   return childrenOf(operations, undefined).flatMap((asked) => {
     const { invoke, completion } = asked;
-    if (invoke.operation === 'report') operation = asked;
+    if (invoke.operation === 'report') latest = asked;
     if (invoke.process !== 'dba' || invoke.operation !== 'truth' || completion?.type !== 'ok') return [];
+    const named = operations.get((invoke.value as { report?: number } | null)?.report ?? -1);
+    const operation = named ?? latest;
     if (!operation) return [];
+    const mayFail = [crash, databaseFault].some((fault) => fault && fault.time < invoke.time);
+    if (mayFail && operation.completion?.type !== 'ok') return [];
     const commands = childrenOf(operations, operation.invoke.op);
+    const usable = named ? commandsDuring(operations, named) : commands;
     const frozen = freezesOf(operation.invoke.process).findLast({ to: operation.completion?.time });
-    const silent = silentOf(commands, frozen ?? -1);
+    const silent = silentOf(usable, frozen ?? -1);
+    // Until the second split, prices come from the database.
+    if (databaseFault && usable.some((one) => !isCall(one) && !isAnswered(one))) silent.push('price');
     return [{ operation, commands, truth: completion.value as Line[], silent }];
   });
+}
+
+/** Returns the commands of a report and of the reports that overlap it, because concurrent reports may share results. */
+function commandsDuring(operations: Operations, report: Operation): Operation[] {
+  const endOf = ({ completion }: Operation): number => completion?.time ?? Number.POSITIVE_INFINITY;
+  return childrenOf(operations, undefined)
+    .filter(
+      (one) =>
+        one.invoke.operation === 'report' && one.invoke.time <= endOf(report) && endOf(one) >= report.invoke.time,
+    )
+    .flatMap(({ invoke }) => childrenOf(operations, invoke.op));
+}
+
+function isAnswered({ invoke, completion }: Operation): boolean {
+  return completion?.type === 'ok' && completion.time - invoke.time <= timeout;
 }
 
 /**
@@ -74,11 +102,7 @@ function longFreezes(events: readonly HistoryEvent[], process: string): Interval
  */
 function silentOf(commands: readonly Operation[], frozen: number): string[] {
   const unanswered = commands.filter(
-    (command) =>
-      isCall(command) &&
-      (command.completion?.type !== 'ok' ||
-        command.completion.time - command.invoke.time > timeout ||
-        command.invoke.time <= frozen),
+    (command) => isCall(command) && (!isAnswered(command) || command.invoke.time <= frozen),
   );
   return [...new Set(unanswered.flatMap(({ invoke }) => invoke.service ?? []))];
 }

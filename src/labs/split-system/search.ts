@@ -1,68 +1,64 @@
 /** The fault search for the order report. It requests the report repeatedly while other services update their data. */
-
 import type { LabSearch } from '../../course/lab-search.ts';
-import { concurrentRequests } from '../../workloads/services/service-scenarios.ts';
-import {
-  faultCasesFor,
-  linkFaults,
-  ProcessTracker,
-  processFaults,
-  succeeds,
-} from '../../workloads/services/service-search.ts';
+import { withServiceFaults } from '../../engine/search/service-faults.ts';
+import { twelveHours, type Workload } from '../../engine/workload/workload.ts';
+import { text } from '../../protocol/text.ts';
 import { checkReports, checkSplit } from './checker.ts';
 
-/** The services that the report must call after the split. */
-const dependencies = ['users', 'goods', 'stock', 'purchasing'] as const;
-const links = dependencies.map((owner) => `orders>${owner}`);
-/** Number of injection points during three reports. */
-const boundaries = 30;
-/** Outage duration in milliseconds. It exceeds the call timeout. */
-const outageMs = 2600;
+/** A request is the number of the update that precedes the report, or 0 for none. */
+const workload: Workload<number> = {
+  inputs: {
+    ordinary: { description: text('a report', '一份报表'), generate: () => 0 },
+    updated: { description: text('a report after an update', '数据更新后的一份报表'), generate: (n) => n },
+  },
+  horizon: twelveHours,
+  capacity: 12,
+  contract: {
+    served: ({ invoke, completion }) => (invoke.operation === 'report' ? completion.type === 'ok' : undefined),
+  },
+  async start({ stage }) {
+    const reports: Promise<unknown>[] = [];
+    let updated: Promise<unknown> = Promise.resolve();
+    const update = async (n: number): Promise<void> => {
+      // The data changes only between reports, so that each report has exactly one correct result.
+      await Promise.allSettled(reports);
+      await stage
+        .client('stock')
+        .ask('arrives', { id: 1 + (n % 3), quantity: n })
+        .ok();
+      await stage
+        .client('users')
+        .ask('moves', { id: 1 + (n % 3), city: `City ${n}` })
+        .ok();
+    };
+    await stage.client('dba').ask('split', {}).ok();
+    return {
+      send(n) {
+        if (n > 0) updated = update(n);
+        const report = updated
+          .then(() => stage.client('orders').ask('report', {}).done)
+          .then(({ op }) => stage.client('dba').ask('truth', { report: op }).ok());
+        reports.push(report);
+        return report;
+      },
+    };
+  },
+};
 
-/** The updates made between reports. */
-const changes = [
-  { process: 'stock', operation: 'arrives', request: { id: 2, quantity: 10 } },
-  { process: 'users', operation: 'moves', request: { id: 1, city: 'Bergen' } },
-] as const;
+/** No time is skipped during a report, because calls to healthy services would time out. */
+const overrides = {
+  stop: { meanwhile: ['another'], until: { most: 400 } },
+  'cut:refuse': { nth: 2, until: { tries: 20, most: 2500 } },
+  // A report only reads, so these cases add nothing to an outage and a crash under load.
+  'hold:discard-repeatedly': { targets: [] },
+  kill: { targets: [] },
+} as const;
 
-/**
- * Builds the fault search for the order report. The search injects no database faults, because the report cannot be
- * generated without the orders tables.
- * @param base The participants. The report must run in its own process, because the search kills that process.
- */
-export function reportSearch(base: Pick<LabSearch, 'processes' | 'sharing' | 'watch'>): LabSearch {
+export function reportSearch({ processes, watch }: Pick<LabSearch, 'processes' | 'watch'>): LabSearch {
   return {
-    ...base,
-    faults: [
-      ...processFaults('orders', { boundaries, links: dependencies }),
-      ...linkFaults('orders', { boundaries, links: dependencies, most: outageMs }),
-    ],
-    faultCases: faultCasesFor({ processes: ['orders'], answers: links, silent: links, most: outageMs }),
-    scenarios: [
-      concurrentRequests('orders', 'report', async (stage) => {
-        const [orders, dba] = [stage.client('orders'), stage.client('dba')];
-        await dba.ask('split', {}).ok();
-        await Promise.all([1, 2].map(() => succeeds(orders.ask('report', {}))));
-        await succeeds(dba.ask('truth', {}));
-      }),
-    ],
+    ...withServiceFaults({ processes, workload, overrides, silence: 2600 }),
+    watch,
     // Do not limit the number of calls if faults were injected, because the client may have had to retry.
     check: (events) => (events.some(({ type }) => type === 'fault') ? checkReports : checkSplit)(events),
-    async run(stage) {
-      const tracker = new ProcessTracker(stage);
-      const [orders, dba] = [stage.client('orders'), stage.client('dba')];
-      /** Requests the report, retrying if the orders service crashes. Then records the expected result. */
-      const report = async (): Promise<void> => {
-        do await tracker.runWhenUp(() => orders.ask('report', {}));
-        while (tracker.isDown('orders'));
-        await succeeds(dba.ask('truth', {}));
-      };
-      await dba.ask('split', {}).ok();
-      await report();
-      for (const { process, operation, request } of changes) {
-        await stage.client(process).ask(operation, request).ok();
-        await report();
-      }
-    },
   };
 }

@@ -2,8 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { waitTimeoutError } from '../../engine/recording/wait-timeout.ts';
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
+import { ProcessTracker } from '../../engine/workload/process-tracker.ts';
 import type { ServerState } from '../../protocol/history.ts';
-import { ProcessTracker } from '../services/service-search.ts';
 import { waitForEvent } from '../services/wait-for-events.ts';
 import { clientOf, hasAddress, type Registry, roleKey } from './registry.ts';
 
@@ -45,16 +45,21 @@ export class EnsembleHarness {
     this.followers = registry.servers.filter((server) => server !== leader);
   }
 
-  /** Registers the initial address, waits for it to reach every server, and makes each client look it up once. */
-  static async begin(stage: Stage, registry: Registry): Promise<EnsembleHarness> {
+  /** Registers the initial address and waits for it to reach every server. */
+  static async start(stage: Stage, registry: Registry): Promise<EnsembleHarness> {
     const { service } = await stage.waitForState(
       'a leader is elected',
       (state) => state.key === roleKey && state.value === 'leader',
     );
     const ensemble = new EnsembleHarness(stage, registry, service);
-    const { servers } = registry;
-    await ensemble.register('10.0.0.1:8080', service, servers);
-    await Promise.all(servers.map((server) => ensemble.lookup(server)));
+    await ensemble.register('10.0.0.1:8080', service, registry.servers);
+    return ensemble;
+  }
+
+  /** Calls {@link start}, and makes each client look up the address once. */
+  static async begin(stage: Stage, registry: Registry): Promise<EnsembleHarness> {
+    const ensemble = await EnsembleHarness.start(stage, registry);
+    await Promise.all(registry.servers.map((server) => ensemble.lookup(server)));
     return ensemble;
   }
 
@@ -64,15 +69,19 @@ export class EnsembleHarness {
     await Promise.all(known.map((server) => this.waitForAddress(server, address)));
   }
 
-  /** Registers a new address through a server that has no active fault, retrying on failure. */
+  /**
+   * Registers a new address through a server that has no active fault, retrying on failure. Resolves when any server
+   * reports the address, because only then does the checker consider the old one stale.
+   */
   async move(address: string): Promise<void> {
     const payments = this.#stage.client('payments');
     // A request that a follower forwards to an isolated leader would hang.
     if (this.#faulted.has(this.leader)) await Promise.race([this.waitForNewLeader(), this.#waitForOriginalLeader()]);
     for (let i = 0; i < registrations; i += 1) {
       const through = this.#registry.servers.find((server) => !this.#faulted.has(server));
-      if ((await payments.ask('register', { address, through }).done).type === 'ok') return;
+      if ((await payments.ask('register', { address, through }).done).type === 'ok') break;
     }
+    await Promise.race(this.#registry.servers.map((server) => this.waitForAddress(server, address)));
   }
 
   /** Waits until a server reports the address. */

@@ -17,7 +17,11 @@ const timeout = 500e6;
 /** The time allowed for a client to reconnect after a fault. */
 const recoveryNs = 10e9;
 
-export function checkLookups(events: readonly HistoryEvent[], registry: Registry): CheckResult {
+/**
+ * @param mode Pass 'retried' if the workload repeats lookups until they succeed. A single lookup may then also fail after
+ * any fault, or while its client is busy with another lookup.
+ */
+export function checkLookups(events: readonly HistoryEvent[], registry: Registry, mode?: 'retried'): CheckResult {
   const operations = operationsOf(events);
   const lookups = lookupsOf(events, registry);
   const outdated = lookups.find((lookup) => lookup.outdated !== undefined);
@@ -28,8 +32,12 @@ export function checkLookups(events: readonly HistoryEvent[], registry: Registry
     (lookup) => lastByClient.get(lookup.client) === lookup && isPermanentFailure(cluster, lookup),
   );
   if (lasting) return permanentFailureResult(operations, lasting);
+  const isContended = ({ op, client, from, to }: Lookup): boolean =>
+    lookups.some((other) => other.op !== op && other.client === client && other.from < to && other.to > from);
+  const isExcused = (lookup: Lookup): boolean => mode === 'retried' && (cluster.lastFault >= 0 || isContended(lookup));
   const refusal = lookups.find(
-    (lookup) => lookup.address === undefined && shouldHaveSucceeded(cluster, operations, registry, lookup),
+    (lookup) =>
+      lookup.address === undefined && !isExcused(lookup) && shouldHaveSucceeded(cluster, operations, registry, lookup),
   );
   if (refusal) return refusalResult(operations, registry, refusal);
   const known = lookups.filter(({ address }) => address !== undefined).length;

@@ -31,3 +31,24 @@ describe('a report with missing titles', () => {
     assert.match(verdictOn(wrong), /Dune in order 3, the report shows inStock as 11, but .* has 12/);
   });
 });
+
+describe('reports in a fault search', () => {
+  it('checks the named report, even if a later one overlaps it', () => {
+    const script = new ServicesScript();
+    const report = script.operation([10, 60], 'orders', 'report', {}, { reply: [dune, dune] });
+    script.operation([20, 50], 'orders', 'report', {}, { reply: [dune] });
+    script.operation([70, 80], 'dba', 'truth', { report }, { reply: [dune] });
+    assert.equal(checkReports(script.events).name, 'wrong-number-of-lines');
+  });
+
+  it('allows a database fault to fail a report, but not to empty it', () => {
+    const names = ([{ type: 'info' }, { reply: [] }] as const).map((end) => {
+      const script = new ServicesScript();
+      script.fault(5, 'cut', 'orders>postgres');
+      script.operation([10, 60], 'orders', 'report', {}, end);
+      script.operation([70, 80], 'dba', 'truth', {}, { reply: [dune] });
+      return checkReports(script.events).name;
+    });
+    assert.deepEqual(names, ['no-report', 'wrong-number-of-lines']);
+  });
+});

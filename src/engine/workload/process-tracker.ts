@@ -25,6 +25,7 @@ export class ProcessTracker {
   readonly #onRestart: Record<string, () => unknown>;
   /** For each crashed process, a promise that resolves when the process is back up. */
   readonly #gone = new Map<string, PromiseWithResolvers<void>>();
+  readonly #ignored = new Set<string>();
   /** The latest exit event of each process. */
   readonly #deaths = new Map<string, Unrecorded>();
   /** The process that is running each unfinished operation, by operation ID. */
@@ -73,10 +74,15 @@ export class ProcessTracker {
     return promise.finally(unlisten);
   }
 
+  /** Stops waiting for these processes to restart, because the workload itself kills them and may leave them down. */
+  ignore(processes: readonly string[]): void {
+    for (const process of processes) this.#ignored.add(process);
+  }
+
   #onEvent(event: Unrecorded): void {
     if (event.type === 'invoke' && event.service === undefined) this.#inProgress.set(event.op, event.process);
     if (isCompletion(event)) this.#inProgress.delete(event.op);
-    if (event.type !== 'life') return;
+    if (event.type !== 'life' || this.#ignored.has(event.of)) return;
     if (event.phase === 'exit') this.#deaths.set(event.of, event);
     if (event.phase === 'exit' && !this.#gone.has(event.of)) this.#gone.set(event.of, Promise.withResolvers());
     if (event.phase === 'ready') void this.#handleRestart(event.of);

@@ -7,12 +7,12 @@ import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import type { CheckResult } from '../core/check-result.ts';
 import { longestFaultFree } from '../core/fault-intervals.ts';
 import { faultsByProcess, indexStates } from '../core/history-indexes.ts';
-import { childrenOf, observerLag, operationsOf, statesOf } from '../core/operations.ts';
+import { childrenOf, observerLag, operationsOf, statesOf, successfulAcquires } from '../core/operations.ts';
 import { checkExclusion } from './exclusion/mutual-exclusion.ts';
 import { checkLock } from './granted-and-released.ts';
 import { checkLeaseValidity } from './leases/overstated-lease.ts';
 import { withInferredOwners } from './model/infer-owners.ts';
-import { acquisitionsOf, withGrantedLeases } from './model/server-grants.ts';
+import { acquisitionsOf, lastResponseOf, withGrantedLeases } from './model/server-grants.ts';
 import { checkLiveness } from './waiting/liveness.ts';
 import { findUnknownGrants, isSelfWait, selfWaitViolation } from './waiting/waiting-for-own-lock.ts';
 
@@ -42,6 +42,7 @@ export function checkLockUnderFaults(history: readonly HistoryEvent[], key: stri
   if (exclusion.outcome === 'violated') return exclusion;
   return (
     checkGrantsAndReleases(events, key) ??
+    checkUnansweredAcquires(events, key) ??
     (limits.toFindItself === undefined ? undefined : waitedForItself(events, key, limits.toFindItself * 1e6)) ??
     checkLiveness(events, key, limits.quiet) ??
     checkLeaseValidity(events, key) ??
@@ -70,6 +71,24 @@ function checkGrantsAndReleases(events: readonly HistoryEvent[], key: string): C
   const commands = childrenOf(operations, op);
   const answered = commands.length > 0 && commands.every(({ completion }) => completion?.type === 'ok');
   return answered && blamed.completion.value !== false ? result : undefined;
+}
+
+/**
+ * Checks an `acquire` call that succeeded although all of its commands failed. The history is cut off at the client's
+ * next `acquire` call, whose grant would otherwise pass for a late report of this one.
+ */
+function checkUnansweredAcquires(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
+  const operations = operationsOf(events);
+  const unanswered = successfulAcquires(operations, key).find(
+    ({ invoke: { op } }) => childrenOf(operations, op).length > 0 && !lastResponseOf(operations, op),
+  );
+  if (!unanswered) return undefined;
+  const { process, time, op } = unanswered.invoke;
+  const next = events.findIndex(
+    (one) => one.type === 'invoke' && one.operation === 'acquire' && one.process === process && one.time > time,
+  );
+  const result = next < 0 ? undefined : checkGrantsAndReleases(events.slice(0, next), key);
+  return result?.operations.at(-1) === op ? result : undefined;
 }
 
 /**

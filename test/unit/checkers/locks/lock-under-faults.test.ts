@@ -28,6 +28,16 @@ function lostReply({ failsAt = 120, ends = 800 }: { failsAt?: number; ends?: num
 }
 
 describe('checkLockUnderFaults', () => {
+  it('fails a client that proceeds without any response, even if its next acquire is granted soon', () => {
+    const builder = builderFor('A');
+    builder.fault('cut', 'A>redis', 90, 150);
+    const parent = builder.operation('A', 'acquire', [100, 140], { args: 600 });
+    builder.operation('A', 'redis.set', [110, 120], { parent, type: 'info', error: 'reset' });
+    builder.operation('A', 'release', [200, 210], { reply: false });
+    builder.acquire('A', 300, 310, 'a', 600);
+    assert.equal(verdictName(check(builder)), 'never-granted');
+  });
+
   it('fails when two clients hold the lock at the same time', () => {
     const builder = builderFor('A', 'B');
     builder.acquire('A', 100, 110, 'a', 600);

@@ -35,7 +35,7 @@ describe('checkLockUnderFaults', () => {
     builder.operation('A', 'redis.set', [110, 120], { parent, type: 'info', error: 'reset' });
     builder.operation('A', 'release', [200, 210], { reply: false });
     builder.acquire('A', 300, 310, 'a', 600);
-    assert.equal(verdictName(check(builder)), 'never-granted');
+    assert.equal(check(builder).name, 'never-granted');
   });
 
   it('fails when two clients hold the lock at the same time', () => {

@@ -9,7 +9,7 @@ import { type Order, orderCommitted } from '../../workloads/messaging/stock-with
 import { orderInputs, withFullStock } from '../../workloads/orders/order-inputs.ts';
 import { openKeys } from '../../workloads/services/service-search.ts';
 import { checkDelivery } from './checker.ts';
-import { halfMessageIn } from './half-messages.ts';
+import { halfMessageIn, halfMessagesOf } from './half-messages.ts';
 import { MessageHarness } from './harness.ts';
 
 const workload: Workload<Order> = {
@@ -42,7 +42,13 @@ export function reliableMessageSearch({ processes, watch }: Pick<LabSearch, 'pro
     ...withServiceFaults({ processes, workload, silence: 700, recovered: 'order' }),
     watch,
     content: withFullStock,
-    check: checkDelivery,
+    check(events) {
+      const result = checkDelivery(events);
+      // A status check that wins the race rolls back the only order.
+      return result.name === 'nothing-due' && halfMessagesOf(events).length > 0
+        ? { ...result, outcome: 'holds' }
+        : result;
+    },
     race: {
       contenders: [
         { process: 'order-service', during: 'order' },

@@ -1,0 +1,73 @@
+/** Tests the parts of the messaging exercises that the fault search checks on every run. */
+
+import assert from 'node:assert/strict';
+import { mayGiveUp } from '../../../src/labs/best-effort-notification/retry-checker.ts';
+import { checkConsumer } from '../../../src/labs/local-message-table/consumer-checker.ts';
+import { type Order, order } from '../../../src/workloads/messaging/stock-withdrawals.ts';
+import { ServicesScript } from '../checkers/support/service-history-builder.ts';
+
+describe('the outbox consumer checker', () => {
+  const inserted = { cause: 'insert' };
+  const withPoison = [order(1, 'eve', 'map'), order(2, 'eve'), order(3)];
+
+  function runOf(orders: readonly Order[], withdrawn: readonly number[], parked?: number): ServicesScript {
+    const script = new ServicesScript();
+    for (const [i, one] of orders.entries()) {
+      script.operation([i, i + 1], 'order-service', 'order', one);
+      const message = { id: i, key: one.customer, number: i, payload: JSON.stringify(one) };
+      script.state(i, 'orders', `orders/${one.id}`, one, inserted);
+      script.state(i, 'orders', `outbox/${i}`, message, inserted);
+      if (parked === i + 1) script.state(10, 'inventory', 'inbox_trouble/1', { ...message, parked: true }, inserted);
+    }
+    for (const [i, n] of withdrawn.entries())
+      script.state(20 + i, 'inventory', `withdrawal/${i}`, { order_id: `order-${n}` }, inserted);
+    return script;
+  }
+  const verdictOf = ({ events }: ServicesScript): string => checkConsumer(events).name;
+
+  it('lets a parked message block its own key, but no other', () => {
+    assert.equal(verdictOf(runOf(withPoison, [3], 1)), 'exactly-once');
+    assert.equal(verdictOf(runOf(withPoison, [], 1)), 'missing-effect');
+    assert.equal(verdictOf(runOf(withPoison, [2, 3], 1)), 'poison-overtaken');
+  });
+
+  it('requires a poison message to be parked', () => {
+    assert.match(checkConsumer(runOf(withPoison, [3]).events).sentence.en, /order-1 .* neither processed nor parked/);
+  });
+
+  it('requires order only within a key', () => {
+    assert.equal(verdictOf(runOf([order(1), order(2)], [2, 1])), 'message-overtaken');
+    assert.equal(verdictOf(runOf([order(1), order(2, 'bob')], [2, 1])), 'exactly-once');
+  });
+
+  it('accepts a parked valid message after an outage, but not after a single error', () => {
+    const script = runOf([order(1)], [], 1);
+    script.fault(5, 'reject', 'stock-service>inventory');
+    assert.equal(verdictOf(script), 'parked-early');
+    script.fault(6, 'cut', 'stock-service>inventory');
+    assert.equal(verdictOf(script), 'exactly-once');
+  });
+});
+
+describe('giving up on a notification', () => {
+  function afterAttempts(count: number): ServicesScript {
+    const script = new ServicesScript();
+    const run = script.operation([0], 'account-service', 'run', {});
+    const call = { process: 'account-service', service: 'order-service', operation: 'call notify' };
+    for (let i = 1; i <= count; i++) script.command([i, i + 0.5], run, call, ['order-12'], { type: 'info' });
+    script.state(10, 'accounts', 'notification/order-12,1', { state: 'given up' });
+    return script;
+  }
+
+  it('takes five failed attempts for the same order', () => {
+    assert.equal(mayGiveUp(afterAttempts(5).events, 'order-12'), true);
+    assert.equal(mayGiveUp(afterAttempts(5).events, 'order-1'), false);
+    assert.equal(mayGiveUp(afterAttempts(4).events, 'order-12'), false);
+  });
+
+  it('takes fewer if the sender crashed, because it may have counted an attempt in advance', () => {
+    const script = afterAttempts(4);
+    script.fault(5, 'kill', 'account-service');
+    assert.equal(mayGiveUp(script.events, 'order-12'), true);
+  });
+});

@@ -2,17 +2,27 @@ import assert from 'node:assert/strict';
 import { language } from '../../src/cli/arguments/language-and-usage-error.ts';
 import { formatSearch } from '../../src/cli/output/search-result.ts';
 import { isFullyTested, type PointResult } from '../../src/protocol/injection-results.ts';
-import { publishedCaseNames } from '../../src/protocol/published-faults.ts';
-import { type SearchResult, searchSummary } from '../../src/protocol/search-result.ts';
+import type { PublishedCaseName } from '../../src/protocol/published-faults.ts';
+import { type SearchResult, searchSummary, solvesExercise } from '../../src/protocol/search-result.ts';
 import { text } from '../../src/protocol/text.ts';
 
 type Outcome = PointResult['trials'][number]['outcome'];
 
+const names: readonly PublishedCaseName[] = ['dies', 'stands-still', 'pauses', 'answer-lost'];
+
 /** Builds the search results for a single injection point, with one fault case per outcome. */
 function pointWith(...outcomes: Outcome[]): PointResult[] {
-  const trials = outcomes.map((outcome, i) => ({ name: publishedCaseNames[i] ?? 'dies', outcome }));
+  const trials = outcomes.map((outcome, i) => ({ name: names[i] ?? 'dies', outcome }));
   return [{ process: 'A', during: 'release', side: 'after', command: 'GET', trials }];
 }
+
+const passing = { found: false, seed: 1, tries: 10, ms: 60_000, places: pointWith('holds') } as const;
+const situation = text('12 requests arrive at once.', '12 个请求同时到达。');
+const incomplete: readonly SearchResult[] = [
+  { ...passing, places: pointWith('holds', 'unknown') },
+  { ...passing, orders: { commands: 3, all: 10, played: 4, untried: 6 } },
+  { ...passing, untriedSituations: [situation] },
+];
 
 function summaryOf(...outcomes: Outcome[]): string {
   return searchSummary({ found: false, seed: 1, tries: 10, ms: 60_000, places: pointWith(...outcomes) }).en;
@@ -23,11 +33,18 @@ describe('the summary of a search that found no failure', () => {
     const expected =
       'Passed: no failure in 2 fault cases at 1 injection point, or in 7 additional runs. Faults tested: crashes and pauses.';
     assert.equal(summaryOf('holds', 'holds'), expected);
-    assert.equal(summaryOf('holds', 'unknown'), `${expected} 1 case was inconclusive.`);
     assert.equal(
       summaryOf('holds', 'unreached'),
-      `${expected} In 1 case, the code took a different path, so the fault was not injected.`,
+      `${expected.replace(' and pauses', '')} In 1 case, the code took a different path, so the fault was not injected.`,
     );
+  });
+
+  it('reports an incomplete search if a case, an interleaving or a workload has no result', () => {
+    for (const summary of incomplete.map(searchSummary)) {
+      assert.match(summary.en, /^Incomplete: /);
+      assert.match(summary['zh-cn'], /^搜索未完成：/);
+    }
+    assert.match(summaryOf('holds', 'unknown'), /Faults tested: crashes\. 1 case was inconclusive\.$/);
   });
 
   it('reports partial coverage when the time limit was reached', () => {
@@ -46,13 +63,27 @@ describe('the summary of a search that found no failure', () => {
 
   it('names a scenario that could not be tested, including in `--json` output', () => {
     const scenario = text('Two leaders at once.', '同时有两个主节点。');
-    const passing = { found: false, seed: 1, tries: 10, ms: 60_000, places: pointWith('holds') } as const;
     const result = { ...passing, untriedSituations: [scenario] };
-    assert.match(searchSummary(result).en, / This scenario could not be tested: Two leaders at once\.$/);
+    assert.match(searchSummary(result).en, / Not tested: Two leaders at once\.$/);
     const line = (of: SearchResult): string =>
       JSON.stringify(formatSearch({ lab: '', client: '', runtime: '' }, of).json);
     assert.deepEqual(JSON.parse(line(result)).untriedSituations, [scenario[language]]);
     assert.ok(!('untriedSituations' in JSON.parse(line(passing))));
+  });
+});
+
+describe('solvesExercise', () => {
+  it('requires a complete search without a failure', () => {
+    assert.ok(solvesExercise(passing));
+    const others = [{ ...passing, places: undefined }, { ...passing, found: true } as SearchResult];
+    assert.deepEqual([...incomplete, ...others].filter(solvesExercise), []);
+  });
+
+  it('excuses a missed timing window, but nothing else', () => {
+    const missed = { ...passing, untriedSituations: [situation], missedWindows: 1 };
+    assert.ok(solvesExercise(missed));
+    assert.ok(!solvesExercise({ ...missed, untriedSituations: [situation, situation] }));
+    assert.ok(!solvesExercise({ ...missed, places: pointWith('holds', 'untried') }));
   });
 });
 

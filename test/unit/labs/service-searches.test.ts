@@ -1,7 +1,4 @@
-/**
- * Tests fault search verdicts for runs that end while a service is still working. Correct code must not fail just
- * because it needed more time.
- */
+/** Tests the verdicts of the service labs' searches. Messages are drained before a history is checked. */
 
 import assert from 'node:assert/strict';
 import { capConsul } from '../../../src/labs/cap-consul/lab.ts';
@@ -41,11 +38,13 @@ describe('the transactional outbox search', () => {
     assert.equal(verdictOf(search, script), 'violated: missing-effect');
   });
 
-  it('does not report a message that may still be in transit', () => {
+  it('requires the last message to take effect too', () => {
     const script = new ServicesScript();
     ordered(script, 10, 1);
     ordered(script, 20, 2);
     withdrawn(script, 30, 1);
+    assert.equal(verdictOf(search, script), 'violated: missing-effect');
+    withdrawn(script, 40, 2);
     assert.equal(verdictOf(search, script), 'holds: exactly-once');
   });
 });
@@ -66,28 +65,20 @@ describe('the reliable messaging search', () => {
     return script;
   }
 
-  it('fails a producer that responds with an unknown status or an error', () => {
-    for (const type of ['ok', 'fail'] as const)
+  it('fails a producer that never gives the broker a definite status', () => {
+    for (const type of ['ok', 'fail', 'info'] as const)
       assert.equal(verdictOf(search, checked(type)), 'violated: missing-effect');
   });
 
-  it("is inconclusive when the service's response was lost", () => {
-    assert.equal(verdictOf(search, checked('info')), 'unknown: still-under-way');
-  });
-
-  it('does not report a message as lost while it is waiting to be consumed', () => {
+  it('fails a producer that commits an order without a message', () => {
     const script = new ServicesScript();
     script.state(10, 'orders', 'orders/order-1', { id: 'order-1' }, { cause: 'insert' });
     assert.equal(verdictOf(search, script), 'violated: missing-effect');
-    script.state(20, 'broker', 'messages/1-0', { payload: JSON.stringify({ id: 'order-1' }) });
-    assert.equal(verdictOf(search, script), 'unknown: still-under-way');
   });
 });
 
 describe('the TCC search', () => {
-  const search = tccSearch(base, () => {
-    throw new Error('this test does not run a workload');
-  });
+  const search = tccSearch(base);
 
   /** Builds a run in which every service except the account service has confirmed an order. */
   function confirmed(type: 'fail' | 'info'): ServicesScript {
@@ -119,7 +110,7 @@ describe('the TCC search', () => {
 });
 
 describe('the saga search', () => {
-  const search = sagaSearch(base, []);
+  const search = sagaSearch(base);
 
   /** Builds a run in which an order is opened, and the coordinator's next `unanswered` calls receive no response. */
   function opened(unanswered: number, end?: number): ServicesScript {
@@ -139,15 +130,21 @@ describe('the saga search', () => {
     assert.equal(verdictOf(search, opened(1, 900)), 'violated: left-open');
   });
 
-  it('is inconclusive when the coordinator is still retrying, or has retried enough to escalate to an operator', () => {
+  it('is inconclusive when the coordinator is still retrying', () => {
     assert.equal(verdictOf(search, opened(1)), 'unknown: still-under-way');
-    assert.equal(verdictOf(search, opened(10, 900)), 'unknown: still-under-way');
+  });
+
+  it('lets the coordinator leave an order for an operator after ten attempts, unless it logs the saga as finished', () => {
+    const script = opened(10, 900);
+    assert.equal(verdictOf(search, script), 'holds: left-for-operator');
+    script.state(800, 'orders', 'saga_log/order-1', { id: 'order-1', state: 'rejected' });
+    assert.equal(verdictOf(search, script), 'violated: left-open');
   });
 });
 
 describe('the idempotency search', () => {
   const payment = { key: 'key-1', order: 'order-1', customer: 'ann', amount: 2500 };
-  const search = paymentSearch(base, [payment, payment], () => assert.fail());
+  const search = paymentSearch(base);
 
   /** Builds a run in which the same payment is requested once for each of the given response statuses. */
   function paid(...statuses: number[]): ServicesScript {
@@ -192,6 +189,15 @@ describe('the idempotency search', () => {
     assert.equal(withOtherRequest({ amount: 1 }, 422, [8, 30]), 'holds: idempotent');
     assert.equal(withOtherRequest({ amount: 1 }, 201, [8, 30]), 'violated: reused-key-accepted');
     assert.equal(withOtherRequest({ amount: 1 }, 422, [6, 8]), 'violated: wrong-amount');
+  });
+
+  it('lets a request own its key if it committed before it returned 500', () => {
+    const verdicts = [422, 201].map((status) => {
+      const script = paid(500, 201);
+      script.operation([42, 48], 'balancer', 'pay', { ...payment, amount: 1 }, { reply: { status, body: {} } });
+      return verdictOf(search, script);
+    });
+    assert.deepEqual(verdicts, ['holds: idempotent', 'violated: reused-key-accepted']);
   });
 
   it('requires status 402 if and only if the funds are insufficient', () => {

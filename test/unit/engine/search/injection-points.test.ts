@@ -1,7 +1,7 @@
 /** Tests how the fault search finds injection points and selects fault cases for them. */
 import assert from 'node:assert/strict';
 import { describeFault } from '../../../../src/engine/search/descriptions.ts';
-import { type FaultCasePlan, injectionsAt } from '../../../../src/engine/search/fault-case-plan.ts';
+import { type FaultCasePlan, injectionsAt, laterVisits } from '../../../../src/engine/search/fault-case-plan.ts';
 import type { PlannedFault, Schedule } from '../../../../src/engine/search/fault-schedule.ts';
 import { InjectionCoverage } from '../../../../src/engine/search/injection-coverage.ts';
 import { boundaryOf, findPoints, type InjectionPoint } from '../../../../src/engine/search/injection-points.ts';
@@ -131,6 +131,35 @@ describe('injection points', () => {
     assert.equal(freeze?.until?.moment?.process, 'B');
   });
 
+  it('are visited again when a write has a new kind of argument, but not just a new ID', () => {
+    const visits = (command: string): unknown[] => {
+      const states = ['running', 'running', 'undoing', 'undoing', 'done', 'archived'];
+      const events = states.flatMap((state, i) => invocation('A', 'order', [command, 9, [`order-${i}`, state]]));
+      const plan: FaultCasePlan = { ...casePlan, each: [{ id: 'kill', revisits: true }, { id: 'freeze:long' }] };
+      return laterVisits(findPoints(events, plan.visited), plan).map((one) => [
+        one.caseId,
+        one.visit,
+        one.fault.from.nth,
+      ]);
+    };
+    assert.deepEqual(visits('redis.set'), [
+      ['kill', 3, 3],
+      ['kill', 5, 5],
+    ]);
+    assert.deepEqual(visits('redis.get'), []);
+  });
+
+  it('relate the cases at the same point or of the same kind', () => {
+    const map = new InjectionCoverage(casePlan);
+    map.record({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: run });
+    const schedules = map.schedules(1);
+    const related = schedules.filter((one) => map.areRelated(schedules[0] as Schedule, one));
+    assert.deepEqual(
+      related.map(({ faults: [fault] }) => `${fault?.kind} ${fault?.from.at?.command}`),
+      ['hold SET', 'hold GET', 'hold DEL', 'kill SET', 'freeze SET'],
+    );
+  });
+
   it('can trigger a partition of the server that receives the command', () => {
     const each = [{ id: 'cut:server', targets: ['store'], until: { most: 3000 } }] as const;
     const faults = injectionsAt(findPoints(run, casePlan.visited), { ...casePlan, each }).map(({ fault }) => fault);
@@ -173,6 +202,7 @@ describe('injection points', () => {
     const first = 'A crashes before SET in acquire().';
     assert.deepEqual(behind.map(({ faults }) => faults.map((fault) => describeFault(fault).en)).sort(), [
       [first, 'A crashes after DEL in release().'],
+      [first, "A freezes after DEL in release() until another client's acquire() succeeds (at most 0.9 s)."],
       [first, "The response to A's DEL in release() is lost."],
     ]);
     // The first crash must not be mistaken for the second fault.
@@ -181,9 +211,10 @@ describe('injection points', () => {
     assert.deepEqual([last?.command, last?.behind?.en], ['DEL', first]);
     assert.deepEqual(
       last?.trials.map(({ outcome }) => outcome),
-      ['unreached', 'unreached'],
+      ['unreached', 'unreached', 'unreached'],
     );
-    assert.deepEqual(mapped('violated').behind, []);
+    // The search reaches this round after a failure only if it could not reproduce that failure.
+    assert.deepEqual(mapped('violated').behind, behind);
   });
 
   it('include points that the fault-free run happened to miss, which get every fault case', () => {
@@ -201,7 +232,7 @@ describe('injection points', () => {
     assert.deepEqual(tried([...run, crashEvent, ...late]), [
       11,
       'A crashes before SET in acquire().',
-      ['answer-lost', 'dies'],
+      ['answer-lost', 'dies', 'stands-still'],
     ]);
   });
 
@@ -239,6 +270,7 @@ describe('injection points', () => {
     map.record(early, { verdict: verdict('holds'), events: [...run, crashEvent] });
     map.record(leading, { verdict: verdict('holds'), events: [crashEvent, ...run] });
     map.record(missed, { verdict: verdict('holds'), events: [] });
+    assert.deepEqual(followUp(map, 1), [missed]);
     const led = followUp(map, 2);
     const first = 'A crashes after SET in acquire().';
     assert.deepEqual(
@@ -263,7 +295,8 @@ describe('injection points', () => {
     const schedules = map.schedules(1);
     const leads = schedules.filter(({ faults }) => faults[0]?.kind === 'kill').slice(0, 2);
     for (const lead of leads) map.record(lead, { verdict: verdict('holds'), events: [crashEvent, ...run] });
-    map.record(schedules.at(-1) as Schedule, { verdict: verdict('holds'), events: [] });
+    for (const missed of schedules.filter(({ faults }) => faults[0]?.from.at?.command === 'DEL'))
+      map.record(missed, { verdict: verdict('holds'), events: [] });
     const ways = [1, 2, 3].map((round) => followUp(map, round).map(({ faults }) => faults.slice(0, -1)));
     assert.deepEqual(new Set(ways.flat()), new Set([[], ...leads.map(({ faults }) => faults)]));
   });

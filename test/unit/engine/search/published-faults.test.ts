@@ -17,13 +17,14 @@ const point: InjectionPoint = {
 const from = { when: 'crash-point', process: 'A', nth: 1 } as const;
 
 describe('published fault names', () => {
-  it('keep the name, kind and target of all 13 fault cases', () => {
+  it('keep the name, kind and target of the 13 released fault cases', () => {
     const each = faultCaseIds.map((id) => ({ id, until: { most: 100 } }));
     const rows = injectionsAt([point], { visited: [], each }).map(({ caseId, fault }) => {
       const { kind, target } = toPublishedFault(fault);
       return [publishedNames[caseId], kind, target];
     });
-    assert.deepEqual(rows, [
+    assert.equal(new Set(rows.map(([name]) => name)).size, rows.length);
+    assert.partialDeepStrictEqual(rows, [
       ['dies', 'kill', 'A'],
       ['stands-still', 'freeze', 'A'],
       ['pauses', 'freeze', 'A'],

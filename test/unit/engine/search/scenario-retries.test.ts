@@ -10,10 +10,10 @@ import { searchSummary } from '../../../../src/protocol/search-result.ts';
 import type { Text } from '../../../../src/protocol/text.ts';
 import { newAddress } from '../../../../src/workloads/registry/partition-scenes.ts';
 import { roleKey } from '../../../../src/workloads/registry/registry.ts';
-import { scenarioOf } from '../../../support/narrow-search.ts';
+import { narrowSearch, scenarioOf } from '../../../support/narrow-search.ts';
 
 const lab = labs.find(({ id }) => id === 'cap-consul') ?? assert.fail();
-const consul = lab.search ?? assert.fail();
+const consul = narrowSearch(lab).search ?? assert.fail();
 const twoLeaders = scenarioOf(lab, 'two-leaders');
 
 /**
@@ -42,7 +42,7 @@ async function searchedWith(
   ms: number,
   outcome = 'holds',
   first: (nth: number) => readonly object[] = () => [],
-): Promise<{ modes: Parallelism[]; summary: Text }> {
+): Promise<{ modes: Parallelism[]; summary: Text; missedWindows: number | undefined }> {
   const modes: Parallelism[] = [];
   const runner = {
     scheduler: { width: 1, widened: () => new Promise<void>(() => {}) },
@@ -58,7 +58,7 @@ async function searchedWith(
     ...{ seed: 1, seconds: 60, extent: 'brief', signal: new AbortController().signal, map: new InjectionCoverage() },
   });
   assert.ok(!result.found);
-  return { modes, summary: searchSummary(result) };
+  return { modes, summary: searchSummary(result), missedWindows: result.missedWindows };
 }
 
 describe('the Consul scenario with two leaders', () => {
@@ -72,12 +72,17 @@ describe('the Consul scenario with two leaders', () => {
     }
   });
 
+  it('counts as a missed window only if it passed', async () => {
+    assert.equal((await searchedWith(25)).missedWindows, 1);
+    assert.equal((await searchedWith(25, 'aborted')).missedWindows, undefined);
+  });
+
   it('is reported as untested if every run missed the window or was aborted', async () => {
     for (const { summary } of [await searchedWith(25), await searchedWith(600, 'aborted')]) {
-      assert.ok(summary.en.endsWith(`This scenario could not be tested: ${twoLeaders.description.en}`), summary.en);
+      assert.ok(summary.en.endsWith(`Not tested: ${twoLeaders.description.en}`), summary.en);
       assert.ok(summary['zh-cn'].endsWith(twoLeaders.description['zh-cn']));
     }
-    assert.doesNotMatch((await searchedWith(600)).summary.en, /could not be tested/);
+    assert.doesNotMatch((await searchedWith(600)).summary.en, /Not tested/);
   });
 });
 
@@ -88,13 +93,13 @@ describe('a scenario in which a call times out', () => {
   it('is rerun alone until it runs as intended', async () => {
     const searched = await searchedWith(600, 'holds', (nth) => (nth <= 3 ? [unanswered] : []));
     assert.equal(aloneIn(searched), 2);
-    assert.doesNotMatch(searched.summary.en, /could not be tested/);
+    assert.doesNotMatch(searched.summary.en, /Not tested/);
   });
 
   it('is reported as untested if the call times out in every attempt', async () => {
     const searched = await searchedWith(600, 'holds', () => [unanswered]);
     assert.equal(aloneIn(searched), 3);
-    assert.match(searched.summary.en, /could not be tested/);
+    assert.match(searched.summary.en, /Not tested/);
   });
 
   it('is not rerun if a fault preceded the timeout', async () => {

@@ -62,13 +62,14 @@ describe('the search loop', () => {
     assert.equal(found.found && found.schedule, points[2]);
   });
 
-  it('runs every interleaving after the time limit only if it has to be complete', async () => {
+  it('runs every interleaving after the time limit only if the extent is whole or complete', async () => {
     const orders = (): Schedule[] => [
       { seed: 1, faults: [], order: [0, 1] },
       { seed: 1, faults: [], order: [1, 0] },
     ];
     for (const [extent, tries] of [
-      ['whole', 1],
+      [undefined, 1],
+      ['whole', 3],
       ['complete', 3],
     ] as const) {
       assert.equal((await search(options(() => verdict('holds'), { budget: 0, orders, extent }))).tries, tries);
@@ -108,6 +109,26 @@ describe('the search loop', () => {
 
     it('stops a brief search at the first failure, without reproducing it', async () => {
       assert.match(await runRounds({ extent: 'brief' }, 'A'), /^-AB? true$/);
+    });
+
+    const related = (): Partial<SearchOptions> => ({
+      room: { width: 1, widened: () => new Promise(() => {}) },
+      isRelated: (_failed, other) => other === first[2],
+    });
+
+    it('runs only the related schedules after a failure', async () => {
+      assert.match(await runRounds(related(), 'A'), /^-AC[-A]+ true$/);
+    });
+
+    it('resumes the round if the failure cannot be reproduced', async () => {
+      let log = '';
+      const tryOut = ({ faults: [fault] }: Schedule): Verdict => {
+        log += fault?.target ?? '';
+        return verdict(log === 'A' || fault?.target === 'E' ? 'violated' : 'holds');
+      };
+      const outcome = await search(options(tryOut, { ...related(), rounds: [() => first, () => second] }));
+      assert.match(log, /^ACA+BDE+$/);
+      assert.equal(outcome.found && outcome.schedule, second[1]);
     });
 
     it('continues past the time limit only if the extent is whole or complete', async () => {
@@ -197,7 +218,7 @@ describe('the search loop', () => {
     assert.equal(found.tries, 1);
   });
 
-  it('runs every planned schedule, even after a failure, before any random schedule', async () => {
+  it('by default runs every planned schedule, even after a failure, before any random schedule', async () => {
     const inject = (target: string): Schedule => ({
       seed: 1,
       faults: [{ kind: 'kill', target, from: { when: 'begins', process: target, operation: 'acquire', nth: 1 } }],
@@ -252,7 +273,7 @@ describe('the search loop', () => {
     await search(
       options(() => verdict(messages.length > 3 ? 'violated' : 'holds'), { progress: ({ en }) => messages.push(en) }),
     );
-    assert.equal(messages[0], 'No failure after 0 runs. Testing: Run without faults.');
+    assert.equal(messages[0], 'Testing: Run without faults.');
     assert.match(messages[1] ?? '', /^No failure after 1 run\. Testing: [A-Z].+\.$/);
     assert.match(messages[3] ?? '', /^No failure after 3 runs/);
   });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
-import type { Stage } from '../../../src/engine/stage/stage.ts';
-import type { Unrecorded } from '../../../src/protocol/history.ts';
-import { ProcessTracker } from '../../../src/workloads/services/service-search.ts';
+import type { Stage } from '../../../../src/engine/stage/stage.ts';
+import { ProcessTracker } from '../../../../src/engine/workload/process-tracker.ts';
+import type { Unrecorded } from '../../../../src/protocol/history.ts';
 
 describe('a process that crashes during recovery', () => {
   it('counts as down until its next recovery completes', async () => {

@@ -4,7 +4,6 @@ import { probeDelays } from '../../checkers/core/contract.ts';
 import { turnServed } from '../../checkers/locks/lock-results.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
 import { type Driver, type RunContext, twelveHours, type Workload } from '../../engine/workload/workload.ts';
-import { realIdleMs } from '../../engine/workload/workload-run.ts';
 import { text } from '../../protocol/text.ts';
 import { type LockSetup, LockTurns, longWork } from './lock-turns.ts';
 import { trackMinimumWork } from './work-after-fault.ts';
@@ -19,6 +18,8 @@ interface Turn {
 
 /** The skipped time in each of a long hold's two stages, and the lease that covers it, in milliseconds. */
 const longHold = { most: 300_000, lease: 3_600_000, steps: 120 };
+/** The part of a long hold that passes in real time if timers cannot be skipped, in milliseconds. */
+const minimumHold = 8000;
 /** A ZooKeeper driver can need several seconds to reconnect and then replace an expired session. */
 const recoveryDelays = [...probeDelays, 2500];
 
@@ -72,14 +73,14 @@ function driverFor(lock: LockSetup, { stage, random, faults }: RunContext): Driv
     for (const _ of free) void send({});
     await arrivals;
     const skipped = await stage.fastForward(longHold);
-    await delay(Math.max(0, realIdleMs - skipped - (performance.now() - began)));
+    await delay(Math.max(0, minimumHold - skipped - (performance.now() - began)));
     if (stage.canSkipTimers) await stage.skipTime(longHold);
     return 1;
   }
 
   function take(name: string, turn: Turn): Promise<boolean> {
     if (turn.longHold) {
-      const covering = stage.canSkipTimers ? longHold.lease : realIdleMs + 1500;
+      const covering = stage.canSkipTimers ? longHold.lease : minimumHold + 1500;
       return turns.take(name, () => turns.stall.except(holdLong()), renews || lease === 0 ? lease : covering);
     }
     const ms = Math.max(turn.ms ?? 0, firstWork.get(name) ?? 0, 60 + 100 * random());

@@ -9,7 +9,7 @@ import { text } from '../../../protocol/text.ts';
 import { blame } from '../../core/blame.ts';
 import type { CheckResult, LockChecker } from '../../core/check-result.ts';
 import { type GroupedIndex, indexByGroup } from '../../core/interval-index.ts';
-import { childrenOf, lastCommandOf, operationsOf, statesOf } from '../../core/operations.ts';
+import { childrenOf, lastCommandOf, type Operations, operationsOf, statesOf } from '../../core/operations.ts';
 import { checkExclusion } from '../exclusion/mutual-exclusion.ts';
 import { checkLock } from '../granted-and-released.ts';
 import { checkLockUnderFaults, type WaitLimits } from '../lock-under-faults.ts';
@@ -55,7 +55,8 @@ export function checkQuorumUnderFaults(
   const ungranted = acquisitions.find(({ invoke, grant }) => invoke.op === blamed && grant === undefined);
   if (result.outcome === 'violated') return ungranted ? withoutMajority(events, key, servers, ungranted) : result;
   const pausesOf = indexByGroup(group, pausedProcess, ({ time }) => time);
-  const late = acquisitions.find((acquisition) => isLate(pausesOf, acquisition));
+  const operations = operationsOf(events);
+  const late = acquisitions.find((one) => isLate(pausesOf, one) || usedExpiredVotes(operations, one, servers.length));
   return late ? withoutMajority(events, key, servers, late) : result;
 }
 
@@ -74,6 +75,23 @@ function isLate(pausesOf: GroupedIndex<string, HistoryEvent>, acquisition: Acqui
   const { grant, invoke, completion } = acquisition;
   if (grant === undefined || grant.leaseEnd + maxReportLag > completion.time) return false;
   return !pausesOf(invoke.process).find({ from: invoke.time, to: completion.time });
+}
+
+/**
+ * Returns whether a quorum refused a client after its last majority had expired, and it still reported success. No pause
+ * excuses that, because the client decided after those responses.
+ */
+function usedExpiredVotes(
+  operations: Operations,
+  { grant, invoke, completion }: Acquisition,
+  servers: number,
+): boolean {
+  if (!grant?.gone || grant.gone.at >= completion.time) return false;
+  const later = childrenOf(operations, invoke.op).filter(
+    (one) => one.invoke.time > grant.leaseEnd && one.completion?.type === 'ok' && one.completion.time < completion.time,
+  );
+  const lastReplies = new Map(later.map((one) => [one.invoke.service, one.completion?.value]));
+  return [...lastReplies.values()].filter((reply) => !reply).length >= quorumOf(servers);
 }
 
 /** Returns the process that an event pauses or resumes, if any. */

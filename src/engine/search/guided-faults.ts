@@ -1,5 +1,6 @@
 /** Uses coverage to choose the runs that are worth extending with another fault. */
 import { faultCases } from '../../protocol/fault-cases.ts';
+import { serverErrors } from '../../protocol/server-errors.ts';
 import { type FaultCasePlan, type Injection, injectionsAt } from './fault-case-plan.ts';
 import { hasEffect, type InjectionPoint, pointKey } from './injection-points.ts';
 import type { Trace } from './run-trace.ts';
@@ -24,7 +25,7 @@ export function novelRuns(tested: readonly Tested[], usual: ReadonlySet<string>)
 /**
  * Plans crashes in an operation that continued after a fault. The operation's later commands may be the usual ones, but
  * it now sends them on the basis of a wrong or outdated belief. A run qualifies if it reached a new branch, or if the
- * operation moved on after a write with an unknown outcome.
+ * operation moved on after a write that failed.
  * @param usual The branches that run without faults.
  */
 export function crashesAfter(tested: readonly Tested[], usual: ReadonlySet<string>, plan: FaultCasePlan): Injection[] {
@@ -41,10 +42,10 @@ export function crashesAfter(tested: readonly Tested[], usual: ReadonlySet<strin
         behind: fault,
       }));
     }
-    const isInDoubt =
-      hasEffect(point) && (caseId === 'cut:refuse' || (caseId === 'hold:discard-once' && !isRetried(run)));
+    const hasFailed = caseId === 'hold:discard-once' || (fault.error !== undefined && !serverErrors[fault.error].fatal);
+    const isInDoubt = hasEffect(point) && ((fault.until?.tries ?? 0) > 1 || (hasFailed && !isRetried(run)));
     const isOvertaken = caseId === 'stop' && point.side === 'after' && point.during === plan.recovered;
-    if (fault.kind === 'kill' || !(novel.has(run) || isInDoubt || isOvertaken)) return [];
+    if (!fault.from.at || fault.kind === 'kill' || !(novel.has(run) || isInDoubt || isOvertaken)) return [];
     const later = distinct(trace.afterFault).filter((one) => pointKey(one) !== pointKey(point));
     const effects = later.filter(hasEffect).slice(0, novel.has(run) ? 2 : 1);
     // After a pause, others may have acted on work that is still uncommitted.

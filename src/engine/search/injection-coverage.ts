@@ -94,7 +94,8 @@ export class InjectionCoverage {
   followUps(seed: number): readonly (() => readonly Schedule[])[] {
     return [
       () => this.#plan(seed, [...this.#missed(), ...this.#secondFaults(), ...this.#inOtherScripts()]),
-      ...Array.from({ length: retries.unreached }, (_, round) => () => this.#again(seed, round)),
+      () => [...this.#again(seed, 0), ...this.#plan(seed, this.#afterRepeatedErrors())],
+      ...Array.from({ length: retries.unreached - 1 }, (_, round) => () => this.#again(seed, round + 1)),
     ];
   }
 
@@ -132,7 +133,14 @@ export class InjectionCoverage {
    */
   #secondFaults(): readonly Injection[] {
     const tested = this.#passed();
-    const rank = ({ caseId, fault }: Tested): number => (caseId === 'kill' ? 0 : fault.meanwhile ? 2 : 1);
+    const rank = ({ caseId, fault, point }: Tested): number =>
+      caseId === 'kill'
+        ? point.during === this.#cases.recovered && point.side === 'after'
+          ? -1
+          : 0
+        : fault.meanwhile
+          ? 2
+          : 1;
     const recovery = tested
       .toSorted((a, b) => rank(a) - rank(b))
       .flatMap(({ fault, script, trace }) => this.#atNewPoints(trace, { behind: fault, script }));
@@ -146,6 +154,12 @@ export class InjectionCoverage {
       ...new Map(errors.map((one) => [`${pointKey(one.point)} ${one.caseId}`, one])).values(),
       ...recovery,
     ];
+  }
+
+  /** Plans crashes in the code that runs when its retries are used up but the server is still reachable. */
+  #afterRepeatedErrors(): readonly Injection[] {
+    const exhausted = this.#passed().filter(({ caseId }) => caseId === 'reject:repeatedly');
+    return crashesAfter(exhausted, this.#usualBranches(), this.#cases);
   }
 
   #inOtherScripts(): readonly Injection[] {

@@ -89,7 +89,7 @@ export const suites: readonly Suite[] = [
     name: 'labs',
     files: [
       'test/labs/{hostile,languages,services}.test.ts',
-      'test/labs/{break,locks,programs,search,search-scenarios,transactions,verify,workspace-lab}.test.ts',
+      'test/labs/{break,locks,programs,search,search-mechanisms,transactions,verify,workspace-lab}.test.ts',
       'test/labs/**/*.test.ts',
     ],
     needs: ['servers', 'addon', 'package'],

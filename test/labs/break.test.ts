@@ -115,7 +115,7 @@ describe('dlab break', function () {
     return [code, ...lines.map((line) => JSON.parse(line))];
   }
 
-  it('starts a search with run --places unless a scene fails unexpectedly', async () => {
+  it('starts a search with run --places unless a scene fails', async () => {
     const file = join(folder, 'lonely.ts');
     await writeFile(file, overwritingLock);
     const [code, sceneResult, searched] = await runWithSearch('lost-reply', file);
@@ -124,8 +124,13 @@ describe('dlab break', function () {
     assert.deepEqual([failed, skipped?.skipped, skipped?.complete], [1, true, false]);
   });
 
-  // The default suite skips this test, because `e2e/break.test.ts` already tests every injection point.
-  itInFullSuite('tests every injection point with run --places and reports the failing fault cases', async () => {
+  it('skips the search after an expected failure of a built-in client, and exits with 0', async () => {
+    const [code, scene, search] = await runWithSearch('lost-reply', 'naive');
+    assert.deepEqual([code, scene?.verdict, search?.skipped, search?.complete], [0, 'violated', true, false]);
+  });
+
+  // In the default suite, `e2e/break.test.ts` covers a search that fails at an injection point.
+  itInFullSuite('reports the failing fault cases with run --places', async () => {
     const [code, sceneResult, searched] = await runWithSearch('one-at-a-time', 'naive');
     assert.deepEqual([code, sceneResult?.verdict, searched?.found, searched?.client], [1, 'holds', true, 'naive']);
     assert.match(JSON.stringify(searched?.places), /"outcome":"broke"/);
@@ -176,7 +181,7 @@ describe('a search through the lab process', function () {
     );
     const result = readSearchResult(response);
     assert.deepEqual([result.found, result.seed, result.tries], [false, 4, progress.length]);
-    assert.equal(progress[0]?.[0], 'No failure after 0 runs. Testing: Run without faults.');
+    assert.equal(progress[0]?.[0], 'Testing: Run without faults.');
     assert.ok(progress.every(([, fraction]) => fraction !== undefined && fraction >= 0 && fraction <= 1));
   });
 

@@ -211,7 +211,7 @@ describe('dlab in scripts and CI', function () {
   itInFullSuite('keeps a failure that was found before Ctrl+C', async () => {
     const { code, out } = await dlab(
       `break redis-lock --client naive --seed 1 --seconds 300 --json --progress ${reported}`,
-      { interruptAt: /"(?:No failure after [2-9]\d runs|Found a failure)/ },
+      { interruptAt: /"Found a failure/ },
     );
     const { found, interrupted, history } = JSON.parse(out);
     assert.deepEqual([code, found, interrupted, await statuses()], [130, true, true, ['failure', 'error']]);

@@ -93,11 +93,12 @@ describe('a client process between runs', function () {
   async function startsPerRun(check: string, ...faultCases: readonly PublishedCaseName[]): Promise<number> {
     const lab = onlyAt(narrowSearch(redisLock, ...faultCases), { process: 'A' });
     const { search } = lab;
-    assert.ok(search);
+    assert.ok(search?.workload);
+    const { workload } = search;
     const seen = new Set<number>();
-    const run: typeof search.run = (...given) => {
+    const start: typeof workload.start = (context) => {
       for (const pid of clients()) seen.add(pid);
-      return search.run(...given);
+      return workload.start(context);
     };
     const folder = await mkdtemp(join(tmpdir(), 'dlab-kept-'));
     try {
@@ -105,7 +106,7 @@ describe('a client process between runs', function () {
       const solution = await readFile(join(labsFolder, lab.exercise.solution), 'utf8');
       const checked = `export default (tools) => { ${check}; return lock(tools); }; let locks = 0;`;
       await writeFile(file, solution.replace('export default lock;', checked));
-      session = await testLabSession([{ ...lab, search: { ...search, run } }], {
+      session = await testLabSession([{ ...lab, search: { ...search, workload: { ...workload, start } } }], {
         runtime: 'processes',
         historyFolder: folder,
       });

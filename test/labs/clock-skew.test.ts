@@ -13,6 +13,7 @@ import type { FaultKind } from '../../src/protocol/faults.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { clockLock } from '../support/learner-code.ts';
 import { redisLockInfo } from '../support/panel-views.ts';
+import { scriptedWorkload } from '../support/scripted-workload.ts';
 
 const never = new AbortController().signal;
 const key = 'lock:order-42';
@@ -57,7 +58,7 @@ describe('clock skew', function () {
     const { search } = redisLock;
     assert.ok(search);
     const scenes = Object.entries(schedules).map(([id, faults]) => ({
-      ...scheduledScene({ ...search, run }, { seed: 1, faults }),
+      ...scheduledScene({ ...search, workload: scriptedWorkload(run) }, { seed: 1, faults }),
       id,
     }));
     folder = await mkdtemp(join(tmpdir(), 'dlab-clocks-'));

@@ -1,29 +1,34 @@
-/** Tests that the first run of a fault search detects code that mixes up concurrent requests. */
+/** Tests that the generated scripts of a fault search detect code that mixes up concurrent requests. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { labs } from '../../src/labs/index.ts';
+import { saga } from '../../src/labs/saga/lab.ts';
 import { labsFolder } from '../../src/platform/package-paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
+import { narrowSearch } from '../support/narrow-search.ts';
 
 const never = new AbortController().signal;
 
 describe('a coordinator that stores the current order in a module variable', function () {
   this.timeout(180_000);
 
-  it('fails without any faults, while the solution passes', async () => {
+  itInFullSuite('fails without any faults, while the solution passes', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'dlab-twice-'));
     const [solution, mixed] = [join(labsFolder, 'saga', 'solution.ts'), join(folder, 'saga.ts')];
     const code = (await readFile(solution, 'utf8'))
       .replace('async order(order: Order) {', '$& current = order;')
       .replace('>(service, operation, order)', '>(service, operation, current ?? order)');
     await writeFile(mixed, `let current: unknown;\n${code}`);
-    const session = await testLabSession(labs, { runtime: 'processes', historyFolder: folder });
+    const session = await testLabSession([narrowSearch(saga, 'scripts')], {
+      runtime: 'processes',
+      historyFolder: folder,
+    });
     try {
       await session.open('saga', never, () => {});
-      const limits = { seconds: 60, seed: 1, most: 1, extent: 'brief' } as const;
+      const limits = { seconds: 60, seed: 1, extent: 'brief' } as const;
       const broken = await session.search({ client: mine, mine: mixed }, limits, never, () => {});
       assert.equal(broken.found && broken.verdict.outcome, 'violated');
       assert.equal((await session.search({ client: mine, mine: solution }, limits, never, () => {})).found, false);

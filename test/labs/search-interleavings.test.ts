@@ -5,14 +5,17 @@ import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { labFixturesFolder, labsFolder } from '../../src/platform/package-paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { SearchResult } from '../../src/protocol/search-result.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
+import { narrowSearch } from '../support/narrow-search.ts';
+import { scriptedWorkload } from '../support/scripted-workload.ts';
 
 const never = new AbortController().signal;
 
 async function searchFile(file: string): Promise<SearchResult> {
-  assert.ok(redisLock.search);
-  const nothingElse = { faults: [], scenarios: [], faultCases: { visited: [], each: [] }, run: async () => {} };
-  const search = { ...redisLock.search, ...nothingElse };
+  const { search: race } = narrowSearch(redisLock, 'race');
+  assert.ok(race);
+  const search = { ...race, faults: [], workload: scriptedWorkload(async () => {}) };
   const session = await testLabSession([{ ...redisLock, search }], { runtime: 'processes' });
   try {
     await session.open(redisLock.id, never, () => {});
@@ -29,7 +32,8 @@ async function searchFile(file: string): Promise<SearchResult> {
 describe('the interleaving search with two clients', function () {
   this.timeout(400_000);
 
-  it('breaks a check-then-set lock and reports the interleaving', async () => {
+  // In the default suite, `search-mechanisms.test.ts` covers a failing interleaving.
+  itInFullSuite('breaks a check-then-set lock and reports the interleaving', async () => {
     const result = await searchFile('answers/wrong/looks-then-sets.ts');
     assert.ok(result.found);
     assert.equal(result.verdict.outcome, 'violated');

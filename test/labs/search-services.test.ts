@@ -7,6 +7,7 @@ import type { LabSession } from '../../src/course/session/lab-session.ts';
 import type { FaultRange } from '../../src/engine/search/fault-schedule.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { text } from '../../src/protocol/text.ts';
+import { scriptedWorkload } from '../support/scripted-workload.ts';
 import { balance, banks, mover, openTransfers, played, sceneOf } from '../support/transfer/lab.ts';
 
 const never = new AbortController().signal;
@@ -39,12 +40,13 @@ const faults: readonly FaultRange[] = [
 ];
 
 /** Two consecutive transfers. If the mover crashes, the second transfer waits for its restart. */
-const workload: LabSearch = {
+const search: LabSearch = {
   processes: [...banks, mover],
   watch: ['account', 'change'],
   faults,
   check,
-  async run(stage) {
+  generateScripts: false,
+  workload: scriptedWorkload(async (stage) => {
     let gone = false;
     const { promise: restarted, resolve } = Promise.withResolvers<void>();
     stage.listen((event) => {
@@ -55,7 +57,7 @@ const workload: LabSearch = {
     await stage.client('mover').ask('transfer', transfer('t-1')).done;
     if (gone) await restarted;
     await stage.client('mover').ask('transfer', transfer('t-2')).done;
-  },
+  }),
 };
 
 /**
@@ -63,7 +65,7 @@ const workload: LabSearch = {
  * maximum duration.
  */
 const crashAfterCall = {
-  ...scheduledScene(workload, {
+  ...scheduledScene(search, {
     seed: 1,
     faults: [
       {
@@ -83,15 +85,11 @@ const start = { when: 'start', process: 'north', nth: 1 } as const;
 const crashDuringOutage = {
   ...scheduledScene(
     {
-      ...workload,
-      async run(stage) {
-        await new Promise<void>((resolve) =>
-          stage.listen((event) => {
-            if (event.type === 'life' && event.of === 'north' && event.phase === 'ready') resolve();
-          }),
-        );
+      ...search,
+      workload: scriptedWorkload(async (stage) => {
+        // The engine waits for the restart before it runs the script.
         await stage.client('mover').ask('transfer', transfer('t-1')).ok();
-      },
+      }),
     },
     {
       seed: 1,
@@ -110,7 +108,7 @@ describe('services under fault schedules', function () {
 
   before(async () => {
     const scenes = [sceneOf('first', async () => {}), crashAfterCall, crashDuringOutage];
-    session = await openTransfers(scenes, 'processes', workload);
+    session = await openTransfers(scenes, 'processes', search);
   });
   after(() => session.close());
 

@@ -4,6 +4,7 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { CodeChoice, LabSession } from '../../src/course/session/lab-session.ts';
+import { isDisruptive } from '../../src/engine/search/injection-points.ts';
 import { readHistory } from '../../src/history/read.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { clientEntry, labsFolder } from '../../src/platform/package-paths.ts';
@@ -20,13 +21,8 @@ import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
 
 const never = new AbortController().signal;
 const solution = join(labsFolder, redisLock.exercise.solution);
-/**
- * The lab under test. The default suite limits the search to two fault cases for client A, because `break.test.ts`
- * already covers all of the naive lock's injection points.
- */
-const searched = isFullSuite
-  ? redisLock
-  : onlyAt(narrowSearch(redisLock, 'answer-lost', 'stands-still'), { process: 'A' });
+/** The search is limited to client A's pauses and lost responses. `break.test.ts` runs the complete search. */
+const searched = onlyAt(narrowSearch(redisLock, 'answer-lost', 'stands-still'), { process: 'A' });
 const exercise = join(labsFolder, redisLock.exercise.file);
 
 /**
@@ -117,11 +113,10 @@ describe('the fault search on a lock', function () {
         [result.file],
       );
       const { history } = await readHistory(result.file);
-      assert.deepEqual(history.events.at(-1), verdict);
+      assert.deepEqual(history.events.at(-1), JSON.parse(JSON.stringify(verdict)));
       assert.deepEqual(redisLock.search?.check(history.events).operations, verdict.operations);
-      // Ignore `stop` faults. Their only purpose is to pause a client until the planned fault has been injected.
       const injected = history.events.flatMap((e) =>
-        e.type === 'fault' && e.phase === 'begin' && e.fault !== 'stop' ? [e] : [],
+        e.type === 'fault' && e.phase === 'begin' && isDisruptive(e) ? [e] : [],
       );
       const planned = new Set(result.faults.map(({ target }) => target));
       assert.ok(injected.length > 0 && injected.every(({ target, by }) => planned.has(target) && by === 'scene'));
@@ -136,16 +131,18 @@ describe('the fault search on a lock', function () {
     assert.equal(other.verdict.outcome, 'holds');
   });
 
-  it('tests every injection point and can replay any fault case', async () => {
+  it('finishes the cases that are related to a failure, and can replay any fault case', async () => {
     const reported = places.map(({ process, during, side, command }) => `${process} ${during} ${side} ${command}`);
     assert.deepEqual(
       reported.filter((place) => place.startsWith('A')),
       [...['A acquire before SET', 'A acquire after SET', 'A release before DEL', 'A release after DEL']],
     );
-    const trials = places.flatMap(({ trials: all }) => all);
-    assert.deepEqual(
-      trials.filter(({ outcome }) => outcome === 'untried'),
-      [],
+    const trials = places.flatMap((point) => point.trials.map((trial) => ({ ...trial, point })));
+    const untried = trials.filter(({ outcome }) => outcome === 'untried');
+    const failed = trials.filter(({ outcome }) => outcome === 'broke');
+    assert.ok(
+      failed.some(({ name, point }) => untried.every((one) => one.name !== name && one.point !== point)),
+      JSON.stringify(places),
     );
     // Client A resumes after its lease has expired, so its DEL removes another client's lock.
     const release = reported.indexOf('A release before DEL');
@@ -188,7 +185,7 @@ describe('the fault search on a lock', function () {
     const waiting = new Map<number, () => void>();
     const tries = (count: number): Promise<void> =>
       reported >= count ? Promise.resolve() : new Promise((resolve) => waiting.set(count, resolve));
-    const searching = session.search({ client: 'reference' }, { seed: 3, seconds: 60 }, signal, () => {
+    const searching = session.search({ client: mine, mine: solution }, { seed: 3, seconds: 60 }, signal, () => {
       waiting.get(++reported)?.();
     });
     searching.catch(() => {});
@@ -200,6 +197,8 @@ describe('the fault search on a lock', function () {
     treeOf(process.pid).filter(({ command }) => command.includes(clientEntry));
 
   it('leaves nothing running when it is canceled mid-run, and does not affect the next run', async () => {
+    // Stop the idle processes that earlier tests left in the pool for built-in clients.
+    await session.abort();
     const cancel = new AbortController();
     const reason = new Error('cancelled');
     const { searching, tries } = await startSearch(cancel.signal);

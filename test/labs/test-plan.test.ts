@@ -14,6 +14,7 @@ import { type SearchPlan, scheduledPlan } from '../../src/engine/search/search-p
 import { parseSettings } from '../../src/protocol/settings.ts';
 import { text } from '../../src/protocol/text.ts';
 import { chooseRuntime } from '../../src/runtimes/choose-runtime.ts';
+import { scriptedWorkload } from '../support/scripted-workload.ts';
 
 const source = `export const bank = ({ redis }) => ({
   async transfer() {
@@ -126,9 +127,13 @@ describe('a hand-written test plan', function () {
     const limits = { label, signal, seed: 1, seconds: 100, extent: 'brief' } as const;
     const searchPlan = (operation: string): SearchPlan => ({
       ...plan,
-      workload: invoking(operation),
+      workload: scriptedWorkload(invoking(operation)),
       faults: [],
-      space: { faults: [], faultCases: { visited: [{ process: 'bank' }], each: [{ id: 'kill' }] } },
+      space: {
+        faults: [],
+        generateScripts: false,
+        faultCases: { visited: [{ process: 'bank' }], each: [{ id: 'kill' }] },
+      },
     });
 
     it('finds the crash between two writes and returns a plan that reproduces it', async () => {

@@ -41,6 +41,7 @@ const errorCases = Object.fromEntries(
 const definitions = {
   kill: { ...crash, label: text('crashes', '宕机') },
   'kill:under-load': { ...crash, label: text('crashes under load and restarts late', '繁忙时宕机，很久才重启') },
+  'kill:unsent': { ...crash, label: text('crashes before a concurrent command is sent', '并发的命令还没发出就宕机') },
   stop: { ...pause, label: text('is overtaken by other requests', '被其他请求赶超') },
   'freeze:long': { ...pause, label: text('has a long pause', '长时间停顿') },
   'freeze:overtaken': { ...pause, label: text('pauses until another client finishes', '停顿到另一个客户端用完锁') },

@@ -23,6 +23,7 @@ export const publishedNames = {
   'clock-behind': 'clock-behind',
   'cut:server': 'cut-off',
   'kill:under-load': 'crash-under-load',
+  'kill:unsent': 'crash-before-send',
   stop: 'overtaken',
   'freeze:overtaken': 'paused-and-overtaken',
   'hold:discard-late': 'response-lost-late',

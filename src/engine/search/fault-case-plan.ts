@@ -7,7 +7,7 @@ import type { FaultEnd, PlannedFault } from './fault-schedule.ts';
 import { hasEffect, type InjectionPoint, type PointFilter } from './injection-points.ts';
 import type { Trigger } from './triggers.ts';
 
-export interface FaultCase extends Pick<PlannedFault, 'meanwhile' | 'crowd'> {
+export interface FaultCase extends Pick<PlannedFault, 'meanwhile' | 'crowd' | 'unsent'> {
   readonly id: FaultCaseId;
   readonly repeats?: PlannedFault['repeats'];
   /** The processes, servers or links ('A>redis') that the fault may be injected into. Default: all. */
@@ -74,16 +74,14 @@ export function injectionsAt(
 /** Plans the cases that are marked with {@link FaultCase.revisits}. One line often sends several kinds of command. */
 export function laterVisits(points: readonly InjectionPoint[], plan: FaultCasePlan): readonly Injection[] {
   const cases = plan.each.filter(({ revisits, nth }) => revisits && nth === undefined);
-  return points
-    .filter(hasEffect)
-    .flatMap((point) =>
-      (point.variants ?? []).flatMap((visit) =>
-        injectionsAt([point], { ...plan, each: cases.map((one) => ({ ...one, nth: visit })) }).map((one) => ({
-          ...one,
-          visit,
-        })),
-      ),
-    );
+  return points.filter(hasEffect).flatMap((point) =>
+    (point.variants ?? []).flatMap((visit) =>
+      injectionsAt([point], { ...plan, each: cases.map((one) => ({ ...one, nth: visit })) }).map((one) => ({
+        ...one,
+        visit,
+      })),
+    ),
+  );
 }
 
 /**
@@ -96,7 +94,7 @@ export function casesForFile(plan: FaultCasePlan, file: string): FaultCasePlan {
 
 /** Returns the fault to inject, or undefined if the fault case does not apply at this injection point. */
 function faultAt(point: InjectionPoint, faultCase: FaultCase): PlannedFault | undefined {
-  const { id, targets, until, meanwhile, crowd } = faultCase;
+  const { id, targets, until, meanwhile, crowd, unsent } = faultCase;
   const { on, sever, wholeRun, error } = faultCases[id];
   const { process, service, side } = point;
   const kind = faultKindOf(id);
@@ -106,7 +104,7 @@ function faultAt(point: InjectionPoint, faultCase: FaultCase): PlannedFault | un
   if (wholeRun) return { kind, target, from: { when: 'start', process, nth: 1 } };
   // Search results list a link fault at the injection point after the command. However, the fault must be injected
   // before the command is sent.
-  const at: InjectionPoint = on === 'link' ? { ...point, side: 'before' } : point;
+  const at: InjectionPoint = on === 'link' || unsent ? { ...point, side: 'before' } : point;
   const from: Trigger = { when: 'crash-point', process, nth: faultCase.nth ?? 1, at };
   if (!until) return { kind, target, from };
   const { moment, ...limits } = until;
@@ -118,6 +116,7 @@ function faultAt(point: InjectionPoint, faultCase: FaultCase): PlannedFault | un
     until: end,
     ...(error && { error }),
     ...(meanwhile && { meanwhile }),
+    ...(unsent && { unsent }),
     ...(crowd && { crowd }),
     ...(faultCase.repeats && { repeats: faultCase.repeats }),
   };

@@ -32,6 +32,8 @@ export interface PlannedFault {
   readonly crowd?: number;
   /** The number of later visits to the injection point at which the fault recurs. */
   readonly repeats?: number;
+  /** Set if the fault waits until the operation has done all that it can without the command at the injection point. */
+  readonly unsent?: true;
   /** Set if the trigger becomes active only after the previous fault in the schedule has been injected. */
   readonly follows?: true;
 }

@@ -34,6 +34,8 @@ export interface InjectionPoint {
   readonly uncommitted?: true;
   /** Set if the code reached this point only after Redis returned NOSCRIPT. */
   readonly scriptUnknown?: true;
+  /** Set if the operation continued or ended without waiting for the command's response. */
+  readonly concurrent?: true;
   /** Set if the command is known not to write. */
   readonly effect?: 'none' | 'reads';
   /** The numbers of the later executions whose arguments or result were of a new kind. */
@@ -116,6 +118,7 @@ export function commandsOf(events: readonly HistoryEvent[], visited: readonly Po
   const operations = new Map(events.flatMap((event) => (event.type === 'invoke' ? [[event.op, event]] : [])));
   const uncommitted = uncommittedOf(operations.values());
   const [over, refused] = [new Set<number>(), new Set<number | undefined>()];
+  const concurrent = concurrentOf(events);
   const commands: SentCommand[] = [];
   for (const event of events) {
     if (isUnknownScript(event)) refused.add(event.parent);
@@ -130,11 +133,25 @@ export function commandsOf(events: readonly HistoryEvent[], visited: readonly Po
       ...after,
       ...(over.has(parent) && { background: true }),
       ...(uncommitted.has(event.op) && { uncommitted: true }),
+      ...(concurrent.has(event.op) && { concurrent: true }),
       ...(effect !== 'writes' && { effect }),
     };
     commands.push({ invoke: event, parent, point, afterNoScript: refused.has(parent) });
   }
   return commands;
+}
+
+/** Returns the IDs of the commands that were in flight when their operation sent another command or ended. */
+function concurrentOf(events: readonly HistoryEvent[]): ReadonlySet<number> {
+  const [inFlight, found] = [new Map<number, number>(), new Set<number>()];
+  for (const event of events) {
+    if (event.type === 'watch' || !('op' in event)) continue;
+    inFlight.delete(event.op);
+    const advanced = event.type === 'invoke' ? event.parent : event.op;
+    for (const [op, parent] of inFlight) if (parent === advanced) found.add(op);
+    if (event.type === 'invoke' && event.parent !== undefined) inFlight.set(event.op, event.parent);
+  }
+  return found;
 }
 
 /** Returns the IDs of the statements that leave their operation's transaction open. */

@@ -5,7 +5,7 @@ import { faults as entries } from '../../protocol/faults.ts';
 import type { Invoke, Unrecorded } from '../../protocol/history.ts';
 import { isCompletion } from '../stage/operation.ts';
 import type { Stage } from '../stage/stage.ts';
-import { finishes } from '../workload/blocking.ts';
+import { finishes, untilQuiet } from '../workload/blocking.ts';
 import type { Activity } from '../workload/script.ts';
 import type { Requests } from '../workload/workload.ts';
 import type { PlannedFault } from './fault-schedule.ts';
@@ -47,6 +47,7 @@ export class ScheduleInjector {
   readonly #unlisten: () => void;
 
   #over = false;
+  #hadOutage = false;
 
   /** @param supervised Processes that are restarted if they crash after a fault on one of their links. */
   constructor(stage: Stage, faults: readonly PlannedFault[], supervised: readonly string[], bystanders: Bystanders) {
@@ -72,6 +73,13 @@ export class ScheduleInjector {
   async start(): Promise<void> {
     const ready = this.#faults.filter(({ follows }, i) => !follows || !this.#faults[i - 1]?.from.at);
     await Promise.all(ready.map((fault) => this.#arm(fault)));
+  }
+
+  /** Returns whether an outage has begun since the last call. */
+  takeOutage(): boolean {
+    const had = this.#hadOutage;
+    this.#hadOutage = false;
+    return had;
   }
 
   get isActive(): boolean {
@@ -126,6 +134,7 @@ export class ScheduleInjector {
       const { hit } = await this.#stage.crashPoint(from.process, boundaryOf(from.at));
       if (!(await finishes(this.#stage, Promise.race([hit, this.#bystanders.send('ordinary')])))) break;
     }
+    if (fault.unsent) await untilQuiet(this.#stage);
     await this.#inject(fault);
     if (fault.meanwhile && kind !== 'kill') await this.#healed.get(target);
     const next = this.#faults[this.#faults.indexOf(fault) + 1];
@@ -137,6 +146,7 @@ export class ScheduleInjector {
   #inject(fault: PlannedFault, at?: Unrecorded): Promise<unknown> {
     const { kind, target, until, error, meanwhile } = fault;
     this.injected += 1;
+    this.#hadOutage ||= kind === 'cut' && until?.tries !== undefined;
     for (const process of this.#supervised) {
       if (targetsOf(fault).some((one) => one.startsWith(`${process}>`)))
         this.#stage.tolerateCrash(process, () => this.#restart(process, fault));

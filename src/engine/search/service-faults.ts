@@ -109,6 +109,7 @@ function casesOf(system: ServiceSystem<unknown>, faulted: readonly string[], lin
     { id: 'cut:refuse', targets: outgoing, until: { ...outage, most: realIdleMs }, appliesAt: calls },
     { id: 'stop', targets: faulted, ...pause, script, appliesAt: (at) => at.side === 'before' || at.effect !== 'none' },
     { id: 'kill:under-load', ...crash, crowd: 2, meanwhile: ['time'], script, appliesAt: hasEffect },
+    { id: 'kill:unsent', ...crash, unsent: true, appliesAt: (at) => hasEffect(at) && at.concurrent === true },
     ...serverErrorCases(outgoing),
     {
       id: 'hold:discard-repeatedly',

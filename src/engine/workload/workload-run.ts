@@ -168,6 +168,8 @@ export class WorkloadRun implements Bystanders {
       await this.#injector.healed();
       await this.#restarted();
       while (this.#pending.size > 0) await this.#wait(Promise.all(this.#pending));
+      // Recovery can come long after an outage, when the surviving process has already cleaned up its records.
+      if (this.#setup.workload.eventual && this.#injector.takeOutage()) await this.#skipTime(1 / 4);
       const settling = driver.settle?.(this.#sent) ?? Promise.resolve();
       while (!(await finishes(this.#stage, settling, recoveryInterval))) await this.#endBackoff();
       await settling;

@@ -13,7 +13,40 @@ import { type Text, text } from '../../protocol/text.ts';
 const isOk = ({ completion }: Operation): boolean => completion?.type === 'ok';
 const isCall = ({ invoke }: Operation): boolean => invoke.operation === 'call charge';
 
+/** Returns the attempts to make each payment. */
+function attemptsOf(operations: Operations): Operation[][] {
+  const all = childrenOf(operations, undefined).filter(({ invoke }) => invoke.operation === 'pay');
+  return [...Map.groupBy(all, ({ invoke }) => JSON.stringify(invoke.value)).values()];
+}
+
+/** Returns the payments for which no instance has confirmed a charge. */
+export function unpaidIn(events: readonly HistoryEvent[]): unknown[] {
+  const operations = operationsOf(events);
+  const isPaid = ({ invoke }: Operation): boolean => childrenOf(operations, invoke.op).filter(isCall).some(isOk);
+  return attemptsOf(operations).flatMap((attempts) => (attempts.some(isPaid) ? [] : [attempts[0]?.invoke.value]));
+}
+
+/**
+ * Checks a workload that retries unpaid payments. An attempt other than the last may fail after a fault in the checkout
+ * service or its links, or if an instance crashed during the attempt.
+ */
+export function checkRetriedPayments(events: readonly HistoryEvent[]): CheckResult {
+  const faults = events.filter((event) => event.type === 'fault').filter(({ fault }) => fault !== 'stop');
+  const isDisturbed = ({ invoke, completion }: Operation): boolean =>
+    faults.some(
+      ({ target, time }) =>
+        time <= (completion?.time ?? time) && (target.startsWith('checkout') || time >= invoke.time),
+    );
+  const excused = attemptsOf(operationsOf(events)).flatMap((attempts) => attempts.slice(0, -1).filter(isDisturbed));
+  return checkAttempts(events, new Set(excused.map(({ invoke }) => invoke.op)));
+}
+
 export function checkPayments(events: readonly HistoryEvent[]): CheckResult {
+  return checkAttempts(events, new Set());
+}
+
+/** @param excused The attempts that may end without a charge. */
+function checkAttempts(events: readonly HistoryEvent[], excused: ReadonlySet<number>): CheckResult {
   const operations = operationsOf(events);
   const own = [...operations.values()].filter(({ invoke }) => invoke.process === 'checkout');
   const listedAt = firstListings(own);
@@ -55,6 +88,7 @@ export function checkPayments(events: readonly HistoryEvent[]): CheckResult {
     const failed = commands.find((command) => !isOk(command));
     const cause = failed && explainFailure(states, faultAt, failed);
     if (!charged) {
+      if (excused.has(pay.op)) return [];
       const sentence = text(
         `${id} was not paid, although a payments instance was available.`,
         `${id} 付款失败，可 payments 明明有可用的实例。`,

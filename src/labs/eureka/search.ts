@@ -1,119 +1,60 @@
-/**
- * The fault search for the checkout client. The workload makes payments while one service instance is being replaced by
- * another.
- */
+/** The fault search for the checkout client. It makes payments while instances start and crash. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { operationsOf } from '../../checkers/core/operations.ts';
+import { probeDelays } from '../../checkers/core/contract.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
-import type { Scenario } from '../../engine/search/scenario.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
+import { withServiceFaults } from '../../engine/search/service-faults.ts';
+import { twelveHours, type Workload } from '../../engine/workload/workload.ts';
+import { serialQueue } from '../../platform/serial-queue.ts';
 import { text } from '../../protocol/text.ts';
-import { faultCasesFor, maxAttempts, ProcessTracker, processFaults } from '../../workloads/services/service-search.ts';
-import { checkPayments } from './checker.ts';
-import { EurekaHarness, instances, servers } from './harness.ts';
+import { checkRetriedPayments, unpaidIn } from './checker.ts';
+import { EurekaHarness, instances } from './harness.ts';
 
-/** The number of injection points that the client reaches while making two payments. */
-const boundaries = 10;
-/** Response delay of a slow instance in milliseconds, well below the call timeout. */
+/** The longest delay that a payment must wait out, in milliseconds. It is well below the call timeout. */
 const slow = 800;
 
-const scenarios: readonly Scenario[] = [
-  {
-    id: 'slow-instances',
-    description: text('Both instances are slow.', '两个实例都变慢了。'),
-    async run(stage) {
-      const harness = new EurekaHarness(stage);
-      await harness.start(...instances);
-      for (const instance of instances) await stage.fault('freeze', instance);
-      await Promise.all([
-        harness.pay(1),
-        ...instances.map((instance) => delay(slow).then(() => stage.heal('freeze', instance))),
-      ]);
-      await harness.pay(2);
+/** If `keep` is set, every instance starts before the payment, and then all but the newest `keep` instances crash. */
+const workload: Workload<{ readonly n: number; readonly keep?: number }> = {
+  inputs: {
+    ordinary: { description: text('a payment', '一笔付款'), generate: (n) => ({ n }) },
+    scaled: { description: text('a payment after scaling out', '扩容后的一笔付款'), generate: (n) => ({ n, keep: 2 }) },
+    replaced: {
+      description: text('a payment after a failover', '实例被替换后的一笔付款'),
+      generate: (n) => ({ n, keep: 1 }),
     },
   },
-  {
-    id: 'rolling-restart',
-    description: text('The instances restart one after the other.', '两个实例轮流重启。'),
-    async run(stage) {
-      const harness = new EurekaHarness(stage);
-      await harness.start(...instances);
-      for (const [i, instance] of [...instances, ...instances].entries()) {
-        await stage.fault('kill', instance);
-        await harness.pay(i + 1);
+  steps: [['ordinary'], 'settle', ['replaced']],
+  horizon: twelveHours,
+  capacity: 12,
+  contract: {},
+  async start({ stage, tracker }) {
+    tracker.ignore(instances);
+    const harness = new EurekaHarness(stage);
+    const inTurn = serialQueue();
+    const live = instances.slice(0, 1);
+    const deploy = async (keep: number): Promise<void> => {
+      for (const instance of instances.filter((one) => !live.includes(one))) {
         await stage.heal('kill', instance);
         await harness.start(instance);
+        live.push(instance);
       }
-    },
+      for (const instance of live.splice(0, live.length - keep)) await stage.fault('kill', instance);
+    };
+    await harness.start(...live);
+    return {
+      send: ({ n, keep }) => inTurn(async () => keep && deploy(keep)).then(() => harness.pay(n)),
+      async settle() {
+        for (const ms of probeDelays)
+          for (const one of unpaidIn(stage.history()))
+            await delay(ms).then(() => stage.client('checkout').ask('pay', one).done);
+      },
+    };
   },
-  {
-    id: 'dead-instance-listed',
-    description: text(
-      'A crashed instance is still listed. Other payments arrive between the retries of one payment.',
-      '一个实例已经宕机，却还在列表里。一笔付款每试一次，就有另一笔付款插进来。',
-    ),
-    async run(stage) {
-      const harness = new EurekaHarness(stage);
-      await harness.start(...instances);
-      await stage.fault('kill', 'payments-1');
-      let others = 10;
-      for (const number of [1, 2]) {
-        const where = { side: 'after', operation: 'call charge', words: `"order-${number}"` } as const;
-        let tried = await stage.crashPoint('checkout', where);
-        const paying = harness.pay(number).then(() => false);
-        for (let i = 0; i < maxAttempts && (await Promise.race([tried.hit, paying])); i += 1) {
-          await harness.pay(++others);
-          const next = await stage.crashPoint('checkout', where);
-          tried.release();
-          tried = next;
-        }
-        tried.release();
-        await paying;
-        // Advance a round-robin client so that the next payment starts with the other instance.
-        await harness.pay(++others);
-      }
-    },
-  },
-];
+};
 
 export function checkoutSearch({ processes, watch }: Pick<LabSearch, 'processes' | 'watch'>): LabSearch {
-  const answers = [...servers, ...instances].map((to) => `checkout>${to}`);
-  return {
-    ...{ processes, watch, scenarios },
-    faults: processFaults('checkout', { boundaries, links: servers }),
-    faultTargets: instances,
-    faultCases: faultCasesFor({ processes: ['checkout'], answers }),
-    check: checkUnderFaults,
-    async run(stage) {
-      const harness = new EurekaHarness(stage);
-      const tracker = new ProcessTracker(stage);
-      const pay = async (number: number): Promise<void> => {
-        for (let i = 0; i < maxAttempts; i += 1) {
-          await tracker.waitUntilUp('checkout');
-          if (await harness.pay(number)) return;
-        }
-      };
-      await harness.start('payments-1');
-      await pay(1);
-      await harness.start('payments-2');
-      await stage.fault('kill', 'payments-1');
-      await pay(2);
-    },
-  };
-}
-
-/**
- * Checks the payments. If a fault was injected into the checkout client, only the last attempt for each payment is
- * checked.
- */
-function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
-  if (!events.some((event) => event.type === 'fault' && event.target.startsWith('checkout')))
-    return checkPayments(events);
-  const asked = [...operationsOf(events).values()].filter(({ invoke }) => invoke.operation === 'pay');
-  const byPayment = Map.groupBy(asked, ({ invoke }) => JSON.stringify(invoke.value));
-  const earlier = new Set<unknown>(
-    [...byPayment.values()].flatMap((all) => all.slice(0, -1).map((one) => one.completion)),
-  );
-  return checkPayments(events.filter((event) => !earlier.has(event)));
+  // No time is skipped during a charge, because its timeout would fire. The client has no state that survives a crash.
+  const stop = { meanwhile: ['another'], repeats: 8, until: { most: slow } } as const;
+  const overrides = { stop, kill: { targets: [] }, 'kill:under-load': { targets: [] } };
+  const search = withServiceFaults({ processes, workload, overrides, silence: slow });
+  return { ...search, watch, faultTargets: instances, check: checkRetriedPayments };
 }

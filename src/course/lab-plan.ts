@@ -48,8 +48,8 @@ export function runRequestOf(lab: Lab, scene: Scene, code: Code, faultless?: boo
 export function searchPlanOf(lab: Lab, search: LabSearch, code: Code): SearchPlan {
   return {
     ...planOf(lab, scheduledScene(search), code),
-    workload: workloadOf(search),
-    space: search.workload ? search : { ...search, generateScripts: false },
+    workload: search.workload,
+    space: search,
   };
 }
 
@@ -60,7 +60,7 @@ export function searchPlanOf(lab: Lab, search: LabSearch, code: Code): SearchPla
 export function scheduledScene(search: LabSearch, schedule: Schedule = { seed: 0, faults: [] }): Scene {
   const { processes, sharing, watch, content, check } = search;
   const tested = processes.flatMap(({ name, file }) => (file === undefined ? name : []));
-  const parts = applySchedule({ workload: workloadOf(search), checkers: [check], space: search }, tested, schedule);
+  const parts = applySchedule({ workload: search.workload, checkers: [check], space: search }, tested, schedule);
   return {
     id: searchSceneId,
     processes,
@@ -71,16 +71,4 @@ export function scheduledScene(search: LabSearch, schedule: Schedule = { seed: 0
     content,
     check: (events) => runCheckers(parts.checkers, events),
   };
-}
-
-/** Adapts a search that does not declare its workload yet. */
-function workloadOf({ workload, run }: LabSearch): SearchPlan['workload'] {
-  return (
-    workload ?? {
-      inputs: { ordinary: { description: { en: '', 'zh-cn': '' }, generate: (n) => n } },
-      horizon: 0,
-      contract: {},
-      start: ({ stage, random, faults }) => ({ send: async (n) => n === 1 && run?.(stage, random, faults) }),
-    }
-  );
 }

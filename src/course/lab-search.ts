@@ -7,12 +7,7 @@ export interface LabSearch extends SearchSpace, Pick<SearchPlan, 'sharing' | 'wa
   /** Changes a server's initial data, because generated workloads need more of it than scenes do. */
   readonly content?: ((original: string) => string) | undefined;
   readonly processes: readonly Participant[];
-  readonly workload?: SearchPlan['workload'];
-  run?(
-    stage: import('../engine/stage/stage.ts').Stage,
-    random: () => number,
-    faults: readonly import('../engine/search/fault-schedule.ts').PlannedFault[],
-  ): Promise<void>;
+  readonly workload: SearchPlan['workload'];
   /** Checks each run. Correct code must pass regardless of which faults the search injects. */
   readonly check: Checker;
 }

@@ -80,6 +80,16 @@ export function isFullyTested(places: readonly PointResult[]): boolean {
   return unknown + untried + unreachedPoints(places).length === 0;
 }
 
+/** Counts the distinct injection points. A point has a separate result for each first fault and later execution. */
+export function countPoints(places: readonly PointResult[]): number {
+  const keyOf = ({ process, during, side, command, line }: PointResult): string =>
+    JSON.stringify([process, during, side, command, line]);
+  const [usual, others] = [true, false].map((is) =>
+    places.filter(({ behind, visit }) => (!behind && !visit) === is).map(keyOf),
+  ) as [string[], string[]];
+  return usual.length + new Set(others.filter((key) => !usual.includes(key))).size;
+}
+
 /** Formats the fault categories as a list, such as 'crashes, pauses and clock skew'. */
 export function listFaultGroups(trials: PointResult['trials']): Text {
   const ids = faultCaseIds.filter((id) => trials.some(({ name }) => name === publishedNames[id]));
@@ -88,9 +98,9 @@ export function listFaultGroups(trials: PointResult['trials']): Text {
   return text(en, kinds.map((kind) => kind['zh-cn']).join('、'));
 }
 
-/** Describes the fault that must occur before the code can reach an injection point. */
+/** Describes the fault that is injected before the code reaches an injection point. */
 export function describePrecondition(behind: Text): Text {
-  return text(`Reached only after this fault: ${behind.en}`, `出了这个故障才会走到这里：${behind['zh-cn']}`);
+  return text(`After this fault: ${behind.en}`, `在这个故障之后：${behind['zh-cn']}`);
 }
 
 /** Returns a short description of an injection point's location. */

@@ -6,6 +6,7 @@ import { describeReplays } from './diagnosis.ts';
 import { verdict } from './history.ts';
 import {
   countOutcomes,
+  countPoints,
   describePoint,
   isFullyTested,
   listFaultGroups,
@@ -149,7 +150,7 @@ function randomSummary(tries: number, seconds: number): Text {
 function coverageSummary(places: readonly PointResult[], result: SearchResult, seconds: number): Text {
   const { tries, orders } = result;
   const { trials, unknown, untried, unreached } = countOutcomes(places);
-  const count = places.length;
+  const count = countPoints(places);
   const where = counted(count, 'injection point');
   const cases = counted(trials, 'fault case');
   const all = places.flatMap((point) => point.trials);

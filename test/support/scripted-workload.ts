@@ -1,5 +1,5 @@
+import type { Workload } from '../../src/engine/search/workload/workload.ts';
 import type { Stage } from '../../src/engine/stage/stage.ts';
-import type { Workload } from '../../src/engine/workload/workload.ts';
 import { text } from '../../src/protocol/text.ts';
 
 /** Returns a workload whose first request runs a handwritten script. Later requests do nothing. */

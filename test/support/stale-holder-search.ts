@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import type { Lab } from '../../src/course/lab.ts';
 import type { InjectionPoint } from '../../src/engine/search/injection-points.ts';
+import type { Workload } from '../../src/engine/search/workload/workload.ts';
 import type { Stage } from '../../src/engine/stage/stage.ts';
-import type { Workload } from '../../src/engine/workload/workload.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { narrowSearch } from './narrow-search.ts';
 

@@ -2,10 +2,10 @@
 
 import { isModule } from '../../platform/programming-languages.ts';
 import { type FaultCaseId, faultCases, faultKindOf } from '../../protocol/fault-cases.ts';
-import type { Script } from '../workload/script.ts';
 import type { FaultEnd, PlannedFault } from './fault-schedule.ts';
 import { hasEffect, type InjectionPoint, type PointFilter } from './injection-points.ts';
 import type { Trigger } from './triggers.ts';
+import type { Script } from './workload/script.ts';
 
 export interface FaultCase extends Pick<PlannedFault, 'meanwhile' | 'crowd' | 'unsent'> {
   readonly id: FaultCaseId;

@@ -2,11 +2,11 @@
 
 import type { FaultKind } from '../../protocol/faults.ts';
 import type { ServerErrorCode } from '../../protocol/server-errors.ts';
-import type { Activity, Script } from '../workload/script.ts';
 import type { Interleaving } from './interleavings.ts';
 import { pick, type Random, randomFrom } from './random.ts';
 import type { Scenario } from './scenario.ts';
 import type { Trigger } from './triggers.ts';
+import type { Activity, Script } from './workload/script.ts';
 
 /**
  * A fault that is injected when its trigger fires. All field names, including nested ones, are part of the public
@@ -48,6 +48,8 @@ export interface FaultEnd {
   readonly tries?: number;
   /** Whether the code's timers fire early during the fault, so that its retries run out quickly. */
   readonly fastForward?: true | undefined;
+  /** Whether time is skipped between the end of the fault and the next recovery. */
+  readonly lateRecovery?: true;
   /** Maximum duration in milliseconds, in case no other end condition is met. */
   readonly most: number;
   /**

@@ -3,7 +3,6 @@ import { faultCases } from '../../protocol/fault-cases.ts';
 import type { PointResult } from '../../protocol/injection-results.ts';
 import { type PublishedCaseName, publishedNames } from '../../protocol/published-faults.ts';
 import type { SearchResult } from '../../protocol/search-result.ts';
-import type { Script } from '../workload/script.ts';
 import { describeFault } from './descriptions.ts';
 import { type FaultCasePlan, type Injection, injectionsAt, laterVisits } from './fault-case-plan.ts';
 import type { PlannedFault, Schedule } from './fault-schedule.ts';
@@ -12,6 +11,7 @@ import { type InjectionPoint, pointKey } from './injection-points.ts';
 import { randomFrom, seedAt, shuffled } from './random.ts';
 import { type CaseOutcome, type ObservedRun, outcomeOf, type Trace, traceOf } from './run-trace.ts';
 import { cacheFlushesAt, cacheFlushesFor, hitUnknownScript, isCacheFlush } from './script-cache.ts';
+import type { Script } from './workload/script.ts';
 
 /**
  * The maximum number of retries for a fault case. `unreached` applies if no fault has reached the injection point yet,
@@ -208,6 +208,7 @@ export class InjectionCoverage {
       const has = (points: readonly InjectionPoint[]): boolean =>
         points.some((one) => pointKey(one) === pointKey(entry.point));
       const others = this.#passed()
+        .filter(({ script }) => script?.id === entry.script?.id)
         .filter(({ fault, trace }) => fault !== entry.planned && has(trace.points) && !has(trace.beforeFault))
         .map(({ fault }) => fault);
       const ways = [entry.planned, ...(entry.idle ? [] : shuffled(randomFrom(seed), others))];
@@ -232,7 +233,8 @@ export class InjectionCoverage {
 
   /** Returns the schedule for a fault case. `point` is the injection point's index in {@link result}. */
   scheduleOf(point: number, name: PublishedCaseName): Schedule | undefined {
-    return this.#rows()[point]?.find(({ caseId }) => publishedNames[caseId] === name)?.schedule;
+    const named = this.#rows()[point]?.filter(({ caseId }) => publishedNames[caseId] === name) ?? [];
+    return (named.find(({ end }) => end?.outcome === 'broke') ?? named[0])?.schedule;
   }
 
   /** The coverage to include in the search result. Empty if no fault cases were planned. */

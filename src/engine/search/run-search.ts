@@ -11,8 +11,6 @@ import { ProcessPool } from '../processes/process-pool.ts';
 import { isReloadableFile } from '../processes/reloadable-code.ts';
 import type { PlanRunner, RunResult } from '../run/plan-runner.ts';
 import type { RunRequest } from '../run/run.ts';
-import { batchSizeOf } from '../workload/batch-size.ts';
-import { capacityOf, randomScript, systematicScripts } from '../workload/generate-scripts.ts';
 import { describeInterleaving, describeSchedule } from './descriptions.ts';
 import { casesForFile } from './fault-case-plan.ts';
 import type { Schedule } from './fault-schedule.ts';
@@ -26,6 +24,8 @@ import { outcomeOf } from './run-trace.ts';
 import { type Capacity, isFailure, isInconclusive } from './schedule-runner.ts';
 import { type Found, type SearchOptions, type SearchOutcome, search } from './search-loop.ts';
 import { type SearchPlan, type SearchSpace, scheduledPlan, testedIn } from './search-plan.ts';
+import { batchSizeOf } from './workload/batch-size.ts';
+import { capacityOf, randomScript, systematicScripts } from './workload/generate-scripts.ts';
 
 export interface RunSearchOptions extends Pick<RunRequest, 'label' | 'signal'> {
   readonly plan: SearchPlan;
@@ -108,8 +108,11 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     return [...workloads, ...map.schedules(seed), ...cuts];
   };
   // Batch sizes in recovery code are known only after faults have made that code run.
-  const lastRound = (): readonly Schedule[] =>
-    batchSize < capacityOf(plan.workload) ? map.crashBeyond(batchSize) : [];
+  const lastRound = (): readonly Schedule[] => {
+    const crashes = batchSize < capacityOf(plan.workload) ? map.crashBeyond(batchSize) : [];
+    for (const schedule of crashes) untried.add(schedule);
+    return crashes;
+  };
   let timeNotSkipped = false;
   const began = performance.now();
   let runs = 0;

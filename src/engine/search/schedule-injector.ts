@@ -5,12 +5,12 @@ import { faults as entries } from '../../protocol/faults.ts';
 import type { Invoke, Unrecorded } from '../../protocol/history.ts';
 import { isCompletion } from '../stage/operation.ts';
 import type { Stage } from '../stage/stage.ts';
-import { finishes, untilQuiet } from '../workload/blocking.ts';
-import type { Activity } from '../workload/script.ts';
-import type { Requests } from '../workload/workload.ts';
 import type { PlannedFault } from './fault-schedule.ts';
 import { boundaryOf, isCommandOf } from './injection-points.ts';
 import { serverKey, watchFor } from './triggers.ts';
+import { finishes, untilQuiet } from './workload/blocking.ts';
+import type { Activity } from './workload/script.ts';
+import type { Requests } from './workload/workload.ts';
 
 /** The rest of the system, which keeps working during a fault. */
 export interface Bystanders extends Requests {
@@ -75,7 +75,7 @@ export class ScheduleInjector {
     await Promise.all(ready.map((fault) => this.#arm(fault)));
   }
 
-  /** Returns whether an outage has begun since the last call. */
+  /** Returns whether an outage with a late recovery has begun since the last call. */
   takeOutage(): boolean {
     const had = this.#hadOutage;
     this.#hadOutage = false;
@@ -146,7 +146,7 @@ export class ScheduleInjector {
   #inject(fault: PlannedFault, at?: Unrecorded): Promise<unknown> {
     const { kind, target, until, error, meanwhile } = fault;
     this.injected += 1;
-    this.#hadOutage ||= kind === 'cut' && until?.tries !== undefined;
+    this.#hadOutage ||= until?.lateRecovery === true;
     for (const process of this.#supervised) {
       if (targetsOf(fault).some((one) => one.startsWith(`${process}>`)))
         this.#stage.tolerateCrash(process, () => this.#restart(process, fault));

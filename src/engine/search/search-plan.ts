@@ -5,8 +5,6 @@ import { checkContract } from '../../checkers/core/contract.ts';
 import { type Checker, runCheckers, type TestPlan } from '../plan.ts';
 import { namesOf } from '../processes/process-spec.ts';
 import type { Stage } from '../stage/stage.ts';
-import type { Workload } from '../workload/workload.ts';
-import { WorkloadRun } from '../workload/workload-run.ts';
 import { failIfAlwaysThrows } from './always-throws.ts';
 import type { FaultCasePlan } from './fault-case-plan.ts';
 import type { FaultRange, Schedule } from './fault-schedule.ts';
@@ -14,6 +12,8 @@ import type { Race } from './interleavings.ts';
 import type { PartitionPlan } from './partitions.ts';
 import { runInterleaving } from './run-interleaving.ts';
 import type { Scenario } from './scenario.ts';
+import type { Workload } from './workload/workload.ts';
+import { WorkloadRun } from './workload/workload-run.ts';
 
 export interface SearchSpace {
   /** Scripted scenarios, for behavior of a particular server that no general mechanism produces. */

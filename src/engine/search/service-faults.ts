@@ -2,20 +2,20 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isStatement } from '../../protocol/command-classification.ts';
 import type { Participant } from '../processes/process-spec.ts';
-import { backlogScript } from '../workload/generate-scripts.ts';
-import type { Activity } from '../workload/script.ts';
-import type { Workload } from '../workload/workload.ts';
-import { realIdleMs } from '../workload/workload-run.ts';
 import type { FaultCase, FaultCasePlan } from './fault-case-plan.ts';
 import type { FaultRange } from './fault-schedule.ts';
 import { hasEffect, type InjectionPoint, isCall } from './injection-points.ts';
 import type { SearchSpace } from './search-plan.ts';
 import { serverErrorCases } from './server-error-cases.ts';
+import { backlogScript } from './workload/generate-scripts.ts';
+import type { Activity } from './workload/script.ts';
+import type { Workload } from './workload/workload.ts';
+import { realIdleMs } from './workload/workload-run.ts';
 
 /** How long a crashed process stays down, in milliseconds. */
 const down = 400;
 /** An outage lasts until the code stops retrying, within these limits. */
-const outage = { tries: 40, most: 2500, fastForward: true } as const;
+const outage = { tries: 40, most: 2500, fastForward: true, lateRecovery: true } as const;
 /** The number of command boundaries at which a random fault can begin. */
 const boundaries = 40;
 const overtaking: readonly Activity[] = ['others', 'duplicates', 'recovery', 'time', 'another'];
@@ -107,7 +107,13 @@ function casesOf(system: ServiceSystem<unknown>, faulted: readonly string[], lin
       appliesAt: (at) => !at.uncommitted && !calls(at),
     },
     { id: 'cut:refuse', targets: outgoing, until: { ...outage, most: realIdleMs }, appliesAt: calls },
-    { id: 'stop', targets: faulted, ...pause, script, appliesAt: (at) => at.side === 'before' || at.effect !== 'none' },
+    {
+      id: 'stop',
+      targets: faulted,
+      ...pause,
+      script,
+      appliesAt: (at) => at.side === 'before' || (at.effect !== 'none' && at.command !== 'ROLLBACK'),
+    },
     { id: 'kill:under-load', ...crash, crowd: 2, meanwhile: ['time'], script, appliesAt: hasEffect },
     { id: 'kill:unsent', ...crash, unsent: true, appliesAt: (at) => hasEffect(at) && at.concurrent === true },
     ...serverErrorCases(outgoing),

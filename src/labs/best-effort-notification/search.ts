@@ -5,10 +5,10 @@ import { part } from '../../engine/processes/process-spec.ts';
 import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
 import type { Race } from '../../engine/search/interleavings.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
-import { succeeds } from '../../engine/workload/process-tracker.ts';
-import type { Workload } from '../../engine/workload/workload.ts';
+import { succeeds } from '../../engine/search/workload/process-tracker.ts';
+import type { Workload } from '../../engine/search/workload/workload.ts';
 import { text } from '../../protocol/text.ts';
-import { drain, drainedHorizon } from '../../workloads/messaging/drain.ts';
+import { drain, draining } from '../../workloads/messaging/drain.ts';
 import { checkUnderFaults } from './checker.ts';
 import { NotificationHarness, notifyCall, receiver, sender } from './harness.ts';
 import { mayGiveUp } from './retry-checker.ts';
@@ -35,7 +35,7 @@ const workload: Workload<Request> = {
   steps: [['ordinary'], ['ordinary'], ['refund']],
   background: [sender],
   redelivered: { [receiver]: ['notify'] },
-  horizon: drainedHorizon,
+  ...draining,
   contract: {
     served: ({ invoke, completion }) =>
       /^(pay|refund)$/.test(invoke.operation) ? completion.type === 'ok' : undefined,

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { probeDelays } from '../../checkers/core/contract.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
-import { twelveHours, type Workload } from '../../engine/workload/workload.ts';
+import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
 import { serialQueue } from '../../platform/serial-queue.ts';
 import { text } from '../../protocol/text.ts';
 import { checkRetriedPayments, unpaidIn } from './checker.ts';

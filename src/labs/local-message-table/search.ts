@@ -3,11 +3,11 @@
 import type { LabSearch } from '../../course/lab-search.ts';
 import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
-import { finishes } from '../../engine/workload/blocking.ts';
-import { backlogScript } from '../../engine/workload/generate-scripts.ts';
-import type { Workload } from '../../engine/workload/workload.ts';
+import { finishes } from '../../engine/search/workload/blocking.ts';
+import { backlogScript } from '../../engine/search/workload/generate-scripts.ts';
+import type { Workload } from '../../engine/search/workload/workload.ts';
 import { text } from '../../protocol/text.ts';
-import { drain, drainedHorizon } from '../../workloads/messaging/drain.ts';
+import { drain, draining } from '../../workloads/messaging/drain.ts';
 import { type Order, order, orderCommitted } from '../../workloads/messaging/stock-withdrawals.ts';
 import { withFullStock } from '../../workloads/orders/order-inputs.ts';
 import { checkConsumer } from './consumer-checker.ts';
@@ -24,7 +24,7 @@ const workload: Workload<Order> = {
   },
   steps: [['ordinary']],
   background: ['relay', 'stock-service'],
-  horizon: drainedHorizon,
+  ...draining,
   contract: { served: orderCommitted },
   start({ stage }) {
     const harness = new OutboxHarness(stage);

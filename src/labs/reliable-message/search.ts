@@ -2,9 +2,9 @@
 
 import type { LabSearch } from '../../course/lab-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
-import { succeeds } from '../../engine/workload/process-tracker.ts';
-import type { Workload } from '../../engine/workload/workload.ts';
-import { drain, drainedHorizon } from '../../workloads/messaging/drain.ts';
+import { succeeds } from '../../engine/search/workload/process-tracker.ts';
+import type { Workload } from '../../engine/search/workload/workload.ts';
+import { drain, draining } from '../../workloads/messaging/drain.ts';
 import { type Order, orderCommitted } from '../../workloads/messaging/stock-withdrawals.ts';
 import { orderInputs, withFullStock } from '../../workloads/orders/order-inputs.ts';
 import { openKeys } from '../../workloads/services/service-search.ts';
@@ -14,7 +14,7 @@ import { MessageHarness } from './harness.ts';
 
 const workload: Workload<Order> = {
   inputs: { ordinary: orderInputs.ordinary },
-  horizon: drainedHorizon,
+  ...draining,
   // Long enough for all 15 status checks.
   recoveryTimeout: 1500,
   contract: {

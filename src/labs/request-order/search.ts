@@ -2,8 +2,8 @@
 
 import type { LabSearch } from '../../course/lab-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
-import { untilQuiet } from '../../engine/workload/blocking.ts';
-import { type Input, twelveHours, type Workload } from '../../engine/workload/workload.ts';
+import { untilQuiet } from '../../engine/search/workload/blocking.ts';
+import { type Input, twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { maxAttempts } from '../../workloads/services/service-search.ts';
 import { changeIn, instances } from './cart.ts';

@@ -5,9 +5,9 @@
 
 import type { LabSearch } from '../../course/lab-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
-import { finishes } from '../../engine/workload/blocking.ts';
-import type { Workload } from '../../engine/workload/workload.ts';
-import { drain, drainedHorizon } from '../../workloads/messaging/drain.ts';
+import { finishes } from '../../engine/search/workload/blocking.ts';
+import type { Workload } from '../../engine/search/workload/workload.ts';
+import { drain, draining } from '../../workloads/messaging/drain.ts';
 import { type Order, orderCommitted } from '../../workloads/messaging/stock-withdrawals.ts';
 import { orderInputs, withFullStock } from '../../workloads/orders/order-inputs.ts';
 import { BrokerHarness, consumer, producer } from './harness.ts';
@@ -18,7 +18,7 @@ const checked = 2000;
 const workload: Workload<Order> = {
   inputs: { ordinary: orderInputs.ordinary },
   background: [producer, consumer],
-  horizon: drainedHorizon,
+  ...draining,
   recoveryTimeout: checked,
   contract: { served: orderCommitted },
   start({ stage }) {

@@ -1,7 +1,7 @@
 /** The fault search for the order report. It requests the report repeatedly while other services update their data. */
 import type { LabSearch } from '../../course/lab-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
-import { twelveHours, type Workload } from '../../engine/workload/workload.ts';
+import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
 import { text } from '../../protocol/text.ts';
 import { checkReports, checkSplit } from './checker.ts';
 

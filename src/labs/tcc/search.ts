@@ -5,8 +5,8 @@ import { operationsOf, type Operation as RecordedOperation } from '../../checker
 import { lastStates } from '../../checkers/core/row-changes.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
-import { succeeds } from '../../engine/workload/process-tracker.ts';
-import { twelveHours, type Workload } from '../../engine/workload/workload.ts';
+import { succeeds } from '../../engine/search/workload/process-tracker.ts';
+import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { orderInputs, orderServed, type ShopOrder, withFullStock } from '../../workloads/orders/order-inputs.ts';
 import { openKeys, recoverUntilClosed, stillInProgress } from '../../workloads/services/service-search.ts';

@@ -4,8 +4,8 @@ import type { FaultRange, TriggerRange } from '../../engine/search/fault-schedul
 import type { InjectionPoint } from '../../engine/search/injection-points.ts';
 import type { SearchSpace } from '../../engine/search/search-plan.ts';
 import { serverErrorCases } from '../../engine/search/server-error-cases.ts';
-import { scriptOf } from '../../engine/workload/generate-scripts.ts';
-import type { Workload } from '../../engine/workload/workload.ts';
+import { scriptOf } from '../../engine/search/workload/generate-scripts.ts';
+import type { Workload } from '../../engine/search/workload/workload.ts';
 import type { LockSetup } from './lock-turns.ts';
 
 export const processes = ['A', 'B', 'C'];

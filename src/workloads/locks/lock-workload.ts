@@ -2,8 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { probeDelays } from '../../checkers/core/contract.ts';
 import { turnServed } from '../../checkers/locks/lock-results.ts';
+import { type Driver, type RunContext, twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
-import { type Driver, type RunContext, twelveHours, type Workload } from '../../engine/workload/workload.ts';
 import { text } from '../../protocol/text.ts';
 import { type LockSetup, LockTurns, longWork } from './lock-turns.ts';
 import { trackMinimumWork } from './work-after-fault.ts';

@@ -1,7 +1,8 @@
 /** Ends a lock workload when no client is making progress, so that the liveness checker can report it. */
+
+import { twelveHours } from '../../engine/search/workload/workload.ts';
 import { isCompletion, type Stage } from '../../engine/stage/stage.ts';
 import { isTimeSkip } from '../../engine/time/checked-history.ts';
-import { twelveHours } from '../../engine/workload/workload.ts';
 import type { Completion, Unrecorded } from '../../protocol/history.ts';
 
 export interface StallOptions {

@@ -1,16 +1,16 @@
 /** Waits for background processes to work off their messages, so that whatever remains can be reported as lost. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDisruptive } from '../../engine/search/injection-points.ts';
+import { twelveHours } from '../../engine/search/workload/workload.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
-import { twelveHours } from '../../engine/workload/workload.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 
 /** After each `round` without progress, time skips by up to `skip`, so that backoffs and claims expire. In milliseconds. */
 const [round, skip] = [500, 60_000];
 const pollInterval = 10;
 
-/** The horizon of a workload that drains. The other two hours cover the skips of a run that lasts a full minute. */
-export const drainedHorizon = twelveHours - 120 * skip;
+/** The settings of a workload that does its own waiting. The last two hours of the horizon are for its skips. */
+export const draining = { horizon: twelveHours - 120 * skip, eventual: false } as const;
 
 interface DrainOptions {
   /** How long the code may make no progress, in real milliseconds. */

@@ -1,6 +1,6 @@
 /** The orders that fault searches generate for the bookshop. */
 import { type Contract, resultField } from '../../checkers/core/contract.ts';
-import type { Input } from '../../engine/workload/workload.ts';
+import type { Input } from '../../engine/search/workload/workload.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { shop } from './shop-databases.ts';
 

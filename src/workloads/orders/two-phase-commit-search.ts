@@ -2,9 +2,9 @@
 
 import type { LabSearch } from '../../course/lab-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
+import { succeeds } from '../../engine/search/workload/process-tracker.ts';
+import { type Driver, type RunContext, twelveHours } from '../../engine/search/workload/workload.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
-import { succeeds } from '../../engine/workload/process-tracker.ts';
-import { type Driver, type RunContext, twelveHours } from '../../engine/workload/workload.ts';
 import type { HistoryEvent, Unrecorded } from '../../protocol/history.ts';
 import { openKeys, recoverUntilClosed } from '../services/service-search.ts';
 import { waitForEvent } from '../services/wait-for-events.ts';

@@ -1,8 +1,8 @@
 /** Controls a registry cluster in a scene: tracks its leader, registers addresses and performs lookups. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { waitTimeoutError } from '../../engine/recording/wait-timeout.ts';
+import { ProcessTracker } from '../../engine/search/workload/process-tracker.ts';
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
-import { ProcessTracker } from '../../engine/workload/process-tracker.ts';
 import type { ServerState } from '../../protocol/history.ts';
 import { waitForEvent } from '../services/wait-for-events.ts';
 import { clientOf, hasAddress, type Registry, roleKey } from './registry.ts';

@@ -1,7 +1,7 @@
 /** The fault search for registry clients. Every client looks up a service whose address keeps changing. */
 import type { LabSearch } from '../../course/lab-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
-import { twelveHours, type Workload } from '../../engine/workload/workload.ts';
+import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
 import { serialQueue } from '../../platform/serial-queue.ts';
 import { text } from '../../protocol/text.ts';
 import { EnsembleHarness } from './ensemble-harness.ts';

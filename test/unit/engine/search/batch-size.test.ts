@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { batchSizeOf } from '../../../../src/engine/workload/batch-size.ts';
+import { batchSizeOf } from '../../../../src/engine/search/workload/batch-size.ts';
 import type { HistoryEvent } from '../../../../src/protocol/history.ts';
 
 const sent = (operation: string, ...value: unknown[]): HistoryEvent => ({

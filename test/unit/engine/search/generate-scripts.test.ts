@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomFrom } from '../../../../src/engine/search/random.ts';
-import { baseSteps, randomScript, systematicScripts } from '../../../../src/engine/workload/generate-scripts.ts';
-import type { Script } from '../../../../src/engine/workload/script.ts';
-import type { Input, Workload } from '../../../../src/engine/workload/workload.ts';
+import { baseSteps, randomScript, systematicScripts } from '../../../../src/engine/search/workload/generate-scripts.ts';
+import type { Script } from '../../../../src/engine/search/workload/script.ts';
+import type { Input, Workload } from '../../../../src/engine/search/workload/workload.ts';
 import { text } from '../../../../src/protocol/text.ts';
 
 const input = (en: string, zh: string): Input<number> => ({ description: text(en, zh), generate: (n) => n });

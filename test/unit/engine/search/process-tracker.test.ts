@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
+import { ProcessTracker } from '../../../../src/engine/search/workload/process-tracker.ts';
 import type { Stage } from '../../../../src/engine/stage/stage.ts';
-import { ProcessTracker } from '../../../../src/engine/workload/process-tracker.ts';
 import type { Unrecorded } from '../../../../src/protocol/history.ts';
 
 describe('a process that crashes during recovery', () => {

@@ -4,16 +4,16 @@
  * first violation so that later requests cannot repair the damage.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { isLatestServed, probeDelays } from '../../checkers/core/contract.ts';
-import { needsFinishedRun } from '../../checkers/core/interrupted-run.ts';
-import { type Operation, operationsOf } from '../../checkers/core/operations.ts';
-import type { Checker } from '../plan.ts';
-import { ClientError } from '../processes/client-errors.ts';
-import type { Schedule } from '../search/fault-schedule.ts';
-import { randomFrom } from '../search/random.ts';
-import { type Bystanders, ScheduleInjector } from '../search/schedule-injector.ts';
-import type { Stage } from '../stage/stage.ts';
+import type { CheckResult } from '../../../checkers/core/check-result.ts';
+import { isLatestServed, probeDelays } from '../../../checkers/core/contract.ts';
+import { needsFinishedRun } from '../../../checkers/core/interrupted-run.ts';
+import { type Operation, operationsOf } from '../../../checkers/core/operations.ts';
+import type { Checker } from '../../plan.ts';
+import { ClientError } from '../../processes/client-errors.ts';
+import type { Stage } from '../../stage/stage.ts';
+import type { Schedule } from '../fault-schedule.ts';
+import { randomFrom } from '../random.ts';
+import { type Bystanders, ScheduleInjector } from '../schedule-injector.ts';
 import { blockedAfter, finishes, untilQuiet } from './blocking.ts';
 import { baseSteps } from './generate-scripts.ts';
 import { inLockstep } from './lockstep.ts';
@@ -169,7 +169,7 @@ export class WorkloadRun implements Bystanders {
       await this.#restarted();
       while (this.#pending.size > 0) await this.#wait(Promise.all(this.#pending));
       // Recovery can come long after an outage, when the surviving process has already cleaned up its records.
-      if (this.#setup.workload.eventual && this.#injector.takeOutage()) await this.#skipTime(1 / 4);
+      if (this.#injector.takeOutage()) await this.#skipTime(1 / 4);
       const settling = driver.settle?.(this.#sent) ?? Promise.resolve();
       while (!(await finishes(this.#stage, settling, recoveryInterval))) await this.#endBackoff();
       await settling;

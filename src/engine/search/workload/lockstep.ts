@@ -1,6 +1,6 @@
 /** Makes two concurrent requests advance one command at a time. */
-import type { CrashPoint } from '../stage/crash-point.ts';
-import type { Stage } from '../stage/stage.ts';
+import type { CrashPoint } from '../../stage/crash-point.ts';
+import type { Stage } from '../../stage/stage.ts';
 
 /** The number of commands to control in each process. */
 const commands = 12;

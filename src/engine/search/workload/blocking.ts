@@ -1,5 +1,5 @@
 /** Detects work that is blocked. No event reports blocking, so it is inferred from the absence of new commands. */
-import type { Stage } from '../stage/stage.ts';
+import type { Stage } from '../../stage/stage.ts';
 
 /** How long the processes may send nothing new before they are considered blocked, in milliseconds. */
 export const blockedAfter = 200;

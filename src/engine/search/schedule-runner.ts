@@ -76,6 +76,8 @@ export class ScheduleRunner {
     overtime = false,
   ): AsyncGenerator<FailedRun, void> {
     const { budget, most = Number.POSITIVE_INFINITY, room } = this.#options;
+    // The search resumes only if the previous failure was not reproducible.
+    this.#failure = undefined;
     const left = schedules[Symbol.iterator]();
     while (!isDone()) {
       const isTime = this.#begun === 0 || (this.#begun < most && (overtime || this.ms < budget));

@@ -4,7 +4,7 @@ import type { RedisTools, ServiceTools, Session } from 'distributed-lab';
 // them. Every duplicate must get the same response as the first request.
 //
 // Five instances run this code behind a load balancer. If an instance crashes or its response is
-// lost, the load balancer retries on the next instance.
+// lost, the load balancer retries on the next instance. A duplicate can arrive up to 12 hours late.
 //
 //   pay   Charges a payment and returns an HTTP-style status:
 //         201   The payment was charged. For a duplicate, return the original charge.
@@ -19,7 +19,7 @@ import type { RedisTools, ServiceTools, Session } from 'distributed-lab';
 //   charge (id, order_id, customer, amount)
 //     Postgres generates `id`.
 //   idempotency_key (key text PRIMARY KEY, fingerprint text NOT NULL, answer json, created)
-//zh-cn 同一笔付款不管请求多少次、落在哪个实例上，都只扣一次款，每个请求得到的都是第一次的响应。
+//zh-cn 同一笔付款不管请求多少次、落在哪个实例上，都只扣一次款，每个请求得到的都是第一次的响应。重复请求最晚 12 小时后到达。
 //zh-cn 五个实例跑这份代码，前面是负载均衡。实例宕机或者响应丢了，它就换下一个实例重试；正在处理的，它过一会儿再重试。
 //zh-cn
 //zh-cn   pay   扣款，并像 HTTP 那样返回状态码：

@@ -29,7 +29,7 @@ const mayImport: Record<string, readonly string[]> = {
   engine: [...base, 'network', 'servers', 'runtimes', 'checkers/core'],
   inspector: [...base, 'network', 'servers', 'runtimes', 'instrumentation', 'driver-hooks', 'engine/servers'],
   course: [...base, 'servers', 'runtimes', 'checkers/core', 'history', 'engine'],
-  workloads: ['protocol', 'checkers', 'engine', 'course'],
+  workloads: ['protocol', 'platform', 'checkers', 'engine', 'course'],
   labs: ['protocol', 'platform', 'checkers', 'engine', 'course', 'workloads', 'patterns'],
   'workspace-labs': [...base, 'checkers', 'history', 'engine', 'course', 'workloads'],
   sharing: [...base, 'history', 'course/documents'],

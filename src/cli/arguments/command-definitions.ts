@@ -107,8 +107,8 @@ export const commands = {
   break: {
     summary: text('Search for faults that break your code.', '搜索能攻破代码的故障。'),
     details: text(
-      'Injects faults between the commands your code sends, runs scripted scenarios, explores interleavings of concurrent clients, and then tries random fault schedules. Accepts code in any supported language. If the code fails, reports the smallest failing set of faults found and exits with code 1. An incomplete search exits with code 0 unless you specify --strict.',
-      '在代码发出的命令之间注入故障，运行预设场景，探索并发客户端的交错顺序，再尝试随机故障组合。代码可以使用任何受支持的语言。代码被攻破时，报告找到的最小故障组合，退出码为 1。搜索未完成时退出码为 0，除非指定了 --strict。',
+      'Injects faults between the commands your code sends, runs generated workloads, explores interleavings of concurrent clients, and then tries random fault schedules. Accepts code in any supported language. If the code fails, reports the smallest failing set of faults found and exits with code 1. An incomplete search exits with code 0 unless you specify --strict.',
+      '在代码发出的命令之间注入故障，运行生成的工作负载，探索并发客户端的交错顺序，再尝试随机故障组合。代码可以使用任何受支持的语言。代码被攻破时，报告找到的最小故障组合，退出码为 1。搜索未完成时退出码为 0，除非指定了 --strict。',
     ),
     argument: { name: 'lab' },
     options: { ...clientOptions, ...searchOptions, junit, ...serverOptions },

@@ -106,8 +106,8 @@ export const searchOptions = {
   strict: {
     alias: 'require-complete',
     help: text(
-      'Exit with code 1 if a search leaves any injection point, scenario or interleaving untested. Alias: --require-complete.',
-      '搜索结束时仍有注入点、预设场景或交错顺序未测试，则以退出码 1 结束。别名：--require-complete。',
+      'Exit with code 1 if a search leaves any injection point, workload, partition or interleaving untested. Alias: --require-complete.',
+      '搜索结束时仍有注入点、工作负载、网络分区或交错顺序未测试，则以退出码 1 结束。别名：--require-complete。',
     ),
   },
 } as const satisfies Options;

@@ -63,11 +63,16 @@ function searchJson(result: SearchResult): object {
     tries,
     ms,
     orders,
+    timeNotSkipped: result.timeNotSkipped,
     places: result.places?.map(pointJson),
     coverage: coverageToShow(result),
   };
   if (!result.found)
-    return { ...common, untriedSituations: result.untriedSituations?.map((scenario) => scenario[language]) };
+    return {
+      ...common,
+      missedWindows: result.missedWindows,
+      untriedSituations: result.untriedSituations?.map((scenario) => scenario[language]),
+    };
   const { verdict, shrunk, faults, playbacks, file } = result;
   return {
     ...common,

@@ -54,7 +54,7 @@ export function tokenReaction({ tasks, verdict }: Evidence): Finding | undefined
     const reaction = sentences(
       phrase(
         '{0} returned fencing token {1}, although {2} had already received {3}.',
-        '{0} 返回了 fencing token {1}，而 {2} 此前已经拿到了 {3}。',
+        '{0} 返回了令牌 {1}，而 {2} 此前已经拿到了 {3}。',
         taskText(task),
         tokenOf(task),
         earlier.invoke.process,

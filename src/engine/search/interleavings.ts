@@ -4,7 +4,7 @@ import { effectOf } from '../../protocol/command-classification.ts';
 import type { CommandBoundary } from '../../protocol/history.ts';
 import type { CrashPointFilter } from '../stage/crash-point.ts';
 import type { Stage } from '../stage/stage.ts';
-import type { Requests } from './workload/workload.ts';
+import type { Requests } from './workload/script.ts';
 
 export interface Contender {
   readonly process: string;

@@ -5,7 +5,7 @@ import type { CrashPoint } from '../stage/crash-point.ts';
 import { isCompletion } from '../stage/operation.ts';
 import type { Stage } from '../stage/stage.ts';
 import type { Contender, Interleaving, Race, Step } from './interleavings.ts';
-import type { Requests } from './workload/workload.ts';
+import type { Requests } from './workload/script.ts';
 
 /**
  * How long to wait for a contender's next command or response, in milliseconds. No event indicates that a contender is

@@ -9,8 +9,7 @@ import type { PlannedFault } from './fault-schedule.ts';
 import { boundaryOf, isCommandOf } from './injection-points.ts';
 import { serverKey, watchFor } from './triggers.ts';
 import { finishes, untilQuiet } from './workload/blocking.ts';
-import type { Activity } from './workload/script.ts';
-import type { Requests } from './workload/workload.ts';
+import type { Activity, Requests } from './workload/script.ts';
 
 /** The rest of the system, which keeps working during a fault. */
 export interface Bystanders extends Requests {

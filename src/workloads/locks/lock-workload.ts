@@ -136,7 +136,10 @@ function driverFor(lock: LockSetup, { stage, random, faults }: RunContext): Driv
 function arrival(stage: Stage, name: string, queues: boolean): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const unlisten = stage.listen((event) => {
-    if (event.type === 'fault' || (event.type === 'state' && event.owner === name)) resolve();
+    // A command still reaches the server if only its response is held back, and the next client must not overtake it.
+    const isStopped =
+      event.type === 'fault' && event.target.split('>')[0] === name && !['stop', 'hold'].includes(event.fault);
+    if (isStopped || (event.type === 'state' && event.owner === name)) resolve();
     if (event.type !== 'ok') return;
     const hasAsked = event.process === name && (!queues || /^(acquire|zookeeper\.(exists|get))$/.test(event.operation));
     if (hasAsked || event.operation === 'release') resolve();

@@ -33,3 +33,10 @@ export interface Script {
  * - 'time': a time skip.
  */
 export type Activity = 'others' | 'another' | 'duplicates' | 'recovery' | 'time';
+
+/** Starts work in a run. Each promise resolves when the work has ended in any way. */
+export interface Requests {
+  /** Sends a new request of the named input. */
+  send(input: string): Promise<unknown>;
+  recover(): Promise<unknown>;
+}

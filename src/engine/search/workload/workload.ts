@@ -76,12 +76,5 @@ export interface Driver<Request> {
   settle?(sent: readonly Request[]): Promise<unknown>;
 }
 
-/** Starts work in a run. Each promise resolves when the work has ended in any way. */
-export interface Requests {
-  /** Sends a new request of the named input. */
-  send(input: string): Promise<unknown>;
-  recover(): Promise<unknown>;
-}
-
 /** The horizon for late requests, duplicates and recovery that the exercises state. */
 export const twelveHours = 12 * 3_600_000;

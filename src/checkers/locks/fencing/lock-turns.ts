@@ -32,12 +32,19 @@ export type TurnsOf = (events: readonly HistoryEvent[], key: string) => readonly
  * Returns the ownership periods for a single-server lock. Each period pairs a successful `acquire` call with the grant
  * observed on the server.
  */
-export const turnsAtOneServer: TurnsOf = (events, key) =>
-  acquisitionsOf(events, key)
+export const turnsAtOneServer: TurnsOf = (events, key) => {
+  const acquisitions = acquisitionsOf(events, key);
+  const claimed = new Set(acquisitions.map(({ grant }) => grant));
+  return acquisitions
     .flatMap(({ invoke: { op, process }, grant }) => {
       if (!grant) return [];
-      const to = Math.min(grant.leaseEnd, grant.gone?.at ?? Number.POSITIVE_INFINITY);
-      const told = grant.gone?.cause === 'closeSession' ? grant.gone.at : undefined;
+      // A holder can renew its lease by writing the key again.
+      let last = grant;
+      while (!last.state.session && last.replacedBy?.state.owner === process && !claimed.has(last.replacedBy))
+        last = last.replacedBy;
+      const to = Math.min(last.leaseEnd, last.gone?.at ?? Number.POSITIVE_INFINITY);
+      const told = last.gone?.cause === 'closeSession' ? last.gone.at : undefined;
       return [{ op, process, from: grant.state.time, to, told }];
     })
     .sort((a, b) => a.from - b.from);
+};

@@ -7,7 +7,14 @@ import { blame } from '../../core/blame.ts';
 import type { CheckResult } from '../../core/check-result.ts';
 import { operationsByProcess } from '../../core/history-indexes.ts';
 import { type GroupedIndex, type IntervalIndex, indexByTime } from '../../core/interval-index.ts';
-import { lastCommandOf, type Operation, operationsOf, statesOf } from '../../core/operations.ts';
+import {
+  childrenOf,
+  isUnanswered,
+  lastCommandOf,
+  type Operation,
+  operationsOf,
+  statesOf,
+} from '../../core/operations.ts';
 import { type Acquisition, acquisitionsOf } from '../model/server-grants.ts';
 
 /** Tolerance for comparing lease times, in ns. A smaller difference could be caused by observer lag. */
@@ -35,6 +42,10 @@ export function checkLeaseValidity(events: readonly HistoryEvent[], key: string)
     const beyond = end === undefined ? 0 : lease.from + lease.length - end;
     if (beyond <= margin) continue;
     const [{ process }, longer] = [invoke, formatDuration(beyond)];
+    const wasRetried = childrenOf(operations, invoke.op).some((one) => one.invoke.op !== command && isUnanswered(one));
+    // If the lease was granted in full, a later command shortened it, and the holder's estimate is not at fault.
+    const granted = grant.state.time + (grant.state.left ?? 0);
+    if (!isFromReply && !wasRetried && lease.from + lease.length - granted <= margin) continue;
     return {
       outcome: 'violated',
       name: 'lease-overstated',
@@ -42,7 +53,7 @@ export function checkLeaseValidity(events: readonly HistoryEvent[], key: string)
         `${process} overestimated its lease on ${key} by ${longer}.`,
         `${process} 算出的 ${key} 有效期，比真正的租约长了 ${longer}。`,
       ),
-      cause: isFromReply ? fromReply(process) : fromRetry(process),
+      ...((isFromReply || wasRetried) && { cause: isFromReply ? fromReply(process) : fromRetry(process) }),
       operations: [invoke.op],
       ...blame(operations, command),
       interval: { from: Math.min(sent, grant.state.time), to: completion.time },

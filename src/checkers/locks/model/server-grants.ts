@@ -35,6 +35,8 @@ export interface Grant {
   gone: { readonly at: number; readonly cause: string } | undefined;
   /** The last time that the key was observed with this owner. */
   seen: number;
+  /** The grant that overwrote this one while the key still existed. */
+  replacedBy?: Grant;
 }
 
 export interface Acquisition extends Completed {
@@ -143,7 +145,9 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
       if (state.cause === 'closeSession') current.leaseEnd = Math.min(current.leaseEnd, state.time - observerLag);
     }
     if (written) {
-      current = { state, leaseEnd: 0, gone: undefined, seen: state.time };
+      const grant = { state, leaseEnd: 0, gone: undefined, seen: state.time };
+      if (current) current.replacedBy = grant;
+      current = grant;
       grants.push(current);
     } else if (state.value === null) {
       current = undefined;

@@ -56,6 +56,14 @@ describe('checkRenewal', () => {
     assert.equal(expiresDuringWork(220), 'lost-while-working');
   });
 
+  it('accepts a renewal that writes the key again', () => {
+    const builder = newHistory();
+    builder.acquire('A', 100, 110, 'a', 600);
+    builder.operation('A', 'work', [120, 900], {});
+    builder.state('a', 'A', 600, 'set', 500);
+    assert.equal(checkRenewal(builder.history().events, lockKey), undefined);
+  });
+
   it('excuses a holder that was cut off, or that stopped working after a fault', () => {
     assert.equal(expiresDuringWork(650), undefined);
     assert.equal(expiresDuringWork(220, true), undefined);

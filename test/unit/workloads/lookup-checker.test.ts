@@ -32,10 +32,22 @@ describe('the lookup checker', () => {
   });
 
   it('allows a rejected lookup after the search injects a server fault, so that correct code always passes', () => {
-    assert.equal(cap.search?.check(recordedEvents.map(refusing)).outcome, 'holds');
+    // The search repeats each client's lookup until it returns an address.
+    const lookups = recordedEvents.flatMap((event) =>
+      event.type === 'ok' && event.operation === 'lookup' ? event : [],
+    );
+    const last = new Set<HistoryEvent>(new Map(lookups.map((event) => [event.process, event])).values());
+    const retried = recordedEvents.map((event) => (last.has(event) ? event : refusing(event)));
+    assert.equal(checkLookups(retried).name, 'needless-refusal');
+    assert.equal(cap.search?.check(retried).outcome, 'holds');
     assert.equal(
       cap.search?.check(recordedEvents.map(refusing).filter(({ type }) => type !== 'fault')).outcome,
       'violated',
     );
+  });
+
+  it('does not pass a search run in which no lookup returned an address', () => {
+    const result = cap.search?.check(recordedEvents.map(refusing));
+    assert.deepEqual([result?.outcome, result?.name], ['unknown', 'nobody-answered']);
   });
 });

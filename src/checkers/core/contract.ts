@@ -3,14 +3,22 @@ import type { HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { blame } from './blame.ts';
 import type { CheckResult } from './check-result.ts';
-import { type Completed, lastCommandOf, type Operation, type Operations, operationsOf } from './operations.ts';
+import { IntervalIndex } from './interval-index.ts';
+import {
+  type Completed,
+  childrenOf,
+  lastCommandOf,
+  type Operation,
+  type Operations,
+  operationsOf,
+} from './operations.ts';
 
 export interface Contract {
   /** For each operation of the code under test, the values that one field of its result may have. */
   readonly results?: Readonly<Record<string, { readonly field: string; readonly values: readonly unknown[] }>>;
   /**
    * Returns whether a request from the workload was served, or undefined if the code was allowed to refuse it or the
-   * operation is not a request.
+   * operation is not a request. This is called for every request, so use `cachedByHistory` instead of scanning `events`.
    */
   served?(request: Completed, events: readonly HistoryEvent[]): boolean | undefined;
 }
@@ -76,12 +84,16 @@ function findRefusal(
   contract: Contract,
 ): CheckResult | undefined {
   const requests = requestsOf(events, operations, contract);
+  const calls = new IntervalIndex(
+    childrenOf(operations, undefined).filter(({ invoke }) => invoke.operation !== 'run'),
+    ({ invoke }) => invoke.time,
+    ({ completion }) => completion?.time ?? Number.POSITIVE_INFINITY,
+  );
   const isAlone = ({ invoke, completion }: Request): boolean =>
-    ![...operations.values()].some(
+    !calls.find(
+      { from: invoke.time, to: completion.time },
       (other) =>
         other.invoke !== invoke &&
-        other.invoke.parent === undefined &&
-        other.invoke.operation !== 'run' &&
         other.invoke.time < completion.time &&
         (other.completion?.time ?? Number.POSITIVE_INFINITY) > invoke.time,
     );

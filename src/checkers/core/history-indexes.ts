@@ -14,6 +14,20 @@ import {
 } from './interval-index.ts';
 import { type Operation, type Operations, statesOf } from './operations.ts';
 
+/** Caches one index per history. The index is rebuilt if events have been added to the history. */
+export function cachedByHistory<T>(
+  build: (events: readonly HistoryEvent[]) => T,
+): (events: readonly HistoryEvent[]) => T {
+  const cache = new WeakMap<readonly HistoryEvent[], { readonly length: number; readonly index: T }>();
+  return (events) => {
+    const known = cache.get(events);
+    if (known?.length === events.length) return known.index;
+    const index = build(events);
+    cache.set(events, { length: events.length, index });
+    return index;
+  };
+}
+
 export function indexStates(events: readonly HistoryEvent[], key: string): IntervalIndex<ServerState> {
   return new IntervalIndex(statesOf(events, key), ({ time }) => time);
 }

@@ -5,7 +5,8 @@ import { serverErrorIn } from '../../protocol/server-errors.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { blame } from '../core/blame.ts';
 import { type CheckResult, inconclusive } from '../core/check-result.ts';
-import { faultIntervalsOf } from '../core/fault-intervals.ts';
+import { cachedByHistory, faultsByProcess, operationsByProcess } from '../core/history-indexes.ts';
+import { IntervalIndex, indexByGroup, indexByTime } from '../core/interval-index.ts';
 import {
   type Completed,
   childrenOf,
@@ -32,15 +33,21 @@ const expiryMargin = 100e6;
 const isDisruption = (event: HistoryEvent): event is Fault =>
   event.type === 'fault' && !/^(clock-|time-skip)/.test(event.fault);
 
+const firstDisruption = cachedByHistory((events) => events.find(isDisruption)?.time ?? Number.POSITIVE_INFINITY);
+const writesByProcess = cachedByHistory((events) =>
+  indexByTime(
+    events.filter((one) => 'op' in one).filter(({ operation }) => operation === 'write'),
+    ({ process }) => process,
+  ),
+);
+
 /** Returns whether an operation completed a turn or made it fail. {@link checkLockResults} covers fault-free runs. */
 export function turnServed({ invoke, completion }: Completed, events: readonly HistoryEvent[]): boolean | undefined {
   const { operation, process, time } = invoke;
-  if (!events.some((event) => isDisruption(event) && event.time < time)) return undefined;
+  if (time <= firstDisruption(events)) return undefined;
   if (operation !== 'release') return completion.type === 'ok' ? undefined : false;
   // A successful release does not make up for a failed write.
-  const write = events.findLast(
-    (one) => 'op' in one && one.process === process && one.operation === 'write' && one.time <= time,
-  );
+  const write = writesByProcess(events)(process).findLast({ to: time });
   return write?.type === 'info' ? undefined : completion.type === 'ok';
 }
 
@@ -56,16 +63,23 @@ export function checkLockResults(
   const operations = operationsOf(events);
   const faults = events.filter(isDisruption);
   const acquires = successfulAcquires(operations, key);
+  const faultsOn = indexByTime(faults, ({ target }) => target);
+  const acquiresBy = indexByGroup(
+    acquires,
+    ({ invoke }) => invoke.process,
+    ({ completion }) => completion.time,
+  );
+  const undelayed = new IntervalIndex(withoutDelayed(acquires, faults), ({ completion }) => completion.time);
+  const exited = new Set(events.flatMap((one) => (one.type === 'life' && one.phase === 'exit' ? one.of : [])));
   let doubt: CheckResult | undefined;
   for (const { invoke, completion } of ['acquire', 'release'].flatMap((one) => operationsNamed(operations, one, key))) {
     const { process, operation, op, time } = invoke;
-    if (!completion || events.some((one) => one.type === 'life' && one.phase === 'exit' && one.of === process))
-      continue;
+    if (!completion || exited.has(process)) continue;
     const commands = childrenOf(operations, op).filter((one) => one.invoke.time <= completion.time);
     // Any earlier fault counts, because a driver may discover a broken connection only when it next uses it.
-    const targets = faults.filter((one) => one.time <= completion.time).map(({ target }) => target);
+    const hadFault = (target: string): boolean => faultsOn(target).find({ to: completion.time }) !== undefined;
     const isImpaired = (server: string): boolean => {
-      if (targets.some((target) => [process, server, `${process}>${server}`].includes(target))) return true;
+      if ([process, server, `${process}>${server}`].some(hadFault)) return true;
       const sent = commands.filter((one) => one.invoke.service === server);
       // A request that times out while its driver is still connecting never appears in the history.
       const startedLate = (sent[0]?.invoke.time ?? completion.time) - time > slowResponse;
@@ -89,10 +103,10 @@ export function checkLockResults(
       const slow = failure('possibly because the machine was busy', '原因可能是机器繁忙');
       if (faults.length === 0) doubt ??= inconclusive('failed-after-slow-response', slow, [op]);
     } else if (operation === 'release') {
-      const earlier = acquires.filter((one) => one.completion.time <= time);
-      const own = earlier.findLast((one) => one.invoke.process === process);
+      const own = acquiresBy(process).findLast({ to: time });
       if (!own) continue;
-      const successor = earlier.find((one) => one.completion.time > own.completion.time && !wasDelayed(one, faults));
+      const from = own.completion.time;
+      const successor = undelayed.find({ from, to: time }, (one) => one.completion.time > from);
       const isAnswered = commands.length > 0 && commands.every((one) => one.completion?.type === 'ok');
       if (completion.value !== false && successor && isAnswered) {
         const sentence = text(
@@ -114,9 +128,10 @@ export function checkLockResults(
   return doubt;
 }
 
-/** Returns whether a fault may have made an `acquire` call return long after the server granted the lock. */
-function wasDelayed({ invoke, completion }: Completed, faults: readonly Fault[]): boolean {
-  return faults.some(({ target, time }) => target.split('>')[0] === invoke.process && time <= completion.time);
+/** Omits each `acquire` call that a fault may have made return long after the server granted the lock. */
+function withoutDelayed(acquires: readonly Completed[], faults: Fault[]): Completed[] {
+  const faultsOf = indexByTime(faults, ({ target }) => target.split('>')[0]);
+  return acquires.filter(({ invoke, completion }) => !faultsOf(invoke.process).find({ to: completion.time }));
 }
 
 function isSlowOrLost({ invoke, completion }: Operation): boolean {
@@ -130,17 +145,24 @@ function isSlowOrLost({ invoke, completion }: Operation): boolean {
  */
 export function checkRenewal(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
   const operations = operationsOf(events);
-  const works = operationsNamed(operations, 'work', key);
-  const acquires = operationsNamed(operations, 'acquire', key);
+  const worksBy = operationsByProcess(operations, 'work', key);
+  const acquiresBy = indexByGroup(
+    operationsNamed(operations, 'acquire', key),
+    ({ invoke }) => invoke.process,
+    ({ invoke }) => invoke.op,
+  );
+  const faultsOf = faultsByProcess(events);
   for (const turn of turnsAtOneServer(events, key)) {
     const { process, op, to } = turn;
-    const [acquire, next] = acquires.filter(({ invoke }) => invoke.process === process && invoke.op >= op);
+    const acquire = acquiresBy(process).find({ from: op });
+    const next = acquiresBy(process).find({ from: op }, (one) => one !== acquire);
     const acquired = acquire?.completion?.time ?? to;
-    const work = works.find(({ invoke }) => invoke.process === process && invoke.time >= acquired);
+    const work = worksBy(process).find({ from: acquired });
     const ended = work?.completion;
     if (!work || ended?.type !== 'ok' || (next && next.invoke.time < ended.time)) continue;
     const lease = Number(acquire?.invoke.value) * 1e6;
-    const faults = faultIntervalsOf(events, process).filter(
+    const faults = faultsOf(process).filter(
+      { from: turn.from - lease, to: ended.time },
       (one) => one.from < ended.time && one.to > turn.from - lease,
     );
     const lastChance = to - 0.55 * lease;

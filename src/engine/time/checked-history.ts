@@ -1,4 +1,6 @@
 /** Prepares a history with time skips for the checkers. */
+import { indexIntervals } from '../../checkers/core/interval-index.ts';
+import { operationsOf } from '../../checkers/core/operations.ts';
 import type { HistoryEvent, Unrecorded } from '../../protocol/history.ts';
 
 /** In nanoseconds. Jumps are further apart than this. */
@@ -15,19 +17,22 @@ export function isTimeSkip(event: Unrecorded): boolean {
 export function withoutTimeSkips(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const faults = events.filter((event) => event.type === 'fault').filter(isTimeSkip);
   if (faults.length === 0) return events;
-  const skips = faults.flatMap(({ id, time, length }) =>
-    length === undefined ? [] : { from: faults.find((begin) => begin.id === id)?.time ?? time, to: time, length },
+  const byId = Map.groupBy(faults, ({ id }) => id);
+  const skips = indexIntervals(
+    faults.flatMap(({ id, time, length }) =>
+      length === undefined ? [] : { from: byId.get(id)?.[0]?.time ?? time, to: time, length },
+    ),
   );
+  const operations = operationsOf(events);
   return events.flatMap((event): HistoryEvent | [] => {
     if (isTimeSkip(event)) return [];
     if (event.type !== 'ok' || !event.lease) return event;
     const { lease } = event;
     // A stated deadline already reflects earlier skips, unless the recorder moved its start up to the invocation.
-    const invoked = events.find((one) => one.type === 'invoke' && one.op === event.op)?.time ?? 0;
+    const invoked = operations.get(event.op)?.invoke.time ?? 0;
     const measured = lease.stated && lease.from > invoked ? event.time : lease.from;
     let end = lease.from + lease.length;
-    for (const { from, to, length } of skips) {
-      if (to < measured) continue;
+    for (const { from, length } of skips.filter({ from: measured, to: Math.max(measured, end) })) {
       // A lease granted between two jumps of a fast-forward was still valid when it was granted.
       const earliest = from < measured ? event.time + briefHold : from;
       end = Math.min(end, Math.max(earliest, end - length));

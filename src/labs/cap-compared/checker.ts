@@ -2,6 +2,7 @@
 
 import { blame } from '../../checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
+import { cachedByHistory } from '../../checkers/core/history-indexes.ts';
 import { formatList } from '../../checkers/core/message-formatting.ts';
 import { type Completed, childrenOf, lastCommandOf, operationsOf } from '../../checkers/core/operations.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
@@ -9,6 +10,8 @@ import { type Text, text } from '../../protocol/text.ts';
 import { type Lookup, lookupsOf } from '../../workloads/registry/lookup-history.ts';
 import { hasAddress } from '../../workloads/registry/registry.ts';
 import { systems as all, eureka, type System } from './registries.ts';
+
+const cachedOperations = cachedByHistory(operationsOf);
 
 export function checkRegistries(events: readonly HistoryEvent[], systems: readonly System[] = all): CheckResult {
   const operations = operationsOf(events);
@@ -63,7 +66,7 @@ export function isLookupServed(
 ): boolean | undefined {
   if (invoke.operation !== 'lookup') return undefined;
   if (hasAddress(completion.value)) return true;
-  const commands = childrenOf(operationsOf(events), invoke.op);
+  const commands = childrenOf(cachedOperations(events), invoke.op);
   return commands.some((one) => (one.completion ?? completion).time - one.invoke.time > patience) ? undefined : false;
 }
 

@@ -8,7 +8,8 @@ import { backlogScript } from '../../engine/search/workload/generate-scripts.ts'
 import type { Workload } from '../../engine/search/workload/workload.ts';
 import { text } from '../../protocol/text.ts';
 import { drain, draining } from '../../workloads/messaging/drain.ts';
-import { type Order, order, orderCommitted } from '../../workloads/messaging/stock-withdrawals.ts';
+import { isOrderServed } from '../../workloads/messaging/order-contract.ts';
+import { type Order, order } from '../../workloads/messaging/stock-withdrawals.ts';
 import { withFullStock } from '../../workloads/orders/order-inputs.ts';
 import { checkConsumer } from './consumer-checker.ts';
 import { OutboxHarness } from './harness.ts';
@@ -25,7 +26,7 @@ const workload: Workload<Order> = {
   steps: [['ordinary']],
   background: ['relay', 'stock-service'],
   ...draining,
-  contract: { served: orderCommitted },
+  contract: { served: isOrderServed },
   start({ stage }) {
     const harness = new OutboxHarness(stage);
     return {

@@ -5,7 +5,8 @@ import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { succeeds } from '../../engine/search/workload/process-tracker.ts';
 import type { Workload } from '../../engine/search/workload/workload.ts';
 import { drain, draining } from '../../workloads/messaging/drain.ts';
-import { type Order, orderCommitted } from '../../workloads/messaging/stock-withdrawals.ts';
+import { isOrderServed } from '../../workloads/messaging/order-contract.ts';
+import type { Order } from '../../workloads/messaging/stock-withdrawals.ts';
 import { orderInputs, withFullStock } from '../../workloads/orders/order-inputs.ts';
 import { openKeys } from '../../workloads/services/service-search.ts';
 import { checkDelivery } from './checker.ts';
@@ -19,7 +20,7 @@ const workload: Workload<Order> = {
   recoveryTimeout: 1500,
   contract: {
     results: { check: { field: 'state', values: ['committed', 'rolled-back', 'unknown'] } },
-    served: orderCommitted,
+    served: isOrderServed,
   },
   start({ stage }) {
     const harness = new MessageHarness(stage);

@@ -8,7 +8,8 @@ import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { finishes } from '../../engine/search/workload/blocking.ts';
 import type { Workload } from '../../engine/search/workload/workload.ts';
 import { drain, draining } from '../../workloads/messaging/drain.ts';
-import { type Order, orderCommitted } from '../../workloads/messaging/stock-withdrawals.ts';
+import { isOrderServed } from '../../workloads/messaging/order-contract.ts';
+import type { Order } from '../../workloads/messaging/stock-withdrawals.ts';
 import { orderInputs, withFullStock } from '../../workloads/orders/order-inputs.ts';
 import { BrokerHarness, consumer, producer } from './harness.ts';
 
@@ -20,7 +21,7 @@ const workload: Workload<Order> = {
   background: [producer, consumer],
   ...draining,
   recoveryTimeout: checked,
-  contract: { served: orderCommitted },
+  contract: { served: isOrderServed },
   start({ stage }) {
     const harness = new BrokerHarness(stage);
     return {

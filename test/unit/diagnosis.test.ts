@@ -31,6 +31,30 @@ describe('the diagnosis of a failure', () => {
     });
   }
 
+  const mistakes = [
+    ['keys-last-five-seconds', 34, /`DELETE idempotency_key`.*recorded it again/, /Keep this row/],
+    ['inbox-by-the-entry', 41, /`INSERT inbox`.*both copies/, /key that stays the same/],
+    ['breaks-an-old-lock', 55, /znode that belonged to A/, /Delete only/],
+    ['new-name-for-each-try', 21, /joined the queue again/, /same ID/],
+    ['refuses-after-32-tries', 65, /32 times and was refused/, /retry loop/],
+    ['marks-in-memory-first', 96, /`notify` returned normally without a response/, /in memory/],
+    ['recovers-only-what-is-new', 80, /found 3 rows/, /still unfinished/],
+  ] as const;
+  for (const [name, line, reaction, advice] of mistakes) {
+    it(`traces ${name} back to line ${line} and suggests a change`, () => {
+      const found = diagnosisOf(recordedFailure(name));
+      assert.equal(found.line?.line, line);
+      assert.match(found.reaction.en, reaction);
+      assert.match(found.advice?.en ?? '', advice);
+    });
+  }
+
+  it('does not attribute a concurrent write to a statement that failed', () => {
+    const { reaction } = diagnosisOf(recordedFailure('ships-outside-the-transaction'));
+    assert.match(reaction.en, /`UPDATE orders`.*failed/);
+    assert.doesNotMatch(reaction.en, /did execute/);
+  });
+
   it('gives no line rather than a line of the lab if a program has no source', () => {
     const failure = recordedFailure('commit-error-dropped');
     assert.match(failure.failing.verdict.line?.file ?? '', /coordinator/);

@@ -4,14 +4,22 @@ import type { SourceLine } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { describeFaults } from './describe-faults.ts';
 import { errorReaction } from './error-reaction.ts';
-import { type CodeUnderTest, type Evidence, evidenceOf, type Finding, ownLine } from './evidence.ts';
+import { type CodeUnderTest, type Evidence, evidenceOf, type Finding, ownLine, wasKilled } from './evidence.ts';
 import { expiryReaction } from './expiry-reaction.ts';
-import { citedReaction, duplicateReaction, stuckReaction } from './operation-reactions.ts';
+import {
+  citedReaction,
+  duplicateReaction,
+  gaveUpReaction,
+  stuckReaction,
+  unaskedReaction,
+} from './operation-reactions.ts';
 import type { ObservedRun, PassingRuns } from './passing-runs.ts';
 import { commandText, listOf, phrase, quote, sentences } from './phrases.ts';
+import { deletedRecordReaction, passedGuardReaction } from './record-reactions.ts';
 import { earlierChange, tokenReaction } from './state-origin.ts';
 import { crashReaction, raceReaction } from './timing-reactions.ts';
 import { endOf, hasFailed, isBoundary, isChange } from './trace.ts';
+import { foreignDeleteReaction, queuedTwiceReaction } from './znode-reactions.ts';
 
 export interface Diagnosis extends Omit<VerdictDiagnosis, 'replays'> {
   /** A line in the code under test, or undefined if neither the history nor the source text provides one. */
@@ -54,7 +62,7 @@ export function diagnose(
       .toSorted((a, b) => a.time - b.time)
       .flatMap((finding) => [
         finding.reaction,
-        finding === main && !main.sequel && missingCommands(evidence, main, passing),
+        finding === main && !main.sequel && !main.isOrigin && missingCommands(evidence, main, passing),
       ]),
     !main.isMistake && earlierChange(evidence, main.sequel ?? main.task),
     branches.length > 0 &&
@@ -89,12 +97,17 @@ function findingsOf(evidence: Evidence): Finding[] {
   const cited = citedReaction(evidence);
   const rank = ({ isMistake, advice }: Finding): number => (isMistake ? 2 : advice ? 1 : 0);
   const found = [
+    foreignDeleteReaction,
+    queuedTwiceReaction,
     crashReaction,
     stuckReaction,
     raceReaction,
     errorReaction,
     expiryReaction,
     tokenReaction,
+    (all: Evidence) => deletedRecordReaction(all) ?? passedGuardReaction(all),
+    unaskedReaction,
+    gaveUpReaction,
     duplicateReaction,
   ]
     .flatMap((describe) => describe(evidence) ?? [])
@@ -112,13 +125,25 @@ function findingsOf(evidence: Evidence): Finding[] {
  * A checker blames the command that did the damage. That line is kept unless the code made an observable mistake, and
  * the checker either cannot explain its choice or blames a command that was sent before the mistake.
  */
-function prefersChecker({ verdict, blamed }: Evidence, { isMistake, isOrigin, time }: Finding): boolean {
-  if (verdict.outcome === 'aborted' || !isMistake) return true;
-  return !isOrigin && verdict.cause !== undefined && blamed !== undefined && blamed.invoke.time >= time;
+function prefersChecker(
+  { verdict, blamed, cited }: Evidence,
+  { isMistake, isOrigin, time, task, command }: Finding,
+): boolean {
+  if (verdict.outcome === 'aborted') return true;
+  if (isOrigin) return false;
+  // The end of a transaction, or the call to a handler, says less than a statement inside it.
+  const isWrapper = blamed
+    ? isBoundary(blamed) && !hasFailed(blamed)
+    : task === cited[0] && task.invoke.parent !== undefined;
+  if (command && isWrapper) return false;
+  if (!isMistake) return true;
+  return verdict.cause !== undefined && blamed !== undefined && blamed.invoke.time >= time;
 }
 
 /** Describes the changes that the nearest passing execution of the operation made and the failing one did not. */
 function missingCommands(evidence: Evidence, { task, command }: Finding, passing: PassingRuns): Text | undefined {
+  // An operation that passed an error on, or a loop that is still running, did not skip anything.
+  if (task.completion?.type !== 'ok' && !wasKilled(evidence, task)) return undefined;
   const steps = passing.nearest(task) ?? [];
   const at = steps.findIndex(({ signature }) => signature === command?.signature);
   if (command && at === -1) return undefined;

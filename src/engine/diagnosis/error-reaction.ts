@@ -14,7 +14,19 @@ import {
   sentences,
   taskText,
 } from './phrases.ts';
-import { type Command, endOf, hasFailed, isBackground, isBoundary, isRead, isSameRequest } from './trace.ts';
+import {
+  type Command,
+  endOf,
+  hasFailed,
+  isBackground,
+  isBoundary,
+  isChange,
+  isRead,
+  isSameRequest,
+  parametersOf,
+  rowIdsOf,
+  subjectOf,
+} from './trace.ts';
 
 /** The failed attempts at one command, and the attempt that finally got a regular response, if any. */
 interface Attempts {
@@ -26,7 +38,7 @@ interface Attempts {
 
 /** Error replies that are ordinary results of a command, regardless of faults. */
 const ordinaryErrors =
-  /NodeExists|NoNode|BadVersion|BUSYGROUP|duplicate (?:key|entry)|violates|does not exist|already in use/i;
+  /NodeExists|NoNode|BadVersion|BUSYGROUP|duplicate (?:key|entry)|violates|CONSTRAINT .* failed|does not exist|already in use/i;
 const cleanup = /\b(?:clearInterval|clearTimeout|cancel|stop|close|abort|shutdown|interrupt)\w*(?:\.set|\?\.)?\(/i;
 
 export function errorReaction(evidence: Evidence): Finding | undefined {
@@ -103,9 +115,9 @@ function linkFault({ faults }: Evidence, command: Command, kind: FaultSpan['faul
 function effectOf(evidence: Evidence, command: Command): Text | undefined {
   const {
     handled,
-    invoke: { process, service = '', time, key },
+    invoke: { process, service = '', time },
   } = command;
-  if (command.outcome !== 'unknown' || isRead(command)) return undefined;
+  if (command.outcome !== 'unknown' || isRead(command) || isBoundary(command)) return undefined;
   if (handled?.type === 'ok') {
     return phrase(
       '{0} did execute the call, with the result {1}.',
@@ -115,7 +127,15 @@ function effectOf(evidence: Evidence, command: Command): Text | undefined {
     );
   }
   if (!linkFault(evidence, command, 'hold') || linkFault(evidence, command, 'cut')) return undefined;
+  // A transaction that lost its connection was rolled back, so any change came from another request.
+  const boundary = command.task.commands.findLast(
+    (one) =>
+      one.invoke.service === service && one.invoke.time < time && (isBoundary(one) || one.name.startsWith('PREPARE')),
+  );
+  if (boundary?.name === 'BEGIN' && !command.name.startsWith('PREPARE')) return undefined;
   const until = Math.min(endOf(command) + observerLag, following(command)[0]?.invoke.time ?? Number.POSITIVE_INFINITY);
+  const key = subjectOf(command);
+  const ids = rowIdsOf(command);
   const change = evidence.events
     .filter((event) => event.type === 'state')
     .find(
@@ -125,6 +145,7 @@ function effectOf(evidence: Evidence, command: Command): Text | undefined {
         state.cause !== 'seen' &&
         (state.since ?? state.time) >= time &&
         (state.since ?? state.time) <= until &&
+        (ids.length === 0 || ids.some((id) => state.key.includes(id))) &&
         (key === undefined || state.key.startsWith(key)),
     );
   return (
@@ -153,7 +174,7 @@ function retried(evidence: Evidence, { first, last }: Attempts, retry: Command, 
   );
   const stream = evidence.events
     .filter((event) => event.type === 'state')
-    .findLast(({ service }) => service === first.invoke.service);
+    .findLast(({ service, key }) => service === first.invoke.service && parametersOf(first).includes(key));
   if (first.name === 'XREADGROUP' && !rereads && stream?.owner === first.invoke.process) {
     const pending = phrase(
       'When the run ended, an entry of {0} was still pending at {1}.',
@@ -188,7 +209,9 @@ function abandoned(evidence: Evidence, { last, count }: Attempts, executed: bool
       ),
     };
   if (!task.completion || wasKilled(evidence, task)) {
+    const actedAnyway = next.some((one) => one === evidence.blamed && one === next.find(isChange));
     return {
+      ...(actedAnyway && { advice: uncheckedAdvice(last, executed), isMistake: true, isOrigin: true }),
       reaction: sentences(
         text('No later attempt succeeded.', '之后再也没有成功过。'),
         next.length > 0 &&
@@ -196,7 +219,23 @@ function abandoned(evidence: Evidence, { last, count }: Attempts, executed: bool
       ),
     };
   }
-  const reaction = phrase('The code {0}: it {1}.', '代码{0}，而是{1}。', stopped, activityText(task, next));
+  // A retry that fails while it connects sends no command, so the history does not show it.
+  const mayHaveRetried =
+    count === 1 &&
+    evidence.faults.some(
+      ({ fault, target, time }) =>
+        fault === 'sever' &&
+        target === `${invoke.process}>${invoke.service}` &&
+        time > endOf(last) &&
+        time < endOf(task),
+    );
+  const reaction = mayHaveRetried
+    ? phrase(
+        'No retry reached the server, and the code {0}.',
+        '没有任何重试到达服务器，随后代码{0}。',
+        activityText(task, next),
+      )
+    : phrase('The code {0}: it {1}.', '代码{0}，而是{1}。', stopped, activityText(task, next));
   const leftover = evidence.commands.filter(
     (one) =>
       one.invoke.process === invoke.process &&

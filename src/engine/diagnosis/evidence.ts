@@ -58,6 +58,11 @@ export interface Finding {
   readonly sequel?: Task | undefined;
 }
 
+/** Returns the part of a finding that identifies a command as the origin of the damage. */
+export function mistakeAt(command: Command): Omit<Finding, 'reaction'> {
+  return { task: command.task, command, time: command.invoke.time, isMistake: true, isOrigin: true };
+}
+
 /** Histories use relative paths for built-in code, so any other absolute path is a file that the learner imported. */
 export function ownLine(line: SourceLine | undefined, files: readonly string[]): SourceLine | undefined {
   if (!line) return undefined;
@@ -115,6 +120,11 @@ export function evidenceOf(
         : task,
     );
   const blamed = commands.find(({ invoke }) => invoke.op === verdict.guilty);
+  // If the code under test also handled the blamed call, the decision was made in the handler.
+  const call =
+    blamed ??
+    (cited[0]?.commands.every(({ operation }) => operation.startsWith('call ')) ? cited[0].commands.at(-1) : undefined);
+  if (call?.completion?.type === 'ok') cited.unshift(...tasks.filter(({ invoke }) => invoke.parent === call.invoke.op));
   const end = Math.max(verdict.interval?.to ?? verdict.time, blamed?.completion?.time ?? 0);
   const hasMatchedLines = commands.some(({ line }) => line) && commands.every(({ invoke }) => !invoke.line);
   return {

@@ -21,7 +21,20 @@ const argumentsOf = ({ invoke: { value } }: Command): string[] => (Array.isArray
 
 export function expiryReaction(evidence: Evidence): Finding | undefined {
   const { faults, commands, tasks } = evidence;
-  const locks = new Set(tasks.map(({ invoke }) => invoke.key));
+  const locks = new Set(
+    // A library can add a prefix to the lock's key.
+    tasks.flatMap(({ invoke, commands }) => [
+      invoke.key,
+      ...commands
+        .filter(
+          (one) =>
+            invoke.operation === 'acquire' &&
+            argumentsOf(one).includes('NX') &&
+            argumentsOf(one).includes(String(invoke.value)),
+        )
+        .map((one) => one.invoke.key),
+    ]),
+  );
   for (const skip of faults.filter(({ fault }) => fault === 'time-skip').toReversed()) {
     const sent = commands.filter(({ invoke, outcome }) => invoke.time < skip.time && outcome === 'ok');
     const latest = new Map(sent.flatMap((one) => ttlsOf(evidence, one)).map((ttl) => [ttl.key, ttl]));

@@ -1,7 +1,7 @@
 /** Describes an operation that never finished, handled a duplicate request, or was cited by the checker. */
 import { formatDuration } from '../../protocol/duration.ts';
 import { text } from '../../protocol/text.ts';
-import { type Evidence, type Finding, isMentioned } from './evidence.ts';
+import { type Evidence, type Finding, isMentioned, mistakeAt } from './evidence.ts';
 import {
   activityText,
   commandText,
@@ -22,6 +22,7 @@ import {
   isBoundary,
   isChange,
   isSameRequest,
+  parametersOf,
   type Task,
 } from './trace.ts';
 
@@ -84,7 +85,8 @@ export function stuckReaction({ verdict, tasks, cited, events }: Evidence): Find
       isMistake: true,
     };
   }
-  const notified = events.some((event) => event.type === 'watch' && event.setBy === last.invoke.op);
+  const watching = task.commands.findLast((one) => parametersOf(one).includes('watch')) ?? last;
+  const notified = events.some((event) => event.type === 'watch' && event.setBy === watching.invoke.op);
   const advice = !last.completion
     ? undefined
     : hasFailed(last)
@@ -94,8 +96,8 @@ export function stuckReaction({ verdict, tasks, cited, events }: Evidence): Find
         )
       : notified
         ? text(
-            'The watch that this command set did fire, but the code kept waiting. Prepare to receive the notification before setting the watch.',
-            '这条命令设置的 watch 已经触发，但代码仍在等待。请先做好接收通知的准备，再设置 watch。',
+            'The last watch that this operation set did fire, but the code kept waiting. Prepare to receive the notification before setting the watch.',
+            '该操作最后设置的 watch 已经触发，但代码仍在等待。请先做好接收通知的准备，再设置 watch。',
           )
         : text(
             'Nothing woke the operation after this response. Check whether the response already means that the wait is over, and check the state again after a timeout or a reconnection.',
@@ -119,6 +121,7 @@ function namedIn({ sentence }: Evidence['verdict'], tasks: readonly Task[]): Tas
 
 export function duplicateReaction({ tasks, cited: [task], blamed, verdict }: Evidence): Finding | undefined {
   if (
+    verdict.name === 'stale-read' ||
     !task?.invoke.value ||
     typeof task.invoke.value !== 'object' ||
     (Object.keys(task.invoke.value).length === 0 && verdict.name !== 'duplicate-effect')
@@ -162,7 +165,7 @@ export function citedReaction(evidence: Evidence): Finding | undefined {
   if (!task) return undefined;
   const sent = task.commands.filter((one) => one === blamed || !isBackground(one));
   const command =
-    (blamed?.task === task ? blamed : undefined) ??
+    (blamed?.task === task && (!isBoundary(blamed) || hasFailed(blamed)) ? blamed : undefined) ??
     (task.completion?.type === 'info' ? sent.findLast(hasFailed) : undefined) ??
     sent.findLast((one) => !isBoundary(one));
   const found = { task, command, time: command?.invoke.time ?? endOf(task) };
@@ -177,7 +180,12 @@ export function citedReaction(evidence: Evidence): Finding | undefined {
   // An empty or negative response shortly before the damage is often the one that the code misread.
   const earlier = sent
     .slice(0, at)
-    .filter((one) => !isBoundary(one) && one.signature !== command.signature)
+    .filter(
+      (one) =>
+        !isBoundary(one) &&
+        one.signature !== command.signature &&
+        (one.name !== command.name || one.code !== command.code || sent.length === 2),
+    )
     .slice(-4);
   const previous = earlier.findLast((one) => !isChange(one)) ?? earlier.at(-1);
   const { value } = command.invoke;
@@ -193,9 +201,74 @@ export function citedReaction(evidence: Evidence): Finding | undefined {
       Array.isArray(value) &&
       value.length > 1 &&
       phrase('Its arguments were {0}.', '它的参数是 {0}。', quote(value.join(' '), 90)),
+    command.outcome === 'empty' &&
+      /^(INSERT|UPDATE)/.test(command.name) &&
+      parametersOf(command).length > 0 &&
+      phrase('Its parameters were {0}.', '它的参数是 {0}。', quote(parametersOf(command))),
     task.completion &&
       !isBackground(command) &&
-      phrase('The operation then {0}.', '随后该操作{0}。', activityText(task, sent.slice(at + 1))),
+      (endOf(command) > endOf(task)
+        ? phrase(
+            'The operation did not wait for that response and {0}.',
+            '该操作没有等待这个响应，就{0}。',
+            resultText(task),
+          )
+        : phrase('The operation then {0}.', '随后该操作{0}。', activityText(task, sent.slice(at + 1)))),
   );
   return { ...found, reaction };
+}
+
+/** Finds a cited operation that returned a result before any server had responded to it. */
+export function unaskedReaction({ cited, verdict, index, commands, blamed }: Evidence): Finding | undefined {
+  // For a stale read, the checker blames the earlier command that fetched the value.
+  const task = (verdict.name === 'stale-read' ? cited : cited.slice(0, 1)).find(
+    (one) =>
+      one.completion?.type === 'ok' &&
+      one.invoke.key === undefined &&
+      one.commands.every((command) => endOf(command) > endOf(one)),
+  );
+  if (!task) return undefined;
+  return {
+    reaction: phrase(
+      '{0} {1} without a response from any server.',
+      '{0} 没有得到任何服务器的响应，就{1}。',
+      taskText(task),
+      resultText(task),
+    ),
+    advice: text(
+      'Base the result on a server’s response to this request. State in memory can be outdated, belong to another request, or come from a transaction that never committed.',
+      '请根据服务器对本次请求的响应得出结果。内存中的状态可能已经过时、属于别的请求，或来自没有提交的事务。',
+    ),
+    task,
+    line:
+      // Without a definition, the index can return the caller's line.
+      [index.definitionOf(task.invoke.operation)].find((one) => one?.line !== blamed?.line?.line) ??
+      commands.find((one) => one.task.invoke.operation === task.invoke.operation)?.line,
+    time: endOf(task),
+    isMistake: true,
+    isOrigin: true,
+  };
+}
+
+/** Finds an `acquire` that left its retry loop although the servers had refused every attempt. */
+export function gaveUpReaction({ cited: [task] }: Evidence): Finding | undefined {
+  const [command] = task?.commands ?? [];
+  if (!task?.completion || task.invoke.operation !== 'acquire' || !command) return undefined;
+  const count = task.commands.filter(({ signature }) => signature === command.signature).length;
+  if (count < 3 || task.commands.some(({ outcome }) => outcome !== 'empty')) return undefined;
+  return {
+    ...mistakeAt(command),
+    reaction: phrase(
+      '{0} tried {1} {2} times and was refused each time. It then stopped trying and {3}.',
+      '{0} 尝试了 {2} 次 {1}，每次都被拒绝。随后它不再尝试，{3}。',
+      taskText(task),
+      commandText(command),
+      count,
+      resultText(task),
+    ),
+    advice: text(
+      'Keep trying for as long as another client holds the lock. Check the limit on this retry loop.',
+      '只要锁还在别的客户端手里，就应继续尝试。请检查这个重试循环的上限。',
+    ),
+  };
 }

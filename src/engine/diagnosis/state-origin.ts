@@ -1,22 +1,30 @@
 /** Traces a failure back to the earlier operation that produced the state it relied on. */
 import { type Text, text } from '../../protocol/text.ts';
 import type { Evidence, Finding } from './evidence.ts';
-import { commandText, phrase, quote, responseText, sentences, taskText } from './phrases.ts';
-import { type Command, endOf, hasFailed, isBackground, isRead, subjectOf, type Task } from './trace.ts';
+import { commandText, phrase, responseText, sentences, taskText } from './phrases.ts';
+import {
+  type Command,
+  endOf,
+  isBackground,
+  isChange,
+  isRead,
+  isSameData,
+  parametersOf,
+  subjectOf,
+  type Task,
+} from './trace.ts';
 
 /** Describes the last write that another operation made to the first table that `task` used. */
 export function earlierChange({ commands }: Evidence, task: Task): Text | undefined {
   const first = task.commands.find((one) => one.invoke.key === undefined && subjectOf(one));
   if (!first || !task.completion) return undefined;
-  const parametersOf = ({ invoke: { value } }: Command): unknown[] => (Array.isArray(value) ? value.slice(1) : []);
   const [id] = parametersOf(first);
   const change = commands.findLast(
     (one) =>
       one.task !== task &&
       endOf(one) < endOf(first) &&
-      !isRead(one) &&
-      !hasFailed(one) &&
-      subjectOf(one) === subjectOf(first) &&
+      isChange(one) &&
+      isSameData(one, first) &&
       (id === undefined || parametersOf(one).includes(id)),
   );
   return (
@@ -34,7 +42,7 @@ export function earlierChange({ commands }: Evidence, task: Task): Text | undefi
 
 /** Finds a fencing token that is not greater than one that another process had already received. */
 export function tokenReaction({ tasks, verdict }: Evidence): Finding | undefined {
-  if (!/stale-write|token|fenc/.test(verdict.name ?? '')) return undefined;
+  if (!/stale-write|wrote-nothing|token|fenc/.test(verdict.name ?? '')) return undefined;
   const tokenOf = ({ completion }: Task): string => completion?.fence ?? '';
   const grants = tasks.filter((task) => /^\d+$/.test(tokenOf(task))).sort((a, b) => endOf(a) - endOf(b));
   for (const task of grants) {
@@ -49,8 +57,11 @@ export function tokenReaction({ tasks, verdict }: Evidence): Finding | undefined
     );
     if (!earlier) continue;
     const holdsToken = ({ completion }: Command): boolean =>
-      new RegExp(`\\b0*${tokenOf(task)}\\b`).test(JSON.stringify(completion?.value ?? ''));
-    const command = sent.find((one) => holdsToken(one) && !one.name.startsWith('SET'));
+      new RegExp(`\\b0*${tokenOf(task)}\\b`).test(
+        JSON.stringify(completion?.value ?? '').replace(/"rowCount":\d+/, ''),
+      );
+    const ignored = sent.slice(-1).find((one) => one.outcome === 'empty' && !isRead(one));
+    const command = ignored ?? sent.findLast((one) => holdsToken(one) && !one.name.startsWith('SET'));
     const reaction = sentences(
       phrase(
         '{0} returned fencing token {1}, although {2} had already received {3}.',
@@ -60,18 +71,22 @@ export function tokenReaction({ tasks, verdict }: Evidence): Finding | undefined
         earlier.invoke.process,
         tokenOf(earlier),
       ),
-      command &&
-        phrase(
-          'Its {0} had returned {1}.',
-          '其中 {0} 返回的是 {1}。',
-          commandText(command),
-          quote(command.completion?.value),
-        ),
+      command && phrase('Its {0} {1}.', '其中 {0} {1}。', commandText(command), responseText(command)),
     );
-    const advice = text(
-      'Take the token from one counter that all clients share and that never goes back, even after a release, an expiration or a failover.',
-      '请从所有客户端共用的同一个计数器取 token，并保证它在释放、过期或故障转移之后都不会回退。',
-    );
+    const advice = ignored
+      ? text(
+          'This write changed nothing. Check its result, and try again instead of returning the token.',
+          '这次写入没有修改任何数据。请检查它的结果并重试，不要直接返回令牌。',
+        )
+      : command && isRead(command) && command === sent.at(-1) && command.operation.split('.')[0] !== 'zookeeper'
+        ? text(
+            'Return the token from the command that increments it. A separate read can see another client’s token.',
+            '请直接使用递增命令返回的令牌。单独再读一次，可能读到别的客户端的令牌。',
+          )
+        : text(
+            'Take the token from one counter that all clients share and that never goes back, even after a release, an expiration or a failover.',
+            '请从所有客户端共用的同一个计数器取令牌，并保证它在释放、过期或故障转移之后都不会回退。',
+          );
     return { reaction, advice, task, command, time: endOf(task), isMistake: true, isOrigin: true };
   }
   return undefined;

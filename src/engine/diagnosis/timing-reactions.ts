@@ -21,8 +21,10 @@ import {
   isBoundary,
   isChange,
   isRead,
+  isSameData,
   subjectOf,
   type Task,
+  visibleAt,
 } from './trace.ts';
 
 export function crashReaction(evidence: Evidence): Finding | undefined {
@@ -48,13 +50,27 @@ export function crashReaction(evidence: Evidence): Finding | undefined {
   );
   const later = tasks
     .filter(({ invoke }) => invoke.time > kill.time && invoke.operation !== 'work')
-    .filter((one) => one.completion && !wasKilled(evidence, one));
+    .filter(
+      (one) => one.completion && !wasKilled(evidence, one) && (one.commands.length > 0 || one.completion.type === 'ok'),
+    );
+  const recoveries = later.filter(
+    ({ invoke }) => invoke.key === undefined && invoke.operation !== task.invoke.operation,
+  );
   const next =
-    later.find((one) => one === cited[0] && (blamed || one.invoke.operation !== task.invoke.operation)) ??
+    later.find(
+      (one) =>
+        one === cited[0] &&
+        ((blamed && (!isMentioned(evidence, task) || isMentioned(evidence, one))) ||
+          one.invoke.operation !== task.invoke.operation),
+    ) ??
     later.find((one) => isMentioned(evidence, one)) ??
-    later.find(({ invoke }) => invoke.key === undefined && invoke.operation !== task.invoke.operation);
+    recoveries.find(({ completion }) => completion?.type === 'ok') ??
+    recoveries[0];
   const read =
     next?.commands.find((one) => one.outcome === 'empty' && !isRead(one)) ??
+    next?.commands.find(
+      (one) => !isBoundary(one) && one.outcome === 'ok' && one.code !== '' && one.code === next.commands[0]?.code,
+    ) ??
     next?.commands.find((one) => !isBoundary(one) && !hasFailed(one));
   const recovery =
     next &&
@@ -97,6 +113,29 @@ export function crashReaction(evidence: Evidence): Finding | undefined {
           commandText(blamed),
         )
       : undefined;
+  if (
+    !advice &&
+    verdict.name === 'left-open' &&
+    next?.completion?.type === 'ok' &&
+    recoveries.includes(next) &&
+    !isMentioned(evidence, next) &&
+    read
+  ) {
+    return {
+      reaction: sentences(crash, recovery),
+      advice: phrase(
+        '{0} returned while work was still unfinished. Check which items {1} and the code after it skip.',
+        '{0} 返回时仍有工作没有完成。请检查 {1} 及其后的代码漏掉了哪些工作。',
+        quote(next.invoke.operation),
+        commandText(read),
+      ),
+      task,
+      sequel: next,
+      command: read,
+      time: kill.time,
+      isOrigin: true,
+    };
+  }
   return {
     reaction: sentences(crash, recovery),
     advice,
@@ -115,12 +154,15 @@ export function raceReaction(evidence: Evidence): Finding | undefined {
   const pauses = faults.filter(
     (one) => (one.fault === 'freeze' || one.fault === 'stop') && one.until <= end && !isTrigger(one, faults),
   );
-  const found = pauses.flatMap(({ target, time, until }): Finding | [] => {
-    const task = tasks.findLast(
-      (one) => one.invoke.process === target && one.invoke.time <= time && endOf(one) > time && one.commands.length > 0,
-    );
+  const found = pauses.flatMap(({ fault, target, time, until, at }): Finding | [] => {
+    const task =
+      tasks.find((one) => fault === 'stop' && one.invoke.op === at?.parent) ??
+      tasks.findLast(
+        (one) =>
+          one.invoke.process === target && one.invoke.time <= time && endOf(one) > time && one.commands.length > 0,
+      );
     const resumed = (task?.commands ?? commands).filter(
-      (one) => one.invoke.process === target && one.invoke.time > time && !isBackground(one),
+      (one) => one.invoke.process === target && one.invoke.time > time && (one === blamed || !isBackground(one)),
     );
     const write = resumed.find((one) => one === blamed) ?? resumed.find(isChange);
     if (write) return raceAt(evidence, write, time) ?? [];
@@ -132,15 +174,30 @@ export function raceReaction(evidence: Evidence): Finding | undefined {
       : phrase('the operation sent no further commands and {0}', '该操作没有再发送命令，{0}', resultText(task));
     return { reaction: gapText(before, changes, then), task, command: before, time: until };
   });
-  return found.find(({ advice }) => advice) ?? found.at(-1) ?? checked;
+  // An interleaving pauses every operation, including those that have nothing to do with the damage.
+  const isRelevant = ({ task, command }: Finding): boolean =>
+    (task === evidence.cited[0] &&
+      (task.invoke.key !== undefined || (task.completion && command && isChange(command)))) ||
+    pauses.some(({ fault, target }) => fault === 'freeze' && target === task.invoke.process);
+  return found.find(({ advice }) => advice) ?? found.findLast(isRelevant) ?? checked;
 }
 
-function raceAt(evidence: Evidence, write: Command, pausedAt?: number): Finding | undefined {
-  const { task, invoke } = write;
-  const earlier = (pausedAt === undefined ? task.commands : evidence.commands).filter(
+function raceAt(evidence: Evidence, next: Command, pausedAt?: number): Finding | undefined {
+  const { task, invoke } = next;
+  const earlier = (pausedAt === undefined || task.invoke.key === undefined ? task.commands : evidence.commands).filter(
     (one) => one.invoke.process === invoke.process && one.invoke.time < (pausedAt ?? invoke.time) && !isBoundary(one),
   );
   const read = earlier.slice(-4).findLast((one) => one.task === task && isRead(one) && !hasFailed(one));
+  // The write to fix is the first one to the data that was read.
+  const write =
+    task.commands.find(
+      (one) =>
+        read &&
+        one.invoke.time > (pausedAt ?? read.invoke.time) &&
+        one.invoke.time < invoke.time &&
+        isChange(one) &&
+        isSameData(one, read),
+    ) ?? next;
   const before = read ?? earlier.at(-1);
   const changes = before && changesBetween(evidence, before, write, pausedAt === undefined);
   if (!before || !changes) return undefined;
@@ -154,12 +211,19 @@ function raceAt(evidence: Evidence, write: Command, pausedAt?: number): Finding 
       commandText(write),
     );
   return {
-    reaction: gapText(before, changes, exchangeText(write)),
+    reaction: gapText(
+      before,
+      changes,
+      before.task === task
+        ? exchangeText(write)
+        : phrase('{0} in {1}', '{1} 中的 {0}', exchangeText(write), quote(task.invoke.operation)),
+    ),
     advice: advice || undefined,
     task,
     command: write,
     time: invoke.time,
     isMistake: Boolean(advice),
+    isOrigin: Boolean(advice) && isSameData(write, before),
   };
 }
 
@@ -190,10 +254,10 @@ function changesBetween(
       one.task !== resumed &&
       !(one.invoke.process === process && isBackground(one)) &&
       isChange(one) &&
-      endOf(one) > from &&
-      one.invoke.time < to,
+      one.invoke.time < to &&
+      (isRead(before) ? visibleAt(one) : endOf(one)) > from,
   );
-  const related = writes.filter((one) => subject !== undefined && subjectOf(one) === subject);
+  const related = writes.filter((one) => isSameData(one, before));
   const own = new Set(commands);
   const shown = sameData || related.length > 0 ? related : writes.filter((one) => own.has(one));
   const expired = events.flatMap((event) =>

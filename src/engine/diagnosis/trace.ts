@@ -76,7 +76,11 @@ export const isRead = ({ operation, name, code }: Step): boolean =>
   /^(GET|SYNC|XA RECOVER)$/.test(name) || effectOf(operation, code) === 'reads';
 export const isBoundary = ({ name }: Step): boolean => /^(BEGIN|START|COMMIT|ROLLBACK)$/.test(name);
 export const isChange = (step: Step): boolean =>
-  step.outcome === 'ok' && !isRead(step) && !isBoundary(step) && !step.name.startsWith('SELECT');
+  step.outcome === 'ok' &&
+  !isRead(step) &&
+  !isBoundary(step) &&
+  !step.name.startsWith('SELECT') &&
+  !(isStatement(step.operation) && /^(SET|DO)$/.test(step.name));
 
 /** Returns the key or table that a command acts on. */
 export const subjectOf = ({ invoke, name }: Command): string | undefined =>
@@ -87,4 +91,29 @@ export const isBackground = ({ invoke, task }: Command): boolean => invoke.time 
 
 export function isSameRequest({ invoke: a }: Operation, { invoke: b }: Operation): boolean {
   return a.operation === b.operation && a.service === b.service && JSON.stringify(a.value) === JSON.stringify(b.value);
+}
+
+export const parametersOf = ({ invoke: { value } }: Command): unknown[] => (Array.isArray(value) ? value.slice(1) : []);
+
+/** Statements on one table are taken to use different rows if both have text parameters and share none. */
+export function isSameData(a: Command, b: Command): boolean {
+  if (subjectOf(a) === undefined || subjectOf(a) !== subjectOf(b)) return false;
+  if (a.invoke.key !== undefined) return true;
+  const [ours, theirs] = [rowIdsOf(a), rowIdsOf(b)];
+  return (
+    a.invoke.service === b.invoke.service &&
+    (ours.length === 0 || theirs.length === 0 || ours.some((id) => theirs.includes(id)))
+  );
+}
+
+/** Returns the parameters that may identify the row of a SQL statement. */
+export const rowIdsOf = (command: Command): string[] =>
+  isStatement(command.operation) ? parametersOf(command).filter((one) => typeof one === 'string') : [];
+
+/** Returns the time by which other clients could see a write. In a transaction, that is the time of the commit. */
+export function visibleAt(write: Command): number {
+  const ending = write.task.commands.find(
+    (one) => one.invoke.time > write.invoke.time && one.invoke.service === write.invoke.service && isBoundary(one),
+  );
+  return endOf(ending?.name === 'COMMIT' ? ending : write);
 }

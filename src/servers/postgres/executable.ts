@@ -34,9 +34,6 @@ export const settingsByPurpose: Readonly<Record<Purpose, Readonly<Record<string,
     shared_buffers: '16MB',
     shared_preload_libraries: 'plpgsql',
     jit: 'off',
-    // Avoids a disk sync for each new index. Commits stay durable, but the server cannot have replicas.
-    wal_level: 'minimal',
-    max_wal_senders: '0',
   },
   sandbox: {
     // Allow enough connections for several pools. Each connection uses a process, so stay below the container's default

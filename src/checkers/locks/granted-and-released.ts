@@ -2,11 +2,12 @@ import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent, Invoke, ServerState } from '../../protocol/history.ts';
 import { serverName } from '../../protocol/server-kinds.ts';
 import { text } from '../../protocol/text.ts';
+import { blame } from '../core/blame.ts';
 import { type CheckResult, inconclusive, type LockChecker } from '../core/check-result.ts';
 import { explainResponse } from '../core/explain-response.ts';
 import { indexStates, operationsByProcess } from '../core/history-indexes.ts';
 import { type GroupedIndex, type IntervalIndex, indexByGroup, indexByTime } from '../core/interval-index.ts';
-import { childrenOf, type Operations, operationsOf, statesOf } from '../core/operations.ts';
+import { childrenOf, type Operation, type Operations, operationsOf, statesOf, wasRefused } from '../core/operations.ts';
 import { checkMissingLease } from './leases/missing-lease.ts';
 import { withInferredOwners } from './model/infer-owners.ts';
 import { type Acquisition, acquisitionsOf, type Grant, withGrantedLeases } from './model/server-grants.ts';
@@ -62,6 +63,34 @@ function checkGranted(
     operations: [op],
     ...explainResponse(operations, op),
     interval: { from: time, to: wrong.completion.time },
+    ...explainSharedToken(operations, key, wrong),
+  };
+}
+
+/** Explains a successful SET that cannot be matched to a grant, because another client sent the same token. */
+function explainSharedToken(
+  operations: Operations,
+  key: string,
+  { invoke: { op, process }, completion }: Acquisition,
+): Partial<CheckResult> {
+  const tokenOf = ({ invoke: { operation, value } }: Operation): unknown =>
+    /\.set(nx)?$/.test(operation) && Array.isArray(value) && value[0] === key ? value[1] : undefined;
+  const set = childrenOf(operations, op).findLast((one) => tokenOf(one) !== undefined);
+  if (set?.completion?.type !== 'ok' || wasRefused(set)) return {};
+  const other = [...operations.values()].find(
+    (one) => one.invoke.process !== process && one.invoke.time < completion.time && tokenOf(one) === tokenOf(set),
+  )?.invoke.process;
+  if (other === undefined) return {};
+  return {
+    sentence: text(
+      `${process} locked ${key} with a token that does not identify the holder.`,
+      `${process} 给 ${key} 加锁时用的标识无法区分持有者。`,
+    ),
+    cause: text(
+      `${process}'s SET succeeded, but ${other} sent the same token, so either client can mistake the other's lock for its own.`,
+      `${process} 的 SET 成功了，但 ${other} 也发送过相同的标识，双方都可能把对方的锁当成自己的。`,
+    ),
+    ...blame(operations, set.invoke.op),
   };
 }
 

@@ -11,12 +11,14 @@ import {
   duplicateReaction,
   gaveUpReaction,
   stuckReaction,
+  suspendedReaction,
   unaskedReaction,
 } from './operation-reactions.ts';
 import type { ObservedRun, PassingRuns } from './passing-runs.ts';
 import { commandText, listOf, phrase, quote, sentences } from './phrases.ts';
 import { deletedRecordReaction, passedGuardReaction } from './record-reactions.ts';
 import { earlierChange, tokenReaction } from './state-origin.ts';
+import { changedDecisionReaction, loweredFenceReaction, mixedRequestsReaction } from './state-reactions.ts';
 import { crashReaction, raceReaction } from './timing-reactions.ts';
 import { endOf, hasFailed, isBoundary, isChange } from './trace.ts';
 import { foreignDeleteReaction, queuedTwiceReaction } from './znode-reactions.ts';
@@ -99,6 +101,10 @@ function findingsOf(evidence: Evidence): Finding[] {
   const found = [
     foreignDeleteReaction,
     queuedTwiceReaction,
+    mixedRequestsReaction,
+    changedDecisionReaction,
+    loweredFenceReaction,
+    suspendedReaction,
     crashReaction,
     stuckReaction,
     raceReaction,

@@ -133,7 +133,11 @@ function checkResponse(
             `${order} could not be paid. The last response was ${response}.`,
             `${order} 付不了款：最后得到的响应是 ${response}。`,
           );
-    return wrong(answer.status === 201 ? 'false-success' : 'never-succeeded', sentence, explainAbandonedKey(events));
+    return wrong(
+      answer.status === 201 ? 'false-success' : 'never-succeeded',
+      sentence,
+      explainAbandonedKey(events, operations, key),
+    );
   }
   if (charge.amount !== amount)
     return wrong(

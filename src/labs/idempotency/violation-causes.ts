@@ -3,7 +3,7 @@
 import type { Operation, Operations } from '../../checkers/core/operations.ts';
 import { operationOf } from '../../checkers/core/row-changes.ts';
 import { formatDuration } from '../../protocol/duration.ts';
-import type { Fault, HistoryEvent } from '../../protocol/history.ts';
+import type { Fault, HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { Charge } from './payment-history.ts';
 
@@ -25,7 +25,7 @@ export function explainDoubleCharge(
       `Redis 在 ${at} 丢了 key，${b} 也就无从知道已经扣过款。`,
     );
   }
-  const killed = faultsOf(events, 'kill').find(({ target }) => target === a);
+  const killed = faultsOf(events, 'kill').find((kill) => wasInterrupted(one, kill));
   if (killed && one.completion?.type !== 'ok') {
     const at = formatDuration(killed.time);
     return text(
@@ -46,15 +46,45 @@ export function explainDoubleCharge(
     );
   }
   const at = formatDuration(other.invoke.time);
+  const key = paymentKeyOf(other);
+  if (key === undefined) return undefined;
+  // The second request may store the key itself, so only removals count once it has started.
+  const record = recordsOf(events, key).findLast(
+    (state) => changedAt(state) < (state.value === null ? second.made : other.invoke.time),
+  );
+  if (!record) {
+    return text(
+      `${a} had charged the payment, but the history shows no record of ${key} when ${b} received that key at ${at}.`,
+      `${a} 已经扣过款，但从历史记录看，${b} 在 ${at} 收到请求时，存储中并没有 ${key}。`,
+    );
+  }
+  if (record.value === null) {
+    const removed = formatDuration(changedAt(record));
+    return text(
+      `The record of ${key} was removed at ${removed}, before ${b} charged the payment again.`,
+      `${key} 的记录在 ${removed} 被清除，随后 ${b} 又扣了一次款。`,
+    );
+  }
   return text(
-    `${b} received a request at ${at} with a key that had already been processed, but ignored the key.`,
-    `${b} 在 ${at} 收到请求，这个 key 早已处理过，它却没有检查。`,
+    `${b} received a request at ${at} and charged it, although ${key} was already stored.`,
+    `${b} 在 ${at} 收到请求时，${key} 已有记录，它却仍然扣了款。`,
   );
 }
 
-/** Identifies the crashed instance that may have left a key claimed forever. */
-export function explainAbandonedKey(events: readonly HistoryEvent[]): Text | undefined {
-  const [killed] = faultsOf(events, 'kill');
+/** Identifies the instance that claimed `key` and crashed. Returns undefined unless the claim outlasted the run. */
+export function explainAbandonedKey(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+  key: string,
+): Text | undefined {
+  const records = recordsOf(events, key);
+  const claim = records[records.findLastIndex(({ value }) => value === null) + 1];
+  if (!claim) return undefined;
+  const claimants = [...operations.values()].filter(
+    (one) =>
+      paymentKeyOf(one) === key && one.invoke.time <= claim.time && (!claim.by || claim.by === one.invoke.process),
+  );
+  const killed = faultsOf(events, 'kill').find((kill) => claimants.some((one) => wasInterrupted(one, kill)));
   if (!killed) return undefined;
   const at = formatDuration(killed.time);
   return text(
@@ -80,4 +110,24 @@ function hadKey(events: readonly HistoryEvent[], { target, time }: Fault): boole
 /** Returns the call that triggered an operation. */
 function callOf(operations: Operations, { invoke }: Operation): Operation | undefined {
   return invoke.parent === undefined ? undefined : operations.get(invoke.parent);
+}
+
+function wasInterrupted({ invoke, completion }: Operation, { target, time }: Fault): boolean {
+  return target === invoke.process && invoke.time <= time && time <= (completion?.time ?? time);
+}
+
+function paymentKeyOf({ invoke }: Operation): string | undefined {
+  return (invoke.value as { readonly key?: string } | undefined)?.key;
+}
+
+function changedAt({ since, time }: ServerState): number {
+  return since ?? time;
+}
+
+/** Returns the changes to the rows and Redis keys that are named after an idempotency key. */
+function recordsOf(events: readonly HistoryEvent[], key: string): ServerState[] {
+  return events.filter(
+    (event): event is ServerState =>
+      event.type === 'state' && event.cause !== 'seen' && event.key.split(/[^\w-]/).includes(key),
+  );
 }

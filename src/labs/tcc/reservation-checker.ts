@@ -75,7 +75,7 @@ function firstOverdraw(operations: Operations, changes: readonly Change[]): Take
     const by = operationOf(operations, change.state);
     const branch = by && branchOf(by);
     if (!by || branch === undefined) continue;
-    const moved = reservedIn(change.state) - (change.before === null ? 0 : JSON.parse(change.before).reserved);
+    const moved = reservedBy(change);
     const left = (held.get(branch) ?? 0) + moved;
     if (moved < 0 && left < 0) return { change, by, branch, amount: -moved };
     held.set(branch, left);
@@ -102,21 +102,70 @@ export function checkOpenReservations(events: readonly HistoryEvent[]): CheckRes
   if (!oldest) return result;
   const operations = operationsOf(events);
   const explanation = accountIn(oldest.state)
-    ? cancelledBefore(operations, operationOf(operations, oldest.state))
+    ? explainLeftover(
+        operations,
+        changesOf(events).filter(({ state }) => state.key === oldest.state.key),
+      )
     : neverAnswered(operations, oldest.id);
   return { ...result, ...explanation };
 }
 
+/** Returns how much a change added to the reserved amount, in cents. */
+function reservedBy({ state, before }: Change): number {
+  return reservedIn(state) - (before === null ? 0 : JSON.parse(before).reserved);
+}
+
+/** Blames the last reservation of the first branch that still has money reserved after an account's `changes`. */
+function explainLeftover(operations: Operations, changes: readonly Change[]): Partial<CheckResult> {
+  const open = new Map<string, { left: number; readonly reservations: ServerState[] }>();
+  for (const change of changes) {
+    const by = operationOf(operations, change.state);
+    const branch = by && branchOf(by);
+    if (branch === undefined) continue;
+    const held = open.get(branch) ?? { left: 0, reservations: [] };
+    const moved = reservedBy(change);
+    held.left += moved;
+    if (moved > 0) held.reservations.push(change.state);
+    if (held.left > 0) open.set(branch, held);
+    else open.delete(branch);
+  }
+  const [oldest] = open;
+  if (!oldest) return {};
+  const [branch, { reservations }] = oldest;
+  const last = reservations.at(-1);
+  const by = last && operationOf(operations, last);
+  if (!by) return {};
+  const blamed = blameCommands(operations, commandOf(operations, last));
+  if (reservations.length === 1) return { ...blamed, ...cancelledBefore(operations, by) };
+  const { process, operation, time } = by.invoke;
+  const at = formatDuration(time);
+  return {
+    ...blamed,
+    cause: text(
+      `${process}'s '${operation}' operation at ${at} reserved money for ${branch} again, although the order already had a reservation.`,
+      `${branch} 已经预留过了，${process} 在 ${at} 执行的 ${operation} 却再次为它预留了一笔钱。`,
+    ),
+  };
+}
+
 /** Explains a violation in which the service reported a branch as canceled but left its money reserved. */
-function cancelledBefore(operations: Operations, by: Operation | undefined): Partial<CheckResult> {
-  const branch = by && branchOf(by);
-  if (!by || branch === undefined) return {};
+function cancelledBefore(operations: Operations, by: Operation): Partial<CheckResult> {
+  const branch = branchOf(by);
+  if (branch === undefined) return {};
   const { process, operation } = by.invoke;
   const cancelled = servedBy(process, operations, branch).find(
     ({ invoke, completion }) => invoke.operation === 'cancel' && completion?.type === 'ok',
   );
   if (!cancelled?.completion) return {};
   const at = formatDuration(cancelled.completion.time);
+  if (by.completion && by.completion.time < cancelled.invoke.time) {
+    return {
+      cause: text(
+        `${process} acknowledged the cancellation of ${branch} at ${at}, but money that it had reserved earlier stayed reserved.`,
+        `${process} 在 ${at} 返回 ${branch} 取消成功，但此前预留的钱没有全部释放。`,
+      ),
+    };
+  }
   return {
     cause: text(
       `${process}'s '${operation}' operation reserved money for a canceled order, ${branch}. The cancellation was acknowledged at ${at}, so the money will never be released.`,

@@ -9,14 +9,15 @@ import { text } from '../../../protocol/text.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
 import { explainResponse } from '../../core/explain-response.ts';
 import type { Interval } from '../../core/fault-intervals.ts';
+import { commandPhrase } from '../../core/message-formatting.ts';
 import {
   childrenOf,
   isWrite,
   keyOf,
   latestEffect,
-  type Operation,
   type Operations,
   operationsOf,
+  parentOf,
   statesOf,
   wasFrozen,
   wasRefused,
@@ -64,8 +65,7 @@ export function explainExclusion(
   if (gone.cause === 'seen') return undefined;
   // Search only until the second holder's acquire returned, because the lock was necessarily lost by then.
   const window = { from: grantedFrom(operations, loser), to: Math.min(gone.time, violation.from) };
-  if (gone.value !== null && gone.session === undefined)
-    return explainOverwriting(operations, key, loser, gone, window);
+  if (gone.value !== null && gone.session === undefined) return explainOverwriting(operations, key, loss, window);
   const removal = findRemoval(operations, key, window);
   if (removal !== undefined) return explainRemoval(events, operations, key, removal, loser, window);
   // An ephemeral node is usually deleted by the client that owns it, so the deletion does not explain the overlap.
@@ -199,26 +199,58 @@ function explainExpiry(
 function explainOverwriting(
   operations: Operations,
   key: string,
-  loser: Hold,
-  gone: ServerState,
+  { loser, granted, gone }: Loss,
   window: Interval,
 ): Explanation | undefined {
   const { owner } = gone;
   if (owner === null) return undefined;
-  const writes: Operation[] = [];
-  for (const operation of operations.values()) {
-    const { process, operation: name, time } = operation.invoke;
-    if (process !== owner || !isWrite(name) || wasRefused(operation) || keyOf(operations, operation) !== key) continue;
-    if (time <= window.to && latestEffect(operation) >= window.from) writes.push(operation);
+  const inFlight = [...operations.values()].filter(
+    (one) =>
+      isWrite(one.invoke.operation) &&
+      !wasRefused(one) &&
+      keyOf(operations, one) === key &&
+      one.invoke.time <= window.to &&
+      latestEffect(one) >= window.from,
+  );
+  const writes = inFlight.filter(({ invoke }) => invoke.process === owner);
+  // The value names the new owner, not the writer: a release can hand the lock to a waiter.
+  const handover = inFlight.findLast(
+    (one) =>
+      one.invoke.process !== loser.process &&
+      one.invoke.process !== owner &&
+      one.invoke.time >= Math.min(granted.time, loser.from) &&
+      parentOf(operations, one)?.invoke.operation === 'release',
+  )?.invoke;
+  const changed = formatDuration(gone.time);
+  if (
+    handover &&
+    !writes.some(({ invoke, completion }) => invoke.operation.includes('set') && completion?.type === 'ok')
+  ) {
+    const [command, sent] = [commandPhrase(handover), formatDuration(handover.time)];
+    return {
+      cause: text(
+        `${handover.process}'s release sent ${command} at ${sent}, while ${loser.process} held the lock. By ${changed}, the lock had passed to ${owner}.`,
+        `${handover.process} 的 release 在 ${sent} 发送了 ${command}，而当时锁在 ${loser.process} 手里。到 ${changed}，锁已被转给 ${owner}。`,
+      ),
+      ...blame(operations, handover.op),
+    };
   }
   const [write] = writes;
-  const at = formatDuration(write && writes.length === 1 ? write.invoke.time : gone.time);
+  if (!write) {
+    return {
+      cause: text(
+        `The lock passed to ${owner} at ${changed}, while ${loser.process} still held it.`,
+        `锁在 ${changed} 被转给了 ${owner}，而当时它还在 ${loser.process} 手里。`,
+      ),
+    };
+  }
+  const at = formatDuration(writes.length === 1 ? write.invoke.time : gone.time);
   return {
     cause: text(
       `${owner}'s SET at ${at} overwrote the lock while ${loser.process} still held it.`,
       `${owner} 在 ${at} 的 SET 直接覆盖了 ${loser.process} 持有的锁。`,
     ),
-    ...(write && writes.length === 1 ? blame(operations, write.invoke.op) : {}),
+    ...(writes.length === 1 ? blame(operations, write.invoke.op) : {}),
   };
 }
 

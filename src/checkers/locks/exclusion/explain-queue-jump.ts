@@ -4,7 +4,7 @@ import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
 import { type Text, text } from '../../../protocol/text.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
-import { lastCommandOf, type Operations, observerLag } from '../../core/operations.ts';
+import { childrenOf, lastCommandOf, type Operations, observerLag } from '../../core/operations.ts';
 import type { Overlap } from '../model/hold-intervals.ts';
 import { acquisitionsOf, isOfOldSession, lastResponseOf } from '../model/server-grants.ts';
 import { type QueueNode, queueOf, shortNodeName } from '../model/znode-queue.ts';
@@ -25,14 +25,17 @@ export function explainEarlyEntry(
     [first, second],
   ] as const) {
     const { process, from } = early;
-    const at = queue.findLastIndex(
-      (node) => node.owner === process && node.from <= from + observerLag && node.to > from,
-    );
+    const isOwn = (node: QueueNode): boolean =>
+      node.owner === process && node.from <= from + observerLag && node.to > from;
+    // The node of the client's next `acquire` can also appear within the observer lag.
+    const responses = new Set(childrenOf(operations, early.op).map(({ completion }) => completion?.value));
+    const created = queue.findLastIndex((node) => isOwn(node) && responses.has(node.path));
+    const at = created === -1 ? queue.findLastIndex(isOwn) : created;
     const ahead = queue.slice(0, Math.max(0, at)).find((node) => node.owner === other.process && node.to > from);
     if (!ahead) continue;
     const before = queue
-      .slice(0, at)
-      .findLast((node) => node !== ahead && node.to <= from + observerLag && from - node.to < observerLag);
+      .slice(queue.indexOf(ahead) + 1, at)
+      .findLast((node) => node.owner !== process && node.to <= from + observerLag && from - node.to < observerLag);
     const line = blame(operations, lastCommandOf(operations, early.op));
     return {
       cause: before ? predecessorDisappeared(process, before, ahead) : enteredOutOfTurn(process, ahead),

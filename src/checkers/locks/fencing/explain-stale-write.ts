@@ -9,9 +9,37 @@ import type { AcceptedWrite, StaleWrite } from './store-writes.ts';
 export function explainStale(events: readonly HistoryEvent[], { newer, late }: StaleWrite): Explanation {
   const operations = operationsOf(events);
   return {
-    cause: tokens(operations, newer, late) ?? noToken(events, late),
+    cause: sentToken(operations, newer, late) ?? tokens(operations, newer, late) ?? noToken(events, late),
     ...blame(operations, commandOf(operations, late) ?? late.write.invoke.op),
   };
+}
+
+/** Explains a stale write by the token in its arguments. Returns undefined if the arguments add no information. */
+function sentToken(operations: Operations, newer: AcceptedWrite, late: AcceptedWrite): Text | undefined {
+  const [a, b] = [late.write.invoke.process, newer.write.invoke.process];
+  const [own, theirs] = [late, newer].map(({ turn }) => fenceOfTurn(operations, turn?.op));
+  const args = operations.get(commandOf(operations, late) ?? -1)?.invoke.value;
+  if (own === undefined || !Array.isArray(args)) return undefined;
+  const sent = args.map(String);
+  if (!sent.includes(String(own))) {
+    if (late.fence === undefined || late.fence <= own || !sent.includes(String(late.fence))) return undefined;
+    return text(
+      `${a} acquired the lock with fencing token ${own}, but its write carried ${late.fence}, so the store could not detect the stale write.`,
+      `${a} 拿锁时得到的令牌是 ${own}，写入时带的却是 ${late.fence}，存储因此无法识别这次过期写入。`,
+    );
+  }
+  if (theirs !== undefined && (newer.fence ?? 0n) < theirs) {
+    return text(
+      `${a}'s write carried fencing token ${own}, but ${b}'s token ${theirs} had not been stored in the row.`,
+      `${a} 的写入带了令牌 ${own}，但 ${b} 写入之后，行里并没有存下 ${b} 的令牌 ${theirs}。`,
+    );
+  }
+  const isCompared = /\bwhere\b.*\bfence\b/is.test(sent[0] ?? '');
+  if (theirs !== undefined && newer.fence === theirs && (own >= theirs || !isCompared)) return undefined;
+  return text(
+    `${a}'s write carried the outdated fencing token ${own}, but the store still accepted it after ${b}'s write.`,
+    `${a} 的写入带的是旧令牌 ${own}，存储却在 ${b} 写入之后仍然接受了它。`,
+  );
 }
 
 /**

@@ -1,0 +1,113 @@
+/** Finds mistakes that put the wrong state in place before the command that did the damage. */
+import { operationsOf } from '../../checkers/core/operations.ts';
+import { changesOf, commandOf } from '../../checkers/core/row-changes.ts';
+import { text } from '../../protocol/text.ts';
+import { type Evidence, type Finding, isMentioned, mistakeAt } from './evidence.ts';
+import { commandText, phrase, quote, taskText } from './phrases.ts';
+import { endOf, isChange, rowIdsOf, type Task } from './trace.ts';
+
+/** Finds a statement that replaced a transaction's recorded decision with the opposite one. */
+export function changedDecisionReaction({ events, commands, verdict }: Evidence): Finding | undefined {
+  if (verdict.name !== 'half-done') return undefined;
+  const words: readonly string[] = verdict.sentence.en.match(/[\w-]+/g) ?? [];
+  const decisions = new Map<string, string>();
+  for (const { state } of changesOf(events)) {
+    const [table = '', id = ''] = state.key.split('/');
+    const decision = /"(commit|abort)"/.exec(state.value ?? '')?.[1];
+    if (!decision || !words.includes(id)) continue;
+    const before = decisions.get(state.key);
+    decisions.set(state.key, decision);
+    if (!before || before === decision) continue;
+    const writes = commands.filter(
+      (one) =>
+        (isChange(one) || one.outcome === 'unknown') && one.code.includes(table) && one.invoke.time <= state.time,
+    );
+    // REPLACE is reported as a deletion too, so only the commands show whether the row was deleted separately.
+    if (writes.some(({ name }) => name.startsWith('DELETE'))) return undefined;
+    const command = writes.findLast((one) => one.invoke.process === state.by && rowIdsOf(one).includes(id));
+    if (!command) continue;
+    return {
+      ...mistakeAt(command),
+      reaction: phrase(
+        '{0} already contained {1}, but {2} changed it to {3} with {4}.',
+        '{0} 中已经记录了 {1}，{2} 却用 {4} 把它改成了 {3}。',
+        quote(state.key),
+        quote(before),
+        taskText(command.task),
+        quote(decision),
+        commandText(command),
+      ),
+      advice: text(
+        'The first decision is final. Insert a decision only if there is none, then read the stored one and follow it.',
+        '最先记录的决定不能更改。请只在还没有决定时写入，再读出已记录的决定并照此执行。',
+      ),
+    };
+  }
+  return undefined;
+}
+
+/** Finds a write that used the ID of a concurrent request to the same process instead of its own. */
+export function mixedRequestsReaction(evidence: Evidence): Finding | undefined {
+  const idOf = ({ invoke }: Task): unknown => (invoke.value as { readonly id?: unknown } | undefined)?.id;
+  const requests = Map.groupBy(evidence.tasks, idOf);
+  for (const command of evidence.commands) {
+    const { task, invoke } = command;
+    const [own, ids] = [idOf(task), rowIdsOf(command)];
+    if (typeof own !== 'string' || ids.includes(own) || !isChange(command) || invoke.time > evidence.end) continue;
+    const other = ids
+      .flatMap((id) => requests.get(id) ?? [])
+      .find(
+        (one) =>
+          one.invoke.process === invoke.process &&
+          one.invoke.operation === task.invoke.operation &&
+          one.invoke.time > task.invoke.time &&
+          one.invoke.time < Math.min(invoke.time, endOf(task)),
+      );
+    if (!other || !(isMentioned(evidence, task) || isMentioned(evidence, other))) continue;
+    return {
+      ...mistakeAt(command),
+      reaction: phrase(
+        '{0} was handling {1}, but sent {2} with {3}, the ID of a concurrent request.',
+        '{0} 处理的是 {1}，发送 {2} 时用的却是另一个并发请求的 ID {3}。',
+        taskText(task),
+        quote(own),
+        commandText(command),
+        quote(idOf(other)),
+      ),
+      advice: text(
+        'Keep the ID in a local variable. Concurrent requests overwrite variables and fields that they share.',
+        '请把 ID 放在局部变量里。共用的变量或字段会被并发请求覆盖。',
+      ),
+    };
+  }
+  return undefined;
+}
+
+/** Finds a `release` that lowered the stored fencing token before a stale write. */
+export function loweredFenceReaction({ events, commands, verdict, end }: Evidence): Finding | undefined {
+  if (verdict.name !== 'stale-write') return undefined;
+  const operations = operationsOf(events);
+  for (const { state, before } of changesOf(events).toReversed()) {
+    const [from, to] = [before, state.value].map((row) => /"fence": ?"?(\d+)/.exec(row ?? '')?.[1]);
+    if (!from || !to || BigInt(to) >= BigInt(from) || state.time > end) continue;
+    const op = commandOf(operations, { ...state, by: state.by ?? state.owner ?? '' })?.invoke.op;
+    const command = commands.find(({ invoke }) => invoke.op === op);
+    if (command?.task.invoke.operation !== 'release') continue;
+    return {
+      ...mistakeAt(command),
+      reaction: phrase(
+        '{0} lowered the stored fencing token from {1} to {2} with {3}.',
+        '{0} 用 {3} 把存储中的令牌从 {1} 改回了 {2}。',
+        taskText(command.task),
+        from,
+        to,
+        commandText(command),
+      ),
+      advice: text(
+        'Never lower the stored token. The store needs it after the release to reject earlier holders.',
+        '不要调低存储中的令牌。锁释放之后，存储仍要靠它拒绝之前的持有者。',
+      ),
+    };
+  }
+  return undefined;
+}

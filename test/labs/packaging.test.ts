@@ -30,7 +30,10 @@ describe('the VSIX and the tarball', function () {
     assert.ok(packages.has('testcontainers') && packages.has('lit-html') && packages.has('@types/node'));
     const notices = read(noticesFile);
     assert.deepEqual(
-      [...packages].filter((name) => !notices.includes(`=\n${name} `)),
+      // The source map of @babel/parser names folders of the Babel repository that are compiled into that package.
+      [...packages]
+        .map((name) => name.replace(/^@babel\/babel-.*/, '@babel/parser'))
+        .filter((name) => !notices.includes(`=\n${name} `)),
       [],
     );
   });

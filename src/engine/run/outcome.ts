@@ -56,7 +56,9 @@ function abortedOutcome(failure: unknown, check: () => CheckResult, isScene = fa
   if (!consequences.includes(reason)) return aborted;
   const result = check();
   const isViolated = result.outcome === 'violated';
-  if (!isScene) return isViolated ? result : aborted;
+  // An exception explains a refused request better than the refusal explains the exception.
+  const isSymptom = reason === 'threw' && result.name === 'needless-refusal';
+  if (!isScene) return isViolated && !isSymptom ? result : aborted;
   if (isViolated && !needsFinishedRun(result)) return { ...result, incomplete: cutShort() };
   // The state is not proof, but after a long wait it often shows why the code made no progress.
   const explainsWait = isViolated && (reason === 'hung' || reason === 'scene-stuck');

@@ -16,6 +16,13 @@ interface Manifest {
 
 const licenseName = /^((un)?licen[cs]e|copying)/i;
 
+/** Packages whose code is compiled into another package, under a different copyright. */
+const compiledInto: Readonly<Record<string, readonly string[]>> = {
+  'node_modules/@babel/parser': ['helper-string-parser', 'helper-validator-identifier'].map(
+    (name) => `node_modules/@babel/${name}`,
+  ),
+};
+
 const introduction = `Third-party notices
 
 Distributed Lab includes code or type declarations from the following packages.
@@ -31,6 +38,7 @@ export async function noticesFor(files: readonly string[], base: string = root):
   const packages = Map.groupBy(files, (file) => /^[^:]*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0]);
   const notices = new Set<string>();
   for (const [folder, included] of packages) {
+    for (const inner of compiledInto[folder ?? ''] ?? []) notices.add(await noticeOf(join(base, inner), []));
     if (folder)
       notices.add(
         await noticeOf(

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { saga } from '../../src/labs/saga/lab.ts';
 import { labsFolder } from '../../src/platform/package-paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
-import { itInFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { narrowSearch } from '../support/narrow-search.ts';
 
@@ -15,7 +14,7 @@ const never = new AbortController().signal;
 describe('a coordinator that stores the current order in a module variable', function () {
   this.timeout(180_000);
 
-  itInFullSuite('fails without any faults, while the solution passes', async () => {
+  it('fails without any faults, while the solution passes', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'dlab-twice-'));
     const [solution, mixed] = [join(labsFolder, 'saga', 'solution.ts'), join(folder, 'saga.ts')];
     const code = (await readFile(solution, 'utf8'))

@@ -30,9 +30,9 @@ describe('the VSIX and the tarball', function () {
     assert.ok(packages.has('testcontainers') && packages.has('lit-html') && packages.has('@types/node'));
     const notices = read(noticesFile);
     assert.deepEqual(
-      // The source map of @babel/parser names folders of the Babel repository that are compiled into that package.
+      // The source map of @babel/parser names its helper packages by their folders in the Babel repository.
       [...packages]
-        .map((name) => name.replace(/^@babel\/babel-.*/, '@babel/parser'))
+        .map((name) => name.replace('@babel/babel-', '@babel/'))
         .filter((name) => !notices.includes(`=\n${name} `)),
       [],
     );

@@ -4,6 +4,8 @@ import { formatScene } from '../../src/cli/output/scene-result.ts';
 import { formatSearch } from '../../src/cli/output/search-result.ts';
 import { hardestFirst, type Lab } from '../../src/course/lab.ts';
 import type { SavedRun } from '../../src/course/session/run-presenter.ts';
+import { failedToStart } from '../../src/engine/diagnosis/diagnose.ts';
+import { isFailure } from '../../src/engine/search/schedule-runner.ts';
 import { HumanError } from '../../src/protocol/errors.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
 import { isUntested } from '../../src/protocol/scene-evidence.ts';
@@ -67,8 +69,8 @@ export async function gradeSolution(
 }
 
 /**
- * Runs the exercise's scenes in parallel, and cancels the remaining scenes after a failure. A timeout or an
- * unknown outcome counts as a failure, because it keeps the exercise from being solved.
+ * Runs the exercise's scenes in parallel, and cancels the remaining scenes after a failure. An inconclusive
+ * scene rejects a correct solution, because it keeps the exercise from being solved, but never catches a wrong one.
  * @throws HumanError if the code cannot be loaded or a server stops.
  */
 export function gradeScenes({ session, signal }: OpenLab, lab: Lab, subject: SearchCase): Promise<Grade> {
@@ -88,15 +90,16 @@ export function gradeScenes({ session, signal }: OpenLab, lab: Lab, subject: Sea
         runs++;
         if ([...loadErrors, 'service-down'].includes(reason))
           throw new HumanError(reason, verdict.sentence, verdict.cause);
+        requireStarted(verdict);
         const { lines = [] } = formatScene(
           { lab: lab.id, scene, client: subject.id, runtime: 'processes', page: undefined },
           run,
         );
         const report = formatLines(lines).trimEnd();
-        if (isInfrastructureFailure(verdict)) complete = false;
-        else if (verdict.outcome !== 'holds')
-          return { ...failureOf(`scene:${scene}`, run), runs, report, inconclusive };
-        if (isInfrastructureFailure(verdict) || isUntested(verdict)) inconclusive.push(report);
+        const grade = sceneGrade(subject.kind, verdict);
+        if (grade === 'incomplete') complete = false;
+        if (grade === 'failed') return { ...failureOf(`scene:${scene}`, run), runs, report, inconclusive };
+        if (grade === 'incomplete' || isUntested(verdict)) inconclusive.push(report);
       }
       return { verdict: complete ? 'passed' : 'incomplete', runs, report: '', inconclusive };
     } finally {
@@ -104,6 +107,17 @@ export function gradeScenes({ session, signal }: OpenLab, lab: Lab, subject: Sea
       await settled;
     }
   });
+}
+
+export function sceneGrade(kind: SearchCase['kind'], verdict: Pick<Verdict, 'outcome' | 'reason'>): Grade['verdict'] {
+  if (verdict.outcome === 'holds') return 'passed';
+  return isInfrastructureFailure(verdict) || (kind === 'wrong' && !isFailure(verdict)) ? 'incomplete' : 'failed';
+}
+
+/** @throws HumanError if the code failed before it handled any operation, which says nothing about its logic. */
+export function requireStarted({ outcome, diagnosis, sentence, cause }: Verdict): void {
+  if (outcome === 'aborted' && diagnosis?.reaction.en === failedToStart.en)
+    throw new HumanError('did-not-start', sentence, cause);
 }
 
 async function gradeSearch(
@@ -117,6 +131,7 @@ async function gradeSearch(
     ? ({ extent: 'complete', seconds: 1 } as const)
     : ({ extent: 'brief', seconds: searchSeconds.most } as const);
   const { result, inconclusive } = await runSearch(open, lab, subject, { ...limits, seed });
+  if (result.found) requireStarted(result.verdict);
   const { lines = [] } = formatSearch({ lab: lab.id, client: subject.id, runtime: 'processes' }, result);
   const details = {
     runs: result.tries,

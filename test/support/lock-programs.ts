@@ -18,7 +18,7 @@ export interface LockProgram {
 }
 
 const file = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
-const python = process.platform === 'linux' ? '/usr/bin/python3' : 'python3';
+export const python: string = process.platform === 'linux' ? '/usr/bin/python3' : 'python3';
 
 const kazoo = `
 import json, os, sys

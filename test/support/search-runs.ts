@@ -15,6 +15,7 @@ import type { Verdict } from '../../src/protocol/history.ts';
 import { type SearchResult, searchSummary } from '../../src/protocol/search-result.ts';
 import type { Text } from '../../src/protocol/text.ts';
 import { isInfrastructureFailure } from './infrastructure-retry.ts';
+import { python } from './lock-programs.ts';
 import type { SearchCase } from './search-cases.ts';
 import { historyFolder } from './with-labs.ts';
 
@@ -53,7 +54,7 @@ export async function withCode<T>(
   if (!file) return use({ client: id });
   if (!languages.includes(extensionOf(file)))
     return withAnswerFile(lab, file, (own) => use({ client: mine, mine: own }));
-  return use({ client: mine, mine: file, program: await prepareProgram(file, () => {}, signal) });
+  return use({ client: mine, mine: file, program: await prepareProgram(file, () => {}, signal, { setting: python }) });
 }
 
 export async function runSearch(

@@ -39,6 +39,14 @@ describe('the diagnosis of a failure', () => {
     ['refuses-after-32-tries', 65, /32 times and was refused/, /retry loop/],
     ['marks-in-memory-first', 96, /`notify` returned normally without a response/, /in memory/],
     ['recovers-only-what-is-new', 80, /found 3 rows/, /still unfinished/],
+    ['commits-over-tombstone', 45, /changed 0 rows.*still committed `INSERT orders`/, /roll back/],
+    ['no-tombstone-for-unseen-item', 38, /changed 0 rows.*stored nothing/, /does not exist yet/],
+    ['inbox-row-survives-failure', 46, /failed.*still committed.*`INSERT inbox`/, /deduplication row/],
+    ['refusal-stays-in-progress', 56, /changed 0 rows.*"answer":null/, /store the response/],
+    ['decision-deleted-too-early', 107, /`DELETE decisions`/, /Keep this row/],
+    ['recovery-misses-a-phase', 93, /found nothing.*"approving"/, /every unfinished row/],
+    ['early-refund-dropped', 97, /"refunded".*wrote nothing/, /acknowledged/],
+    ['release-insists-on-quorum', 50, /^A's `release` sent/, /already gone/],
   ] as const;
   for (const [name, line, reaction, advice] of mistakes) {
     it(`traces ${name} back to line ${line} and suggests a change`, () => {

@@ -122,8 +122,8 @@ export function checkAtomicity(events: readonly HistoryEvent[], transactions: Tr
 }
 
 /**
- * Returns the last operation that a crashed process completed after restarting. That operation is treated as the
- * recovery attempt.
+ * Returns the recovery attempt: the last `recover` that a crashed process completed after restarting, or its last
+ * operation if it completed no `recover`.
  */
 function recoveryAfter(
   events: readonly HistoryEvent[],
@@ -132,13 +132,14 @@ function recoveryAfter(
 ): Operation | undefined {
   const ended = endOf(events, asked);
   if (!ended) return undefined;
-  return [...operations.values()].findLast(
+  const completed = [...operations.values()].filter(
     ({ invoke, completion }) =>
       invoke.process === ended.of &&
       invoke.service === undefined &&
       invoke.time > ended.time &&
       completion?.type === 'ok',
   );
+  return completed.findLast(({ invoke }) => invoke.operation === 'recover') ?? completed.at(-1);
 }
 
 /**

@@ -13,6 +13,7 @@ import {
   stuckReaction,
   suspendedReaction,
   unaskedReaction,
+  unprocessedReaction,
 } from './operation-reactions.ts';
 import type { ObservedRun, PassingRuns } from './passing-runs.ts';
 import { commandText, listOf, phrase, quote, sentences } from './phrases.ts';
@@ -21,6 +22,12 @@ import { earlierChange, tokenReaction } from './state-origin.ts';
 import { changedDecisionReaction, loweredFenceReaction, mixedRequestsReaction } from './state-reactions.ts';
 import { crashReaction, raceReaction } from './timing-reactions.ts';
 import { endOf, hasFailed, isBoundary, isChange } from './trace.ts';
+import {
+  ignoredConflictReaction,
+  missingRowReaction,
+  overlookedRowReaction,
+  recordWithoutEffectReaction,
+} from './write-reactions.ts';
 import { foreignDeleteReaction, queuedTwiceReaction } from './znode-reactions.ts';
 
 export interface Diagnosis extends Omit<VerdictDiagnosis, 'replays'> {
@@ -34,6 +41,11 @@ export interface DiagnosisOptions extends CodeUnderTest {
   /** The run that `failing` replays. Its branch coverage is used if both runs went wrong at the same command. */
   readonly original?: ObservedRun | undefined;
 }
+
+export const failedToStart: Text = text(
+  'The code failed before it handled any operation.',
+  '代码还没有处理任何操作就出错了。',
+);
 
 /** A branch is timestamped when its report arrives, which can be this many nanoseconds after it ran. */
 const coverageLag = 20e6;
@@ -52,8 +64,7 @@ export function diagnose(
   const findings = findingsOf(evidence);
   const [main] = findings;
   if (!main) {
-    const reaction = text('The code failed before it handled any operation.', '代码还没有处理任何操作就出错了。');
-    return { fault, reaction, line: checkerLine, guilty: verdict.guilty };
+    return { fault, reaction: failedToStart, line: checkerLine, guilty: verdict.guilty };
   }
   const { original = failing } = options;
   const covered = original === failing ? main : findingsOf(evidenceOf(original, files, options))[0];
@@ -97,6 +108,7 @@ export function diagnose(
 /** Returns at most two reactions, starting with the one that says most about what to change. */
 function findingsOf(evidence: Evidence): Finding[] {
   const cited = citedReaction(evidence);
+  const deleted = deletedRecordReaction(evidence);
   const rank = ({ isMistake, advice }: Finding): number => (isMistake ? 2 : advice ? 1 : 0);
   const found = [
     foreignDeleteReaction,
@@ -105,14 +117,21 @@ function findingsOf(evidence: Evidence): Finding[] {
     changedDecisionReaction,
     loweredFenceReaction,
     suspendedReaction,
+    ignoredConflictReaction,
+    missingRowReaction,
+    recordWithoutEffectReaction,
     crashReaction,
     stuckReaction,
     raceReaction,
+    // Deleting the record is what keeps recovery from repairing an earlier error.
+    () => deleted,
     errorReaction,
     expiryReaction,
     tokenReaction,
-    (all: Evidence) => deletedRecordReaction(all) ?? passedGuardReaction(all),
+    (all: Evidence) => (deleted ? undefined : passedGuardReaction(all)),
+    overlookedRowReaction,
     unaskedReaction,
+    unprocessedReaction,
     gaveUpReaction,
     duplicateReaction,
   ]
@@ -122,6 +141,9 @@ function findingsOf(evidence: Evidence): Finding[] {
   const [main] = found;
   // Other operations only suffered from a mistake, so describing them would distract from it.
   if (main?.isMistake) return found.filter(({ task }) => task === main.task).slice(0, 2);
+  // Errors that other operations survived do not explain why this one never finished.
+  if (main && evidence.verdict.reason === 'hung' && main.task === cited?.task)
+    return found.filter(({ task, advice }) => task === main.task || advice || wasKilled(evidence, task)).slice(0, 2);
   if (!cited || found.some(({ task, sequel }) => task === cited.task || sequel === cited.task))
     return found.slice(0, 2);
   return main ? (cited.command || main.advice ? [main, cited] : [cited, main]) : [cited];

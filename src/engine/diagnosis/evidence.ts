@@ -155,10 +155,14 @@ function faultsOf(events: readonly HistoryEvent[]): FaultSpan[] {
     }));
 }
 
+export function mentionedIds({ verdict }: Evidence): string[] {
+  return verdict.sentence.en.match(/\b[a-z]+-\d+\b/g) ?? [];
+}
+
 /** Returns whether an operation's request contains an ID that the verdict mentions, such as 'order-1'. */
-export function isMentioned({ verdict }: Evidence, { invoke }: Task): boolean {
+export function isMentioned(evidence: Evidence, { invoke }: Task): boolean {
   const request = JSON.stringify(invoke.value ?? '');
-  return verdict.sentence.en.match(/\b[a-z]+-\d+\b/g)?.some((id) => request.includes(`"${id}"`)) ?? false;
+  return mentionedIds(evidence).some((id) => request.includes(`"${id}"`));
 }
 
 /** Returns whether a task ended because its process was killed. */

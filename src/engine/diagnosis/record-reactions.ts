@@ -19,8 +19,8 @@ export function deletedRecordReaction(evidence: Evidence): Finding | undefined {
   const { commands, blamed, verdict } = evidence;
   const words: readonly unknown[] = verdict.sentence.en.match(/[\w-]+/g) ?? [];
   const guard = blamed && !blamed.name.startsWith('DELETE') && guardOf(blamed);
-  const guards = guard ? [guard] : commands.filter((one) => isGuard(one) && words.includes(parametersOf(one)[0]));
-  for (const again of guards) {
+  const mentioned = commands.filter((one) => isGuard(one) && words.includes(parametersOf(one)[0]));
+  for (const again of guard ? [guard, ...mentioned] : mentioned) {
     const [id] = parametersOf(again);
     const earlier = commands.filter((one) => one.invoke.time < again.invoke.time && isSameData(one, again));
     const first = earlier.find((one) => one.name === again.name && isChange(one) && parametersOf(one)[0] === id);

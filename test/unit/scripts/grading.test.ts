@@ -3,8 +3,11 @@ import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { findSubmissions } from '../../../scripts/grading/find-submissions.ts';
+import { requireStarted, sceneGrade } from '../../../scripts/grading/grade-solution.ts';
 import { appendResult, categoryOf, type Result, readResults } from '../../../scripts/grading/results.ts';
 import { labs } from '../../../src/labs/index.ts';
+import type { Verdict } from '../../../src/protocol/history.ts';
+import { recordedFailure } from '../../support/search-failures.ts';
 
 describe('batch grading', () => {
   let folder: string;
@@ -21,6 +24,18 @@ describe('batch grading', () => {
     const found = findSubmissions(folder, labs).map(({ lab, kind }) => `${lab.id} ${kind}`);
     assert.deepEqual(found, ['saga right', 'tcc wrong']);
     assert.throws(() => findSubmissions(join(folder, 'unlabeled.ts'), labs), /no lab ID/);
+  });
+
+  it('counts an inconclusive scene as a rejection, but not as a catch', () => {
+    assert.equal(sceneGrade('wrong', { outcome: 'unknown' }), 'incomplete');
+    assert.equal(sceneGrade('right', { outcome: 'unknown' }), 'failed');
+    assert.equal(sceneGrade('wrong', { outcome: 'aborted', reason: 'hung' }), 'failed');
+  });
+
+  it('does not grade a program that failed to start', () => {
+    const verdictOf = (name: string): Verdict => recordedFailure(name).failing.verdict as Verdict;
+    assert.throws(() => requireStarted(verdictOf('missing-python-package')), { code: 'did-not-start' });
+    assert.doesNotThrow(() => requireStarted(verdictOf('release-insists-on-quorum')));
   });
 
   it('keeps unexpected results when resuming, but not solutions that could not be tested', () => {

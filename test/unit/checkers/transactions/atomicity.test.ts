@@ -69,6 +69,13 @@ describe('checkAtomicity', () => {
     assert.deepEqual(result.interval, { from: 100e6, to: 1000e6 });
   });
 
+  it('cites the recovery rather than a later request', () => {
+    const script = transfer(['orders']);
+    const recovery = script.operation([400, 450], 'coordinator', 'recover', {});
+    script.operation([500, 550], 'coordinator', 'status', {});
+    assert.deepEqual(check(script).operations, [0, recovery]);
+  });
+
   it('fails when recovery does not complete a partial commit', () => {
     const script = transfer(['orders']);
     const idle = script.operation([400, 450], 'coordinator', 'recover', {});

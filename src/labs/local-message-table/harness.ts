@@ -139,6 +139,12 @@ export class OutboxHarness extends ServiceHarness {
     return [...this.latestStates.values()].some((state) => parked(state)?.id === id);
   }
 
+  /** Gives the consumer time to park a message, unless a later message overtakes it. */
+  async waitForParking(poison: Order, next: Order): Promise<void> {
+    const isDecided = (): boolean => this.isParked(poison) || this.isWithdrawn(next);
+    await Promise.race([this.waitUntil(isDecided, `${poison.id} is parked`), this.sleep(this.stage.bounds.limit / 2)]);
+  }
+
   /** Whether every row of the outbox is marked as sent. */
   get isAllSent(): boolean {
     return this.rows<{ sent_at: string | null }>('outbox').every(({ sent_at }) => sent_at !== null);

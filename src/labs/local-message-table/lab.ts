@@ -114,6 +114,8 @@ const poison: Scene = {
     const parked = harness.waitUntil(isUnblocked, `${map.id} is parked and ${third.id} is handled`).then(async () => {
       await harness.placeOrder(last).ok();
       await harness.waitUntil(handled, `${last.id} is handled`);
+      // A consumer may acknowledge the message first and retry it from its own table.
+      await harness.waitForParking(map, behind);
     });
     await Promise.race([parked, harness.waitForFailures(maxFailures)]);
   },

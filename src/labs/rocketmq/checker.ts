@@ -1,6 +1,6 @@
 /** Checks that stock was deducted exactly once for each committed order, and describes how messages were delivered. */
 import { blame, type Explanation } from '../../checkers/core/blame.ts';
-import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { type CheckResult, passed } from '../../checkers/core/check-result.ts';
 import { operationsOf } from '../../checkers/core/operations.ts';
 import type { Miscount } from '../../checkers/messaging/exactly-once.ts';
 import { checkUnfinished } from '../../checkers/transactions/unfinished-work.ts';
@@ -22,6 +22,12 @@ export function checkDelivery(events: Events): CheckResult {
     return half && { id: half.key, what: text('a half message', '半消息') };
   });
   if (left.outcome === 'violated') return left;
+  // A status check may roll back a slow order, even if it is the only one.
+  const isRolledBack = events.some((event) => event.type === 'invoke' && event.operation === 'rocketmq.rollback');
+  if (result.name === 'nothing-due' && isRolledBack && events.some(({ type }) => type === 'fault')) {
+    const sentence = text('The order and its half message were both rolled back.', '订单和它的半消息都已回滚。');
+    return passed('rolled-back-together', sentence);
+  }
   const byOrder = Map.groupBy(events, messageKeyOf);
   const [delivery] = committedOrders(events).flatMap(({ id }) => describeDelivery(byOrder.get(id) ?? [], id) ?? []);
   if (!delivery || result.outcome !== 'holds') return result;

@@ -44,6 +44,11 @@ const definitions = {
   'kill:unsent': { ...crash, label: text('crashes before a concurrent command is sent', '并发的命令还没发出就宕机') },
   stop: { ...pause, label: text('is overtaken by other requests', '被其他请求赶超') },
   'freeze:long': { ...pause, label: text('has a long pause', '长时间停顿') },
+  'freeze:failover': {
+    on: 'client',
+    group: text('failovers', '故障转移'),
+    label: text('pauses during a failover', '在故障转移期间停顿'),
+  },
   'freeze:overtaken': { ...pause, label: text('pauses until another client finishes', '停顿到另一个客户端用完锁') },
   'hold:discard-late': { ...lostReply, label: text('notices a lost response late', '很晚才发现响应丢失') },
   'freeze:short': { ...pause, label: text('has a short pause', '短暂停顿') },

@@ -25,6 +25,7 @@ export const publishedNames = {
   'kill:under-load': 'crash-under-load',
   'kill:unsent': 'crash-before-send',
   stop: 'overtaken',
+  'freeze:failover': 'failover',
   'freeze:overtaken': 'paused-and-overtaken',
   'hold:discard-late': 'response-lost-late',
   'reject:repeatedly': 'repeated-errors',

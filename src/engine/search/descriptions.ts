@@ -60,7 +60,7 @@ export function describeInterleaving({ contenders }: Race, steps: readonly Step[
 
 /** Describes a fault at an injection point. */
 function describeAtPoint(
-  { kind, target, until, also, error, meanwhile, crowd }: PlannedFault,
+  { kind, target, until, also, error, meanwhile, crowd, failover }: PlannedFault,
   { process, during, side, command, service }: InjectionPoint,
 ): Text {
   const call = `${command} in ${during}()`;
@@ -75,6 +75,12 @@ function describeAtPoint(
     return spaced(
       `${process} gets error ${name.en} for ${call}${again.en}.`,
       `${process}在${during}中发出${command}，收到错误${name['zh-cn']}${again['zh-cn']}。`,
+    );
+  }
+  if (failover) {
+    return spaced(
+      `${process} freezes ${where.en}${length.en}. Meanwhile, ${failover} is promoted without the latest writes.`,
+      `${process}在${where['zh-cn']}停顿${length['zh-cn']}。其间，缺少最新写入的${failover}被提升为主节点。`,
     );
   }
   if (also) {

@@ -7,7 +7,7 @@ import { hasEffect, type InjectionPoint, type PointFilter } from './injection-po
 import type { Trigger } from './triggers.ts';
 import type { Script } from './workload/script.ts';
 
-export interface FaultCase extends Pick<PlannedFault, 'meanwhile' | 'crowd' | 'unsent'> {
+export interface FaultCase extends Pick<PlannedFault, 'meanwhile' | 'crowd' | 'unsent' | 'failover'> {
   readonly id: FaultCaseId;
   readonly repeats?: PlannedFault['repeats'];
   /** The processes, servers or links ('A>redis') that the fault may be injected into. Default: all. */
@@ -94,7 +94,7 @@ export function casesForFile(plan: FaultCasePlan, file: string): FaultCasePlan {
 
 /** Returns the fault to inject, or undefined if the fault case does not apply at this injection point. */
 function faultAt(point: InjectionPoint, faultCase: FaultCase): PlannedFault | undefined {
-  const { id, targets, until, meanwhile, crowd, unsent } = faultCase;
+  const { id, targets, until, meanwhile, crowd, unsent, failover } = faultCase;
   const { on, sever, wholeRun, error } = faultCases[id];
   const { process, service, side } = point;
   const kind = faultKindOf(id);
@@ -117,6 +117,7 @@ function faultAt(point: InjectionPoint, faultCase: FaultCase): PlannedFault | un
     ...(error && { error }),
     ...(meanwhile && { meanwhile }),
     ...(unsent && { unsent }),
+    ...(failover && { failover }),
     ...(crowd && { crowd }),
     ...(faultCase.repeats && { repeats: faultCase.repeats }),
   };

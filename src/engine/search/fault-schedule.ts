@@ -24,6 +24,8 @@ export interface PlannedFault {
   readonly until?: FaultEnd;
   /** Further targets that get the same fault at the same time. */
   readonly also?: readonly string[];
+  /** A replica that receives no writes during the run, and is promoted when the fault begins. */
+  readonly failover?: string;
   /** The error that a 'reject' fault injects. */
   readonly error?: ServerErrorCode;
   /** What the rest of the system does during the fault. The fault ends when these activities are done or blocked. */

@@ -100,6 +100,32 @@ export function outagesAfter(
   });
 }
 
+/**
+ * Plans an outage for the retry or lookup that follows a lost response. The write has taken effect, but the code cannot
+ * find that out. If the loss was noticed late, the outage lasts only as long again, so that the code resumes within its lease.
+ */
+export function outagesDuringRetries(tested: readonly Tested[], plan: FaultCasePlan): Injection[] {
+  const each = plan.each.filter(({ id, nth }) => id === 'cut:refuse' && nth === undefined);
+  return tested.flatMap((run) => {
+    const { caseId, point, fault: behind, script, visit } = run;
+    const isLost = caseId === 'hold:discard-once' || caseId === 'hold:discard-late';
+    if (!isLost || visit || !hasEffect(point) || point.during === 'run') return [];
+    const next = run.trace.afterFault.filter(
+      ({ service, command }) => service === point.service && command !== 'ROLLBACK',
+    );
+    return distinct(next)
+      .flatMap((one) => injectionsAt([one], { ...plan, each }))
+      .slice(0, 1)
+      .map((one) => {
+        // Other clients may hold leases in this script, so the outage passes in real time.
+        const { most = 0, tries = 0 } = one.fault.until ?? {};
+        const limit = (caseId === 'hold:discard-late' && behind.until?.most) || 2500;
+        const until = { most: Math.min(most, limit), tries, sever: true } as const;
+        return { ...one, fault: { ...one.fault, until, follows: true as const }, behind, script };
+      });
+  });
+}
+
 function isRetried({ point, trace }: Tested): boolean {
   return trace.afterFault.some((one) => pointKey(one) === pointKey(point));
 }

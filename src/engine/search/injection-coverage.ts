@@ -6,7 +6,14 @@ import type { SearchResult } from '../../protocol/search-result.ts';
 import { describeFault } from './descriptions.ts';
 import { type FaultCasePlan, type Injection, injectionsAt, laterVisits } from './fault-case-plan.ts';
 import type { PlannedFault, Schedule } from './fault-schedule.ts';
-import { crashesAfter, novelRuns, otherErrors, outagesAfter, type Tested } from './guided-faults.ts';
+import {
+  crashesAfter,
+  novelRuns,
+  otherErrors,
+  outagesAfter,
+  outagesDuringRetries,
+  type Tested,
+} from './guided-faults.ts';
 import { type InjectionPoint, pointKey } from './injection-points.ts';
 import { randomFrom, seedAt, shuffled } from './random.ts';
 import { type CaseOutcome, type ObservedRun, outcomeOf, type Trace, traceOf } from './run-trace.ts';
@@ -151,6 +158,7 @@ export class InjectionCoverage {
     const errors = otherErrors(tested, this.#usualBranches(), this.#cases);
     return [
       ...guided,
+      ...outagesDuringRetries(tested, this.#cases),
       ...new Map(errors.map((one) => [`${pointKey(one.point)} ${one.caseId}`, one])).values(),
       ...recovery,
     ];

@@ -38,7 +38,7 @@ export interface InjectionPoint {
   readonly concurrent?: true;
   /** Set if the command is known not to write. */
   readonly effect?: 'none' | 'reads';
-  /** The numbers of the later executions whose arguments or result were of a new kind. */
+  /** The numbers of the later executions whose arguments, result or preceding command were of a new kind. */
   readonly variants?: readonly number[];
   /** The errors that a real server can return for the command. */
   readonly errors?: readonly ServerErrorCode[];
@@ -98,8 +98,10 @@ const maxVariants = 2;
 
 /** Compares a command's executions. Words that contain a digit are ignored, because they are usually IDs or amounts. */
 function variantsOf(executions: readonly SentCommand[], results: ReadonlyMap<number, unknown>): number[] {
-  const kinds = executions.map(({ invoke }) =>
-    JSON.stringify([invoke.value, results.get(invoke.op)]).replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '' : word)),
+  const kinds = executions.map(({ invoke, previous }) =>
+    JSON.stringify([previous, invoke.value, results.get(invoke.op)]).replace(/[\w-]+/g, (word) =>
+      /\d/.test(word) ? '' : word,
+    ),
   );
   return kinds.flatMap((kind, i) => (i > 0 && kinds.indexOf(kind) === i ? i + 1 : [])).slice(0, maxVariants);
 }
@@ -107,6 +109,8 @@ function variantsOf(executions: readonly SentCommand[], results: ReadonlyMap<num
 interface SentCommand {
   readonly invoke: Invoke;
   readonly parent: number;
+  /** The name of the request's previous command. Commands in a background loop have none. */
+  readonly previous: string | undefined;
   /** The injection point after the command. */
   readonly point: InjectionPoint;
   /** Whether the operation had already received a NOSCRIPT error. */
@@ -119,6 +123,7 @@ export function commandsOf(events: readonly HistoryEvent[], visited: readonly Po
   const uncommitted = uncommittedOf(operations.values());
   const [over, refused] = [new Set<number>(), new Set<number | undefined>()];
   const concurrent = concurrentOf(events);
+  const latest = new Map<number, string>();
   const commands: SentCommand[] = [];
   for (const event of events) {
     if (isUnknownScript(event)) refused.add(event.parent);
@@ -136,7 +141,8 @@ export function commandsOf(events: readonly HistoryEvent[], visited: readonly Po
       ...(concurrent.has(event.op) && { concurrent: true }),
       ...(effect !== 'writes' && { effect }),
     };
-    commands.push({ invoke: event, parent, point, afterNoScript: refused.has(parent) });
+    commands.push({ invoke: event, parent, point, previous: latest.get(parent), afterNoScript: refused.has(parent) });
+    if (point.during !== 'run' && !point.background) latest.set(parent, point.command);
   }
   return commands;
 }

@@ -70,6 +70,7 @@ export class ScheduleInjector {
 
   /** Resolves once the initial faults are injected and the crash points are armed. */
   async start(): Promise<void> {
+    for (const { failover } of this.#faults) if (failover) await this.#stage.fault('cut', failover);
     const ready = this.#faults.filter(({ follows }, i) => !follows || !this.#faults[i - 1]?.from.at);
     await Promise.all(ready.map((fault) => this.#arm(fault)));
   }
@@ -135,6 +136,7 @@ export class ScheduleInjector {
     }
     if (fault.unsent) await untilQuiet(this.#stage);
     await this.#inject(fault);
+    if (fault.failover) await this.#stage.fault('promote', fault.failover);
     if (fault.meanwhile && kind !== 'kill') await this.#healed.get(target);
     const next = this.#faults[this.#faults.indexOf(fault) + 1];
     if (next?.follows) await this.#arm(next);

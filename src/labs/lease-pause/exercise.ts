@@ -20,10 +20,10 @@ import type { WritingLockFactory } from 'distributed-lab';
 // `redis` is an ioredis connection.
 // `postgres.query(statement, values)` resolves with { rows, rowCount }.
 // `acquire` may return { token, fence, validUntil, lost }. `fence` is the fencing token, and `lost`
-// is an AbortSignal that stops the work.
+// is an AbortSignal that stops the work. If a renewal fails, retry it or signal `lost` in time.
 //zh-cn `redis` 是一个 ioredis 连接。`postgres.query(语句, 参数)` 返回 { rows, rowCount }。
 //zh-cn `acquire` 可以返回 { token, fence, validUntil, lost }：`fence` 是隔离令牌（fencing token），
-//zh-cn `lost` 是一个 AbortSignal，触发时业务就停止。
+//zh-cn `lost` 是一个 AbortSignal，触发时业务就停止。续租失败时，要么重试，要么及时触发 `lost`。
 
 const compareAndDelete = `
 if redis.call('get', KEYS[1]) == ARGV[1] then

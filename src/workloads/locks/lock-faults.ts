@@ -97,6 +97,7 @@ export function systematicFaults(
   workload: Workload,
   services: readonly string[],
   store: string | undefined,
+  follower: string | undefined,
 ): Required<Pick<SearchSpace, 'faultCases' | 'partitions'>> {
   const linksTo = (servers: readonly string[]): string[] => linkTargets(servers).map(({ target }) => target);
   const [targets, quorum] = [linksTo(services), services.length > 1];
@@ -136,11 +137,23 @@ export function systematicFaults(
     // The link returns after the client has abandoned its session but before the server expires it.
     { id: 'cut:until-expiry', targets, until: { most: 1.05 * expiry }, appliesAt: waits },
   ];
+  const failover = (replica: string): FaultCase => ({
+    id: 'freeze:failover',
+    failover: replica,
+    revisits: true,
+    until: { moment: another('write'), most: 2 * expiry },
+    appliesAt: (at) => leads(at) && outsideRelease(at),
+  });
   const each: FaultCase[] = [
+    ...(follower ? [failover(follower)] : []),
     ...(quorum ? [lost] : lease > 0 ? onLease : onSession),
     { id: 'clock-ahead' },
     { id: 'clock-behind' },
-    { id: 'freeze:long', until: { moment: another(writes ? 'write' : 'acquire'), most: 2 * expiry } },
+    {
+      id: 'freeze:long',
+      revisits: !quorum,
+      until: { moment: another(writes ? 'write' : 'acquire'), most: 2 * expiry },
+    },
     { id: 'kill' },
     // A third holder would hide what the paused client does to a free lock.
     {

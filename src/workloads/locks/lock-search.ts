@@ -74,6 +74,7 @@ export function lockSearch(search: LockSearch): LabSearch {
     quiet: expiry + slack,
     lease: sessionTimeout ? 0 : lease,
     expiry,
+    wakes,
     writes: protects !== undefined,
     renews: protects !== undefined && !sessionTimeout && !follower,
   };
@@ -87,7 +88,7 @@ export function lockSearch(search: LockSearch): LabSearch {
       ...(protects ? faultsOnStore(protects.service, expiry) : []),
       ...(follower ? failovers(follower, expiry) : []),
     ],
-    ...systematicFaults(lock, workload, services, protects?.service),
+    ...systematicFaults(lock, workload, services, protects?.service, follower),
     // A quorum lock would reach the race's command limit before either client acquired the lock.
     ...(services.length === 1 && { race: raceFor(wakes ? { ...lock, quiet: wakeTimeoutMs + 100 } : lock) }),
     scenarios: sessionTimeout ? [sessionInDoubt(lock)] : [],

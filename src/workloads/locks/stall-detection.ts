@@ -1,5 +1,6 @@
 /** Ends a lock workload when no client is making progress, so that the liveness checker can report it. */
 
+import { isDisruptive } from '../../engine/search/injection-points.ts';
 import { twelveHours } from '../../engine/search/workload/workload.ts';
 import { isCompletion, type Stage } from '../../engine/stage/stage.ts';
 import { isTimeSkip } from '../../engine/time/checked-history.ts';
@@ -11,6 +12,8 @@ export interface StallOptions {
   readonly service: string;
   /** Stall timeout in milliseconds. Commands sent within an operation do not count as progress. */
   readonly quiet: number;
+  /** Whether a release must wake the next waiter, so that a long sleep is no excuse unless a fault has occurred. */
+  readonly wakes?: boolean | undefined;
 }
 
 export class StallDetector {
@@ -18,7 +21,7 @@ export class StallDetector {
   readonly #pending = new Map<number, (end?: Unrecorded<Completion>) => void>();
   #working = 0;
 
-  constructor(stage: Stage, { key, service, quiet }: StallOptions) {
+  constructor(stage: Stage, { key, service, quiet, wakes }: StallOptions) {
     // A client that waited through skipped time may have backed off for as long, so it gets further skips.
     let skips: number | undefined;
     const end = (): void => {
@@ -29,7 +32,7 @@ export class StallDetector {
     const onQuiet = async (): Promise<unknown> => {
       if (this.#pending.size === 0 || this.#working > 0) return;
       // If all clients are sleeping, only a new state event shows how long the lock has been free.
-      if (!skips) return stage.refreshKey(service, key).then(end);
+      if (!skips || (wakes && !stage.history().some(isDisruptive))) return stage.refreshKey(service, key).then(end);
       skips -= 1;
       await stage.skipTime({ most: twelveHours / 8 });
       return timer.refresh();

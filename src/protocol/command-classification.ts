@@ -62,3 +62,6 @@ export function isCallByHash(operation: string): boolean {
 export function isUnknownScript(event: HistoryEvent): event is Completion {
   return (event.type === 'fail' || event.type === 'info') && event.error?.includes('NOSCRIPT') === true;
 }
+
+/** Returns whether a command acts on znodes, which can belong to a session. */
+export const isZnodeCommand = (operation: string): boolean => operation.startsWith('zookeeper.');

@@ -1,4 +1,5 @@
 /** Traces a failure back to the earlier operation that produced the state it relied on. */
+import { isZnodeCommand } from '../../protocol/command-classification.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { Evidence, Finding } from './evidence.ts';
 import { commandText, phrase, responseText, sentences, taskText } from './phrases.ts';
@@ -78,7 +79,7 @@ export function tokenReaction({ tasks, verdict }: Evidence): Finding | undefined
           'This write changed nothing. Check its result, and try again instead of returning the token.',
           '这次写入没有修改任何数据。请检查它的结果并重试，不要直接返回令牌。',
         )
-      : command && isRead(command) && command === sent.at(-1) && command.operation.split('.')[0] !== 'zookeeper'
+      : command && isRead(command) && command === sent.at(-1) && !isZnodeCommand(command.operation)
         ? text(
             'Return the token from the command that increments it. A separate read can see another client’s token.',
             '请直接使用递增命令返回的令牌。单独再读一次，可能读到别的客户端的令牌。',

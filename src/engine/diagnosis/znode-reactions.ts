@@ -1,4 +1,5 @@
 /** Finds mistakes in how a lock client handles ephemeral znodes. */
+import { isZnodeCommand } from '../../protocol/command-classification.ts';
 import type { ServerState } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { type Evidence, type Finding, mistakeAt } from './evidence.ts';
@@ -13,7 +14,8 @@ function queuedAt({ events }: Evidence, time: number): ServerState[] {
 export function foreignDeleteReaction(evidence: Evidence): Finding | undefined {
   for (const command of evidence.commands) {
     const { operation, key, process, time } = command.invoke;
-    if (operation !== 'zookeeper.delete' || command.completion?.type !== 'ok' || time > evidence.end) continue;
+    const deletes = isZnodeCommand(operation) && operation.endsWith('.delete');
+    if (!deletes || command.completion?.type !== 'ok' || time > evidence.end) continue;
     const owner = queuedAt(evidence, time).find((one) => one.key === key)?.owner;
     if (!owner || owner === process) continue;
     return {
@@ -26,8 +28,8 @@ export function foreignDeleteReaction(evidence: Evidence): Finding | undefined {
         owner,
       ),
       advice: text(
-        'Delete only the znode that this client created. ZooKeeper deletes the others when their sessions end.',
-        '只删除本客户端创建的节点。其他节点会在各自的会话结束时由 ZooKeeper 删除。',
+        'Delete only the znode that this client created. The server deletes the others when their sessions end.',
+        '只删除本客户端创建的节点。其他节点会在各自的会话结束时由服务器删除。',
       ),
     };
   }

@@ -38,7 +38,11 @@ export async function readKeys(redis: Redis, keys: readonly string[]): Promise<K
 async function contentOf(redis: Redis, key: string, left: number | null): Promise<KeyState> {
   const type = await redis.type(key);
   if (type === 'none') return gone;
-  if (type === 'hash') return { value: JSON.stringify(await redis.hgetall(key)), left };
+  if (type === 'hash') {
+    const fields = await redis.hgetall(key);
+    // Redis has no empty hashes, so the key was deleted after TYPE.
+    return Object.keys(fields).length > 0 ? { value: JSON.stringify(fields), left } : gone;
+  }
   if (type !== 'stream') return { value: `(${type})`, left };
   const stream = await readStream(redis, key);
   return stream ? { value: stream.summary, entries: stream.entries, left } : gone;

@@ -9,11 +9,12 @@ import { isUnanswered, isWrite, keyOf, type Operation, operationsOf, wasRefused 
 
 /**
  * Returns a copy of the history with the missing owners of `key` filled in. An owner is inferred only if exactly one
- * process could have written the value.
+ * process could have written the value. An empty value was deleted before the observer could read it, so any process
+ * could have written it.
  */
 export function withInferredOwners(events: readonly HistoryEvent[], key: string): readonly HistoryEvent[] {
   const isOwnerless = (event: HistoryEvent): event is ServerState =>
-    event.type === 'state' && event.key === key && event.value !== null && event.owner === null;
+    event.type === 'state' && event.key === key && Boolean(event.value) && event.owner === null;
   if (!events.some(isOwnerless)) return events;
   const operations = operationsOf(events);
   const writes = [...operations.values()].filter(

@@ -36,6 +36,16 @@ describe('checkLock', () => {
     assert.equal(verdictName(check(builder)), 'never-granted');
   });
 
+  it('does not attribute an unread value to a client that lost a response earlier', () => {
+    const builder = new HistoryBuilder('one-at-a-time', 'mine', ['A', 'B']);
+    const parent = builder.operation('A', 'acquire', [100, 120], { type: 'info' });
+    builder.operation('A', 'redis.set', [101, 119], { parent, type: 'info' });
+    builder.operation('B', 'acquire', [900, 902]);
+    builder.state('', null, undefined, 'hset', 904);
+    builder.release('B', 904, 'redis.eval', 1, 'b');
+    assert.notEqual(check(builder).outcome, 'violated');
+  });
+
   it("prefers the server's lease to the lease that the client reports", () => {
     const builder = new HistoryBuilder('one-at-a-time', 'mine', ['A', 'B']);
     // Each client reports that its lease expired immediately, although the server granted a 1.5-second lease.

@@ -39,6 +39,7 @@ interface Entry extends Omit<Injection, 'behind'> {
   end?: CaseOutcome;
   trace?: Trace;
   retried?: number;
+  inconclusiveRuns?: number;
 }
 
 type Row = [Entry, ...Entry[]];
@@ -67,6 +68,7 @@ export class InjectionCoverage {
     const entry = this.#entries.find((one) => one.schedule === schedule);
     if (entry && (!entry.end || isOpen(entry))) {
       entry.end = outcomeOf(faults, run);
+      if (entry.end.outcome === 'unknown') entry.inconclusiveRuns = (entry.inconclusiveRuns ?? 0) + 1;
       entry.idle =
         entry.end.outcome === 'holds' && !faults.some(isCacheFlush) && hitUnknownScript(entry.point, run.events);
       entry.trace = traceOf(run, visited, entry.fault.from.at);
@@ -103,7 +105,15 @@ export class InjectionCoverage {
       () => this.#plan(seed, [...this.#missed(), ...this.#secondFaults(), ...this.#inOtherScripts()]),
       () => [...this.#again(seed, 0), ...this.#plan(seed, this.#afterRepeatedErrors())],
       ...Array.from({ length: retries.unreached - 1 }, (_, round) => () => this.#again(seed, round + 1)),
+      ...Array.from({ length: retries.other }, () => () => this.#inconclusive()),
     ];
+  }
+
+  /** Retries the cases that became inconclusive only after earlier retries had been spent on reaching their points. */
+  #inconclusive(): readonly Schedule[] {
+    return this.#entries
+      .filter(({ end, inconclusiveRuns = 0 }) => end?.outcome === 'unknown' && inconclusiveRuns <= retries.other)
+      .map(({ schedule }) => schedule);
   }
 
   /** Returns a crash that interrupts more than `size` requests, so that recovery needs more than one batch. */
@@ -140,14 +150,10 @@ export class InjectionCoverage {
    */
   #secondFaults(): readonly Injection[] {
     const tested = this.#passed();
-    const rank = ({ caseId, fault, point }: Tested): number =>
-      caseId === 'kill'
-        ? point.during === this.#cases.recovered && point.side === 'after'
-          ? -1
-          : 0
-        : fault.meanwhile
-          ? 2
-          : 1;
+    const rank = ({ caseId, fault, point }: Tested): number => {
+      if (caseId !== 'kill') return fault.meanwhile ? 3 : 2;
+      return point.during === this.#cases.recovered && point.side === 'after' ? 0 : 1;
+    };
     const recovery = tested
       .toSorted((a, b) => rank(a) - rank(b))
       .flatMap(({ fault, script, trace }) => this.#atNewPoints(trace, { behind: fault, script }));

@@ -2,7 +2,7 @@
 import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
 import type { SearchResult } from '../../protocol/search-result.ts';
 import type { Schedule } from './fault-schedule.ts';
-import { allInterleavings, type Interleaving, isCovered, type Race } from './interleavings.ts';
+import { allInterleavings, type Interleaving, isCovered, lateSwitches, type Race } from './interleavings.ts';
 import { stepsOf } from './run-interleaving.ts';
 
 export class InterleavingCoverage {
@@ -19,11 +19,13 @@ export class InterleavingCoverage {
 
   /** Lazily yields a schedule for each interleaving, skipping those that an earlier run has already covered. */
   *schedules(seed: number): Generator<Schedule, void> {
+    for (const order of lateSwitches(this.#race)) yield { seed, faults: [], order };
     for (const order of this.#left) yield { seed, faults: [], order };
   }
 
   record({ order }: Schedule, { verdict, events }: { verdict: Verdict; events: readonly HistoryEvent[] }): void {
     if (!order || verdict.outcome === 'aborted' || verdict.outcome === 'unknown') return;
+    if (order.length > 2 * this.#race.commands) return;
     this.#tried.add(order);
     this.#left.delete(order);
     const steps = stepsOf(events, this.#race);

@@ -60,6 +60,24 @@ export function allInterleavings({ commands, symmetric }: Pick<Race, 'commands' 
 }
 
 /**
+ * Returns interleavings beyond the bound for a race with a `start`. The first contender's next command decides such a
+ * race, so it is also placed between later commands of the second contender, which may begin with many reads.
+ */
+export function lateSwitches({ commands, start }: Pick<Race, 'commands' | 'start'>): Interleaving[] {
+  return Array.from({ length: start ? 2 * commands : 0 }, (_, i) => [
+    ...Array<1>(i + 1).fill(1),
+    0,
+    ...Array<1>(2 * commands).fill(1),
+    ...Array<0>(commands - 1).fill(0),
+  ]);
+}
+
+/** Returns the race with a bound that includes every command of the interleaving. */
+export function extendedFor(race: Race, order: Interleaving): Race {
+  return { ...race, commands: Math.max(race.commands, order.length - race.commands) };
+}
+
+/**
  * Returns whether an interleaving is equivalent to a sequence of steps that has already run. The two are equivalent if
  * they differ only in the order of independent commands.
  * Source: P. Godefroid, "Partial-Order Methods for the Verification of Concurrent Systems", LNCS 1032, chapter 3.

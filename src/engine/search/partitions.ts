@@ -85,7 +85,8 @@ function linkSubsets({ links, until }: PartitionPlan, points: readonly Injection
   const subsets = Array.from({ length: 2 ** used.length }, (_, bits) => used.filter((_, i) => bits & (1 << i)));
   const distinct = new Map([...isolating, ...subsets].map((cut) => [cut.join(), cut]));
   return [...distinct.values()].flatMap((cut, i): PlannedFault[] => {
-    const writes = points.filter((point) => hasEffect(point) && cut.includes(linkOf(point)));
+    // Code that loads a script runs only while the server's script cache is empty.
+    const writes = points.filter((point) => hasEffect(point) && !point.scriptUnknown && cut.includes(linkOf(point)));
     const at = writes[(Math.floor(writes.length / 2) + i) % writes.length];
     if (!at || cut.length < 2) return [];
     const from = { when: 'crash-point', process: at.process, nth: 1, at: { ...at, side: 'before' } } as const;

@@ -4,7 +4,7 @@ import type { HistoryEvent } from '../../protocol/history.ts';
 import type { CrashPoint } from '../stage/crash-point.ts';
 import { isCompletion } from '../stage/operation.ts';
 import type { Stage } from '../stage/stage.ts';
-import type { Contender, Interleaving, Race, Step } from './interleavings.ts';
+import { type Contender, extendedFor, type Interleaving, type Race, type Step } from './interleavings.ts';
 import type { Requests } from './workload/script.ts';
 
 /**
@@ -53,7 +53,7 @@ export async function runInterleaving(
   order: Interleaving,
   requests: Requests,
 ): Promise<void> {
-  const { left, running } = await lineUp(stage, race, requests);
+  const { left, running } = await lineUp(stage, extendedFor(race, order), requests);
   const there = left.map(([first]) => first?.hit);
   await Promise.race([running, ...there]);
   await Promise.race([running, Promise.all(there), delay(joinTimeout)]);

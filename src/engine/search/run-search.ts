@@ -17,6 +17,7 @@ import type { Schedule } from './fault-schedule.ts';
 import { InjectionCoverage } from './injection-coverage.ts';
 import { isCall } from './injection-points.ts';
 import { InterleavingCoverage } from './interleaving-coverage.ts';
+import { extendedFor } from './interleavings.ts';
 import { partitionsOf, systematicCount } from './partitions.ts';
 import { randomFrom, seedAt } from './random.ts';
 import { stepsOf } from './run-interleaving.ts';
@@ -231,7 +232,7 @@ function wasHindered(events: readonly HistoryEvent[]): boolean {
 
 function describeRun(schedule: Schedule, { race }: SearchSpace, { events }: RunResult): Text[] {
   if (!race || !schedule.order) return describeSchedule(schedule);
-  const steps = stepsOf(events, race);
+  const steps = stepsOf(events, extendedFor(race, schedule.order));
   // If the code sent no commands, the failure does not depend on the interleaving, so there is nothing to describe.
   return steps.length > 0 ? [describeInterleaving(race, steps)] : [];
 }

@@ -5,6 +5,7 @@ import {
   novelRuns,
   otherErrors,
   outagesAfter,
+  outagesDuringRetries,
   type Tested,
 } from '../../../../src/engine/search/guided-faults.ts';
 import type { InjectionPoint } from '../../../../src/engine/search/injection-points.ts';
@@ -75,6 +76,11 @@ describe('guided faults', () => {
     const runs = [tested('kill', { points: [select] }), tested('stop')];
     assert.deepEqual(labels(outagesAfter(runs, [select, update], recovering)), ['cut:refuse SELECT']);
     assert.deepEqual(outagesAfter(runs, [select, update], plan), []);
+  });
+
+  it('cause an outage at the first command after a lost response, other than a rollback', () => {
+    const runs = [tested('hold:discard-once', { afterFault: [after('ROLLBACK'), select, update] }), tested('stop')];
+    assert.deepEqual(labels(outagesDuringRetries(runs, plan)), ['cut:refuse SELECT']);
   });
 
   it('try the remaining server errors once for each error handler', () => {

@@ -262,6 +262,18 @@ describe('injection points', () => {
     assert.deepEqual(crashes?.slice(0, 2), ['holds', 'unknown']);
   });
 
+  it('are retried if the last attempt to reach them was inconclusive', () => {
+    const map = new InjectionCoverage(casePlan);
+    map.record({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: run });
+    let crash = map.schedules(1).find(({ faults }) => faults[0]?.kind === 'kill') as Schedule;
+    for (const round of [1, 2]) {
+      map.record(crash, { verdict: verdict('holds'), events: [] });
+      crash = followUp(map, round)[0] as Schedule;
+    }
+    map.record(crash, { verdict: verdict('unknown'), events: [crashEvent] });
+    assert.deepEqual(map.followUps(1).at(-1)?.(), [crash]);
+  });
+
   it('are retried after another fault if the fault-free run reached them only by chance', () => {
     const map = new InjectionCoverage(casePlan);
     map.record({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: run });

@@ -3,6 +3,7 @@ import {
   allInterleavings,
   type Interleaving,
   isCovered,
+  lateSwitches,
   type Step,
 } from '../../../../src/engine/search/interleavings.ts';
 import { pick, randomFrom } from '../../../../src/engine/search/random.ts';
@@ -35,6 +36,14 @@ describe('interleavings', () => {
       allInterleavings({ commands: 2, symmetric: true }).map((order) => order.join('')),
       ['0011', '0110', '0101'],
     );
+  });
+
+  it('extend beyond the bound if the first contender starts in the middle of an operation', () => {
+    assert.deepEqual(lateSwitches({ commands: 1 }), []);
+    assert.deepEqual(lateSwitches({ commands: 1, start: { side: 'after' } }), [
+      [1, 0, 1, 1],
+      [1, 1, 0, 1, 1],
+    ]);
   });
 
   it('are skipped exactly when they are indistinguishable from one that has already run', () => {

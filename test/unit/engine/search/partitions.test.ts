@@ -30,6 +30,11 @@ describe('partitions of links', () => {
     );
   });
 
+  it('never begin at a command that runs only while a script is not cached', () => {
+    const loads = writes.map((one) => ({ ...one, scriptUnknown: true as const }));
+    assert.deepEqual(partitionsOf(plan, loads), []);
+  });
+
   it('always isolate one process and then all processes at a declared moment', () => {
     const from = { when: 'succeeds', process: 'A', operation: 'acquire', nth: 1 } as const;
     const timed = { ...plan, moments: [{ from, until: plan.until }] };

@@ -106,7 +106,11 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     ].map((one) => ({ seed: seedAt(seed, 0), faults: [], ...one }));
     const cuts = partitions().slice(0, systematicCount(space.partitions));
     for (const schedule of [...workloads, ...cuts]) untried.add(schedule);
-    return [...workloads, ...map.schedules(seed), ...cuts];
+    // Workloads take several times as long as single faults, so running them all first would delay most failures.
+    const faults = [...map.schedules(seed)];
+    // A quorum hides most single faults, so its partitions run early.
+    const [early, late] = space.partitions?.quorum ? [[...cuts, ...workloads], []] : [workloads, cuts];
+    return [...early.flatMap((one) => [one, ...faults.splice(0, 3)]), ...faults, ...late];
   };
   // Batch sizes in recovery code are known only after faults have made that code run.
   const lastRound = (): readonly Schedule[] => {

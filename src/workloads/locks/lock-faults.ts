@@ -107,10 +107,12 @@ export function systematicFaults(
       scriptOf(workload, [inputs]);
   const lost = { id: 'hold:discard-once', targets, until: { replies: 1, most: expiry } } as const;
   const outage = { id: 'cut:refuse', targets } as const;
-  const onLease: FaultCase[] = [
+  const lostOnLease: FaultCase[] = [
     { ...lost, appliesAt: outsideRelease },
     // The release fails only after another client has acquired the lock, so an unsafe retry hits the new holder.
     { ...lost, until: { moment: another('acquire'), most: expiry }, appliesAt: inRelease },
+  ];
+  const onLease: FaultCase[] = [
     { id: 'hold:discard-repeatedly', targets, until: { replies: 9, most: 4 * expiry }, appliesAt: outsideRelease },
     {
       id: 'hold:discard-late',
@@ -129,7 +131,6 @@ export function systematicFaults(
     { ...outage, until: { tries: 40, most: 2 * expiry }, appliesAt: (at) => !findsLockFree(at) },
   ];
   const onSession: FaultCase[] = [
-    lost,
     // No lease cleans up after a dropped write. Dropping a read has the same effect as dropping its response.
     { id: 'cut:discard', targets, until: { most: expiry / 10 }, appliesAt: changes },
     { ...outage, until: { tries: 40, most: expiry / 3 }, appliesAt: changes },
@@ -144,16 +145,19 @@ export function systematicFaults(
     until: { moment: another('write'), most: 2 * expiry },
     appliesAt: (at) => leads(at) && outsideRelease(at),
   });
+  // The cases that find the most bugs come first.
   const each: FaultCase[] = [
     ...(follower ? [failover(follower)] : []),
-    ...(quorum ? [lost] : lease > 0 ? onLease : onSession),
-    { id: 'clock-ahead' },
-    { id: 'clock-behind' },
+    ...(lease > 0 && !quorum ? lostOnLease : [lost]),
+    ...(lease === 0 ? onSession : []),
     {
       id: 'freeze:long',
       revisits: !quorum,
       until: { moment: another(writes ? 'write' : 'acquire'), most: 2 * expiry },
     },
+    { id: 'clock-ahead' },
+    { id: 'clock-behind' },
+    ...(lease > 0 && !quorum ? onLease : []),
     { id: 'kill' },
     // A third holder would hide what the paused client does to a free lock.
     {

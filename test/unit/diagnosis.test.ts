@@ -47,6 +47,14 @@ describe('the diagnosis of a failure', () => {
     ['recovery-misses-a-phase', 93, /found nothing.*"approving"/, /every unfinished row/],
     ['early-refund-dropped', 97, /"refunded".*wrote nothing/, /acknowledged/],
     ['release-insists-on-quorum', 50, /^A's `release` sent/, /already gone/],
+    ['silence-is-a-vote', 18, /^In its last attempt.*0 granted the lock, 2 refused/, /majority of all servers/],
+    ['gives-back-with-del', 25, /B's `acquire`.*belonged to A/, /Compare and delete/],
+    ['marks-what-it-recovers', 80, /`recover`, `UPDATE saga_log`.*changed 0 rows/, /^`recover` returned/],
+    ['recovers-only-what-is-decided', 88, /returned `{"gid":"order-1:orders"}`/, /still unfinished/],
+    ['commits-before-it-is-written', 53, /`XA COMMIT`.*before a decision/, /Record the decision/],
+    ['error-is-a-rollback', 14, /`COMMIT` \(line 9\) failed/, /`ROLLBACK`.*only after/],
+    ['locks-outside-the-transaction', 65, /a concurrent `confirm`/, /out of date/],
+    ['orders-without-the-broker', 18, /`prepare`.*failed/, /response to `prepare`/],
   ] as const;
   for (const [name, line, reaction, advice] of mistakes) {
     it(`traces ${name} back to line ${line} and suggests a change`, () => {

@@ -4,8 +4,17 @@ import type { SourceLine } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { describeFaults } from './describe-faults.ts';
 import { errorReaction } from './error-reaction.ts';
-import { type CodeUnderTest, type Evidence, evidenceOf, type Finding, ownLine, wasKilled } from './evidence.ts';
+import {
+  type CodeUnderTest,
+  type Evidence,
+  evidenceOf,
+  type Finding,
+  isUnrelated,
+  ownLine,
+  wasKilled,
+} from './evidence.ts';
 import { expiryReaction } from './expiry-reaction.ts';
+import { foreignKeyReaction, minorityReaction } from './lock-key-reactions.ts';
 import {
   citedReaction,
   duplicateReaction,
@@ -19,7 +28,12 @@ import type { ObservedRun, PassingRuns } from './passing-runs.ts';
 import { commandText, listOf, phrase, quote, sentences } from './phrases.ts';
 import { deletedRecordReaction, passedGuardReaction } from './record-reactions.ts';
 import { earlierChange, tokenReaction } from './state-origin.ts';
-import { changedDecisionReaction, loweredFenceReaction, mixedRequestsReaction } from './state-reactions.ts';
+import {
+  changedDecisionReaction,
+  loweredFenceReaction,
+  mixedRequestsReaction,
+  undecidedCommitReaction,
+} from './state-reactions.ts';
 import { crashReaction, raceReaction } from './timing-reactions.ts';
 import { endOf, hasFailed, isBoundary, isChange } from './trace.ts';
 import {
@@ -117,6 +131,7 @@ function findingsOf(evidence: Evidence): Finding[] {
     changedDecisionReaction,
     loweredFenceReaction,
     suspendedReaction,
+    minorityReaction,
     ignoredConflictReaction,
     missingRowReaction,
     recordWithoutEffectReaction,
@@ -126,6 +141,7 @@ function findingsOf(evidence: Evidence): Finding[] {
     // Deleting the record is what keeps recovery from repairing an earlier error.
     () => deleted,
     errorReaction,
+    undecidedCommitReaction,
     expiryReaction,
     tokenReaction,
     (all: Evidence) => (deleted ? undefined : passedGuardReaction(all)),
@@ -133,6 +149,7 @@ function findingsOf(evidence: Evidence): Finding[] {
     unaskedReaction,
     unprocessedReaction,
     gaveUpReaction,
+    foreignKeyReaction,
     duplicateReaction,
   ]
     .flatMap((describe) => describe(evidence) ?? [])
@@ -146,26 +163,30 @@ function findingsOf(evidence: Evidence): Finding[] {
     return found.filter(({ task, advice }) => task === main.task || advice || wasKilled(evidence, task)).slice(0, 2);
   if (!cited || found.some(({ task, sequel }) => task === cited.task || sequel === cited.task))
     return found.slice(0, 2);
-  return main ? (cited.command || main.advice ? [main, cited] : [cited, main]) : [cited];
+  if (!main) return [cited];
+  // The last operation of a run, or one for another order, adds nothing to a crash and its recovery.
+  if (main.sequel && (evidence.cited.length === 0 || isUnrelated(evidence, cited.task))) return [main];
+  // If the checker's explanation names the cited operation, an error elsewhere only set the stage.
+  const { process, operation } = cited.task.invoke;
+  const isGuilty = evidence.verdict.cause?.en.startsWith(`${process}'s ${operation} `);
+  return main.advice || (cited.command && !isGuilty) ? [main, cited] : [cited, main];
 }
 
 /**
  * A checker blames the command that did the damage. That line is kept unless the code made an observable mistake, and
  * the checker either cannot explain its choice or blames a command that was sent before the mistake.
  */
-function prefersChecker(
-  { verdict, blamed, cited }: Evidence,
-  { isMistake, isOrigin, time, task, command }: Finding,
-): boolean {
+function prefersChecker(evidence: Evidence, { isMistake, isOrigin, time, task, command }: Finding): boolean {
+  const { verdict, blamed, cited } = evidence;
   if (verdict.outcome === 'aborted') return true;
-  if (isOrigin) return false;
+  if (isOrigin || (blamed && blamed.task !== task && isUnrelated(evidence, blamed.task))) return false;
   // The end of a transaction, or the call to a handler, says less than a statement inside it.
   const isWrapper = blamed
     ? isBoundary(blamed) && !hasFailed(blamed)
     : task === cited[0] && task.invoke.parent !== undefined;
   if (command && isWrapper) return false;
   if (!isMistake) return true;
-  return verdict.cause !== undefined && blamed !== undefined && blamed.invoke.time >= time;
+  return verdict.cause !== undefined && blamed !== undefined && !hasFailed(blamed) && blamed.invoke.time >= time;
 }
 
 /** Describes the changes that the nearest passing execution of the operation made and the failing one did not. */

@@ -38,7 +38,7 @@ interface Attempts {
 
 /** Error replies that are ordinary results of a command, regardless of faults. */
 const ordinaryErrors =
-  /NodeExists|NoNode|BadVersion|BUSYGROUP|duplicate (?:key|entry)|violates|CONSTRAINT .* failed|does not exist|already in use/i;
+  /NodeExists|NoNode|BadVersion|BUSYGROUP|XAER_NOTA|duplicate (?:key|entry)|violates|CONSTRAINT .* failed|does not exist|already in use/i;
 const cleanup = /\b(?:clearInterval|clearTimeout|cancel|stop|close|abort|shutdown|interrupt)\w*(?:\.set|\?\.)?\(/i;
 
 export function errorReaction(evidence: Evidence): Finding | undefined {
@@ -208,8 +208,8 @@ function abandoned(evidence: Evidence, { last, count }: Attempts, executed: bool
         '这条命令在后台执行，之后再也没有成功过。',
       ),
     };
+  const actedAnyway = next.find((one) => one === evidence.blamed && one === next.find(isChange));
   if (!task.completion || wasKilled(evidence, task)) {
-    const actedAnyway = next.some((one) => one === evidence.blamed && one === next.find(isChange));
     return {
       ...(actedAnyway && { advice: uncheckedAdvice(last, executed), isMistake: true, isOrigin: true }),
       reaction: sentences(
@@ -269,6 +269,14 @@ function abandoned(evidence: Evidence, { last, count }: Attempts, executed: bool
       isMistake: true,
     };
   }
+  if (task.completion.type === 'info' && actedAnyway && last.name === 'COMMIT' && last.outcome === 'unknown') {
+    const advice = phrase(
+      'A transaction can commit even if `COMMIT` gets no response. Send {0} only after the database has confirmed the outcome.',
+      '即使 `COMMIT` 没有收到响应，事务也可能已经提交。请先向数据库确认结果，再决定是否发送 {0}。',
+      commandText(actedAnyway),
+    );
+    return { reaction, advice, command: actedAnyway, isMistake: true };
+  }
   // Passing the error to the caller, checking what happened, or relying on another server can all be correct.
   if (task.completion.type === 'info') return { reaction };
   const checked = next
@@ -284,7 +292,9 @@ function abandoned(evidence: Evidence, { last, count }: Attempts, executed: bool
       one.invoke.service?.replace(/\d+$/, '') === invoke.service?.replace(/\d+$/, ''),
   );
   if (hasPeers || (isRead(last) && evidence.blamed !== undefined && evidence.blamed.task !== task)) return { reaction };
-  const followedUp = next.some((one) => one.invoke.service === invoke.service && !isBoundary(one));
+  const followedUp = next.some(
+    (one) => one.invoke.service === invoke.service && !isBoundary(one) && (count > 1 || executed || !hasFailed(one)),
+  );
   if (last.operation.startsWith('call ') && followedUp) return { reaction };
   return { reaction, advice: uncheckedAdvice(last, executed), isMistake: true };
 }

@@ -155,14 +155,25 @@ function faultsOf(events: readonly HistoryEvent[]): FaultSpan[] {
     }));
 }
 
+const idsIn = (words: string): string[] => words.match(/\b[a-z]+-\d+\b/g) ?? [];
+
 export function mentionedIds({ verdict }: Evidence): string[] {
-  return verdict.sentence.en.match(/\b[a-z]+-\d+\b/g) ?? [];
+  return idsIn(verdict.sentence.en);
 }
 
 /** Returns whether an operation's request contains an ID that the verdict mentions, such as 'order-1'. */
 export function isMentioned(evidence: Evidence, { invoke }: Task): boolean {
   const request = JSON.stringify(invoke.value ?? '');
   return mentionedIds(evidence).some((id) => request.includes(`"${id}"`));
+}
+
+/** Returns whether the verdict is about particular requests, and an operation handled a different one. */
+export function isUnrelated(evidence: Evidence, task: Task): boolean {
+  return (
+    idsIn(JSON.stringify(task.invoke.value ?? '')).length > 0 &&
+    !isMentioned(evidence, task) &&
+    evidence.tasks.some((one) => isMentioned(evidence, one))
+  );
 }
 
 /** Returns whether a task ended because its process was killed. */

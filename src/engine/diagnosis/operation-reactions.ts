@@ -142,7 +142,9 @@ export function duplicateReaction({ tasks, cited: [task], blamed, verdict }: Evi
       first?.commands.some((other) => isChange(other) && other.signature === one.signature),
   );
   if (!first || repeated.length === 0) return undefined;
-  const guard = task.commands.find((one) => !isBoundary(one) && !isChange(one));
+  const guard = task.commands
+    .slice(0, task.commands.findLastIndex(isChange))
+    .find((one) => !isBoundary(one) && !isChange(one));
   const reaction = sentences(
     phrase(
       '{0} handled the same work again and repeated {1}.',
@@ -291,7 +293,7 @@ export function gaveUpReaction({ cited: [task] }: Evidence): Finding | undefined
   const [command] = task?.commands ?? [];
   if (!task?.completion || task.invoke.operation !== 'acquire' || !command) return undefined;
   const count = task.commands.filter(({ signature }) => signature === command.signature).length;
-  if (count < 3 || task.commands.some(({ outcome }) => outcome !== 'empty')) return undefined;
+  if (count < 3 || task.commands.some((one) => one.outcome !== 'empty' || endOf(one) > endOf(task))) return undefined;
   return {
     ...mistakeAt(command),
     reaction: phrase(

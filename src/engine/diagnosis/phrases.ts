@@ -2,7 +2,7 @@
 import { formatCount, joinSentences } from '../../checkers/core/message-formatting.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { isConnectionError } from '../processes/error-advice.ts';
-import { type Command, isBoundary, returnsRows, rowCountOf, type Step, type Task } from './trace.ts';
+import { type Command, isBoundary, isQuery, returnsRows, rowCountOf, type Step, type Task } from './trace.ts';
 
 type Part = Text | string | number;
 
@@ -41,7 +41,8 @@ export function taskText({ invoke }: Task): Text {
 }
 
 /** Describes a command's response as a predicate, such as 'returned `null`'. */
-export function responseText({ completion, name }: Command): Text {
+export function responseText(command: Command): Text {
+  const { completion, name, outcome } = command;
   if (!completion) return text('got no response', '没有收到响应');
   const { type, value, error = '' } = completion;
   if (type !== 'ok') {
@@ -51,12 +52,12 @@ export function responseText({ completion, name }: Command): Text {
       : phrase('failed with {0}', '报错 {0}', quote(error, 90));
   }
   const count = rowCountOf(value);
-  if (count === undefined ? value == null && name === 'DELETE' : !returnsRows(name))
+  if (count === undefined ? value == null && outcome === 'ok' : !returnsRows(name))
     return text('succeeded', '执行成功');
   if (count === undefined) return phrase('returned {0}', '返回了 {0}', quote(value));
   const [row] = (value as { rows?: unknown[] }).rows ?? [];
   if (count === 1 && row && row !== '{}') return phrase('returned {0}', '返回了 {0}', quote(row));
-  return name.startsWith('SELECT')
+  return isQuery(command)
     ? text(`found ${formatCount(count, 'row')}`, `查到 ${count} 行`)
     : text(`changed ${formatCount(count, 'row')}`, `修改了 ${count} 行`);
 }

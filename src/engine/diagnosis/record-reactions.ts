@@ -19,7 +19,9 @@ export function deletedRecordReaction(evidence: Evidence): Finding | undefined {
   const { commands, blamed, verdict } = evidence;
   const words: readonly unknown[] = verdict.sentence.en.match(/[\w-]+/g) ?? [];
   const guard = blamed && !blamed.name.startsWith('DELETE') && guardOf(blamed);
-  const mentioned = commands.filter((one) => isGuard(one) && words.includes(parametersOf(one)[0]));
+  const mentioned = commands.filter(
+    (one) => isChange(one) && one.name.startsWith('INSERT') && words.includes(parametersOf(one)[0]),
+  );
   for (const again of guard ? [guard, ...mentioned] : mentioned) {
     const [id] = parametersOf(again);
     const earlier = commands.filter((one) => one.invoke.time < again.invoke.time && isSameData(one, again));
@@ -32,7 +34,7 @@ export function deletedRecordReaction(evidence: Evidence): Finding | undefined {
         isChange(one) &&
         (parametersOf(one).length === 0 || parametersOf(one).includes(id)),
     );
-    if (id === undefined || !deletion) continue;
+    if (id === undefined || !first || !deletion || ![first, again].some(isGuard)) continue;
     return {
       ...mistakeAt(deletion),
       reaction: phrase(

@@ -2,7 +2,7 @@
 import { isZnodeCommand } from '../../protocol/command-classification.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { Evidence, Finding } from './evidence.ts';
-import { commandText, phrase, responseText, sentences, taskText } from './phrases.ts';
+import { commandText, exchangeText, phrase, responseText, resultText, sentences, taskText } from './phrases.ts';
 import {
   type Command,
   endOf,
@@ -28,8 +28,13 @@ export function earlierChange({ commands }: Evidence, task: Task): Text | undefi
       isSameData(one, first) &&
       (id === undefined || parametersOf(one).includes(id)),
   );
-  return (
-    change &&
+  if (!change) return undefined;
+  const refused =
+    change.task.completion &&
+    change.task.commands.find(
+      (one) => one.invoke.time > change.invoke.time && one.name.startsWith('UPDATE') && one.outcome === 'empty',
+    );
+  return sentences(
     phrase(
       'Before {0} ran, {1} had sent {2}, which {3}.',
       '在 {0} 执行之前，{1} 发送过 {2}，{3}。',
@@ -37,7 +42,14 @@ export function earlierChange({ commands }: Evidence, task: Task): Text | undefi
       taskText(change.task),
       commandText(change),
       responseText(change),
-    )
+    ),
+    refused &&
+      phrase(
+        'In that operation, {0}, and it {1}.',
+        '在那次操作中，{0}，操作{1}。',
+        exchangeText(refused),
+        resultText(change.task),
+      ),
   );
 }
 
@@ -85,8 +97,8 @@ export function tokenReaction({ tasks, verdict }: Evidence): Finding | undefined
             '请直接使用递增命令返回的令牌。单独再读一次，可能读到别的客户端的令牌。',
           )
         : text(
-            'Take the token from one counter that all clients share and that never goes back, even after a release, an expiration or a failover.',
-            '请从所有客户端共用的同一个计数器取令牌，并保证它在释放、过期或故障转移之后都不会回退。',
+            'In every `acquire`, take a new token from one counter that all clients share and that never goes back, even after a release, an expiration or a failover.',
+            '每次 `acquire` 都要从所有客户端共用的同一个计数器取新令牌，并保证它在释放、过期或故障转移之后都不会回退。',
           );
     return { reaction, advice, task, command, time: endOf(task), isMistake: true, isOrigin: true };
   }

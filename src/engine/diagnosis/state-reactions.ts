@@ -2,9 +2,9 @@
 import { operationsOf } from '../../checkers/core/operations.ts';
 import { changesOf, commandOf } from '../../checkers/core/row-changes.ts';
 import { text } from '../../protocol/text.ts';
-import { type Evidence, type Finding, isMentioned, mistakeAt } from './evidence.ts';
+import { type Evidence, type Finding, isMentioned, mentionedIds, mistakeAt } from './evidence.ts';
 import { commandText, phrase, quote, taskText } from './phrases.ts';
-import { endOf, isChange, rowIdsOf, type Task } from './trace.ts';
+import { endOf, isChange, isQuery, isSameData, rowIdsOf, type Task } from './trace.ts';
 
 /** Finds a statement that replaced a transaction's recorded decision with the opposite one. */
 export function changedDecisionReaction({ events, commands, verdict }: Evidence): Finding | undefined {
@@ -44,6 +44,38 @@ export function changedDecisionReaction({ events, commands, verdict }: Evidence)
     };
   }
   return undefined;
+}
+
+/** Finds a branch that was committed before its transaction had a decision, which then turned out to be abort. */
+export function undecidedCommitReaction(evidence: Evidence): Finding | undefined {
+  const { commands, verdict } = evidence;
+  const [id] = mentionedIds(evidence);
+  if (verdict.name !== 'half-done' || !id) return undefined;
+  const commit = commands.find(
+    (one) => /^(COMMIT PREPARED|XA COMMIT)$/.test(one.name) && isChange(one) && one.code.match(/[\w-]+/g)?.includes(id),
+  );
+  const writes = commands.filter((one) => !isQuery(one) && rowIdsOf(one).includes(id));
+  const abort = writes.find(
+    (one) => isChange(one) && (rowIdsOf(one).includes('abort') || one.code.includes("'abort'")),
+  );
+  if (!commit || !abort || writes.some((one) => isSameData(one, abort) && endOf(one) < commit.invoke.time))
+    return undefined;
+  return {
+    ...mistakeAt(commit),
+    reaction: phrase(
+      '{0} sent {1} before a decision for {2} was recorded. Later, {3} recorded `abort` with {4}.',
+      '{2} 的决定还没有记录，{0} 就发送了 {1}。后来 {3} 用 {4} 记录了 `abort`。',
+      taskText(commit.task),
+      commandText(commit),
+      quote(id),
+      taskText(abort.task),
+      commandText(abort),
+    ),
+    advice: text(
+      'Record the decision and wait for the response before committing any branch.',
+      '请先记录决定并等到响应，再提交任何分支。',
+    ),
+  };
 }
 
 /** Finds a write that used the ID of a concurrent request to the same process instead of its own. */

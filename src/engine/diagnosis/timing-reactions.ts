@@ -1,7 +1,7 @@
 /** Describes what the code did around a crash, a pause or a race. */
 import type { Text } from '../../protocol/text.ts';
 import { isTrigger } from './describe-faults.ts';
-import { type Evidence, type Finding, isMentioned, wasKilled } from './evidence.ts';
+import { type Evidence, type Finding, isMentioned, isUnrelated, wasKilled } from './evidence.ts';
 import {
   activityText,
   commandText,
@@ -20,8 +20,10 @@ import {
   isBackground,
   isBoundary,
   isChange,
+  isQuery,
   isRead,
   isSameData,
+  isSameRequest,
   subjectOf,
   type Task,
   visibleAt,
@@ -50,11 +52,13 @@ export function crashReaction(evidence: Evidence): Finding | undefined {
   );
   const later = tasks
     .filter(({ invoke }) => invoke.time > kill.time && invoke.operation !== 'work')
+    .filter((one) => !isUnrelated(evidence, one))
     .filter(
       (one) => one.completion && !wasKilled(evidence, one) && (one.commands.length > 0 || one.completion.type === 'ok'),
     );
   const recoveries = later.filter(
-    ({ invoke }) => invoke.key === undefined && invoke.operation !== task.invoke.operation,
+    ({ invoke }) =>
+      invoke.key === undefined && (invoke.operation === 'recover' || invoke.operation !== task.invoke.operation),
   );
   const next =
     later.find(
@@ -67,7 +71,13 @@ export function crashReaction(evidence: Evidence): Finding | undefined {
     recoveries.find(({ completion }) => completion?.type === 'ok') ??
     recoveries[0];
   const read =
-    next?.commands.find((one) => one.outcome === 'empty' && !isRead(one)) ??
+    next?.commands.find(
+      (one) =>
+        one.outcome === 'empty' &&
+        !isRead(one) &&
+        !isQuery(one) &&
+        !next.commands.some((other) => isChange(other) && isSameRequest(other, one)),
+    ) ??
     next?.commands.find(
       (one) => !isBoundary(one) && one.outcome === 'ok' && one.code !== '' && one.code === next.commands[0]?.code,
     ) ??
@@ -187,7 +197,7 @@ function raceAt(evidence: Evidence, next: Command, pausedAt?: number): Finding |
   const earlier = (pausedAt === undefined || task.invoke.key === undefined ? task.commands : evidence.commands).filter(
     (one) => one.invoke.process === invoke.process && one.invoke.time < (pausedAt ?? invoke.time) && !isBoundary(one),
   );
-  const read = earlier.slice(-4).findLast((one) => one.task === task && isRead(one) && !hasFailed(one));
+  const read = earlier.slice(-4).findLast((one) => one.task === task && isUnlockedRead(one) && !hasFailed(one));
   // The write to fix is the first one to the data that was read.
   const write =
     task.commands.find(
@@ -225,6 +235,17 @@ function raceAt(evidence: Evidence, next: Command, pausedAt?: number): Finding |
     isMistake: Boolean(advice),
     isOrigin: Boolean(advice) && isSameData(write, before),
   };
+}
+
+/** Outside a transaction, `FOR UPDATE` releases its lock as soon as the statement ends. */
+function isUnlockedRead(command: Command): boolean {
+  const { commands } = command.task;
+  return (
+    isRead(command) ||
+    (isQuery(command) &&
+      /\bFOR\s+UPDATE\b/i.test(command.code) &&
+      !commands.slice(0, commands.indexOf(command)).some(({ name }) => /BEGIN|START|^SET$/.test(name)))
+  );
 }
 
 function gapText(before: Command, changes: Text, then: Text): Text {
@@ -281,6 +302,6 @@ function changesBetween(
         listOf(sent.map(commandText), 3),
       ),
     );
-  const all = [...expired.slice(0, 1), ...others];
+  const all = [...expired.slice(0, 1), ...new Map(others.map((one) => [one.en, one])).values()];
   return all.length > 0 ? all.reduce((a, b) => phrase('{0} and {1}', '{0}，{1}', a, b)) : undefined;
 }

@@ -64,27 +64,31 @@ function outcomeOf(command: Operation): Step['outcome'] {
   const { invoke, completion } = command;
   if (!completion) return 'pending';
   if (completion.type !== 'ok') return completion.type === 'fail' ? 'rejected' : 'unknown';
+  // These commands return no value when they succeed.
+  if (/^rocketmq\.(ack|commit|rollback)$/.test(invoke.operation)) return 'ok';
   const noRows = rowCountOf(completion.value) === 0 && returnsRows(commandPhrase(invoke));
   return noRows || wasRefused(command) ? 'empty' : 'ok';
 }
 
 export const rowCountOf = (value: unknown): number | undefined => (value as { rowCount?: number } | null)?.rowCount;
-export const returnsRows = (name: string): boolean => /^(SELECT|INSERT|UPDATE|DELETE|WITH)\b/.test(name);
+export const returnsRows = (name: string): boolean => /^(SELECT|INSERT|UPDATE|DELETE|WITH|XA RECOVER)\b/.test(name);
 export const endOf = ({ completion }: Operation): number => completion?.time ?? Number.POSITIVE_INFINITY;
 export const hasFailed = ({ outcome }: Step): boolean => outcome === 'unknown' || outcome === 'rejected';
 export const isRead = ({ operation, name, code }: Step): boolean =>
   /^(GET|SYNC|XA RECOVER)$/.test(name) || effectOf(operation, code) === 'reads';
-export const isBoundary = ({ name }: Step): boolean => /^(BEGIN|START|COMMIT|ROLLBACK)$/.test(name);
+export const isBoundary = ({ operation, name }: Step): boolean =>
+  isStatement(operation) && /^(BEGIN|START|COMMIT|ROLLBACK)$/.test(name);
+export const isQuery = ({ name }: Step): boolean => /^(SELECT|XA RECOVER)/.test(name);
 export const isChange = (step: Step): boolean =>
   step.outcome === 'ok' &&
   !isRead(step) &&
   !isBoundary(step) &&
-  !step.name.startsWith('SELECT') &&
+  !isQuery(step) &&
   !(isStatement(step.operation) && /^(SET|DO)$/.test(step.name));
 
 /** Returns the key or table that a command acts on. */
 export const subjectOf = ({ invoke, name }: Command): string | undefined =>
-  invoke.key ?? (returnsRows(name) ? name.split(' ')[1] : undefined);
+  invoke.key ?? (returnsRows(name) && !name.startsWith('XA ') ? name.split(' ')[1] : undefined);
 
 /** Returns whether a timer or background thread sent the command after its operation had ended. */
 export const isBackground = ({ invoke, task }: Command): boolean => invoke.time > endOf(task);

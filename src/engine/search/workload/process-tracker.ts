@@ -11,13 +11,14 @@ export function succeeds(operation: Operation): Promise<boolean> {
   );
 }
 
-/** Maximum number of times to start a service that keeps failing. */
-const maxStarts = 10;
+/** Maximum number of times to start a service that keeps failing. The attempts outlast any outage in a run. */
+const maxStarts = 200;
 /**
  * The restart delay increases by this many milliseconds after each attempt. The delay gives the service time to
  * reconnect.
  */
 const backOff = 40;
+const maxBackOff = 400;
 
 /** Tracks a run's processes, so that a workload can wait for restarts and for operations in progress. */
 export class ProcessTracker {
@@ -45,7 +46,7 @@ export class ProcessTracker {
         const type = await this.#endOf(i === 0 ? first : begin());
         const death = this.#deaths.get(process);
         if (type === 'ok' || this.#gone.has(process)) return;
-        await delay(i * backOff, undefined, { signal: this.#stage.signal });
+        await delay(Math.min(i * backOff, maxBackOff), undefined, { signal: this.#stage.signal });
         if (this.#deaths.get(process) !== death) return;
       }
     };

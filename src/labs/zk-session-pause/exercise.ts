@@ -2,7 +2,8 @@ import { randomUUID } from 'node:crypto';
 import type { PostgresTools, WritingLockFactory, ZooKeeperTools } from 'distributed-lab';
 
 // The queue is already correct. Make the store reject late writes, and stop working as soon as the
-// session is suspended.
+// session is suspended. If the same session reconnects, you still hold the lock, so `write` must wait
+// for a suspension to end instead of giving up.
 //
 //   acquire  waits until you are first in the queue under the znode `key`.
 //   write    writes `value` to the order. Returns false if nothing was written.
@@ -12,6 +13,7 @@ import type { PostgresTools, WritingLockFactory, ZooKeeperTools } from 'distribu
 // A ZooKeeper lock has no TTL.
 // Store schema: orders (id text PRIMARY KEY, status text, fence bigint). fence starts at 0.
 //zh-cn 排队已经写对了。你要做的是：不让迟到的写入进存储，会话进入 suspended 就停止业务。
+//zh-cn 如果重连后仍是同一个会话，锁就还在，所以 `write` 要等 suspended 状态结束，不能直接放弃。
 //zh-cn
 //zh-cn   acquire  在 znode `key` 下面排队，等到轮到自己。
 //zh-cn   write    把 `value` 写进订单。没写成就返回 false。

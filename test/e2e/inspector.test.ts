@@ -203,6 +203,10 @@ describe('the Inspector', function () {
     await window.press(window.labRow('Redis lock'), 'Open Guide');
     await window.page.locator('.tab.active', { hasText: 'guide.md' }).waitFor();
     await window.page.locator('.tab.active', { hasText: 'Inspector' }).waitFor();
+    // A page can take the focus when it finishes loading, which would close the next test's command palette.
+    const preview = window.page.frameLocator('iframe.webview[src*="markdown"]').frameLocator('#active-frame');
+    await preview.getByRole('heading', { name: 'Redis lock', exact: true }).waitFor();
+    await window.inspector('sandbox');
   });
 
   it('stops the sandbox after confirmation and leaves no processes running', async () => {

@@ -20,6 +20,16 @@ describe('the diagnosis of a failure', () => {
     ['compares-then-deletes', 39, /`GET`.*expired and B's `acquire` sent `SET`.*Then `DEL`/],
     ['expires-afterwards', 21, /killed after sending `SETNX`.*went on to send `PEXPIRE` \(line 25\)/],
   ] as const;
+  for (const [name, line, advice] of [
+    ['decisions-read-before-listing', 60, /Act on its result instead of the earlier read/],
+    ['seed-one-node-cut-off', 27, /retry with a new session/],
+  ] as const) {
+    it(`suggests the fix for ${name}`, () => {
+      const found = diagnosisOf(recordedFailure(name));
+      assert.equal(found.line?.line, line);
+      assert.match(found.advice?.en ?? '', advice);
+    });
+  }
   for (const [name, line, reaction] of cases) {
     it(`explains ${name} and points to line ${line}`, () => {
       const failure = recordedFailure(name);

@@ -92,6 +92,17 @@ export function stuckReaction({ verdict, tasks, cited, events }: Evidence): Find
       isMistake: true,
     };
   }
+  const link = `${task.invoke.process}>${last.invoke.service}`;
+  const wasCutOff = events.some(
+    (one) => one.type === 'fault' && one.fault === 'cut' && one.target === link && one.time > endOf(last),
+  );
+  if (wasCutOff && !hasFailed(last) && parametersOf(last).includes('watch')) {
+    const advice = text(
+      'The client was cut off while it waited, and no later command reached the server. An expired session never delivers its watches or accepts commands. When the session expires, stop waiting and retry with a new session, which in some drivers means a new client.',
+      '客户端在等待期间断网，此后再没有命令到达服务器。过期的会话既不会触发 watch，也不再接受命令。会话过期时请结束等待，换用新会话重试（有些驱动需要新建客户端）。',
+    );
+    return { ...found, command: last, reaction, advice };
+  }
   const watching = task.commands.findLast((one) => parametersOf(one).includes('watch')) ?? last;
   const notified = events.some((event) => event.type === 'watch' && event.setBy === watching.invoke.op);
   const advice = !last.completion

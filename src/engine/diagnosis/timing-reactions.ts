@@ -212,13 +212,24 @@ function raceAt(evidence: Evidence, next: Command, pausedAt?: number): Finding |
   const changes = before && changesBetween(evidence, before, write, pausedAt === undefined);
   if (!before || !changes) return undefined;
   const isStale = read && isChange(write) && changesBetween(evidence, read, write, true);
+  const returnedCurrent = isStale && isSameData(write, read) && returnsStoredRow(write);
+  const remedy = returnedCurrent
+    ? phrase(
+        'That statement returned the value that is actually stored. Act on its result instead of the earlier read.',
+        '这条语句返回了实际保存的值，请以它的结果为准，不要再用之前读到的值。',
+      )
+    : phrase(
+        'Make the check and the write one atomic step, so that the server rejects the write if the state has changed.',
+        '请把检查和写入合成一个原子操作，让服务器在状态已变时拒绝写入。',
+      );
   const advice =
     isStale &&
     phrase(
-      'The result of {0} was out of date when {1} ran. Make the check and the write one atomic step, so that the server rejects the write if the state has changed.',
-      '执行 {1} 时，{0} 的结果已经过时。请把检查和写入合成一个原子操作，让服务器在状态已变时拒绝写入。',
+      'The result of {0} was out of date when {1} ran. {2}',
+      '执行 {1} 时，{0} 的结果已经过时。{2}',
       commandText(read),
       commandText(write),
+      remedy,
     );
   return {
     reaction: gapText(
@@ -231,10 +242,16 @@ function raceAt(evidence: Evidence, next: Command, pausedAt?: number): Finding |
     advice: advice || undefined,
     task,
     command: write,
+    line: returnedCurrent ? read.line : undefined,
     time: invoke.time,
     isMistake: Boolean(advice),
     isOrigin: Boolean(advice) && isSameData(write, before),
   };
+}
+
+/** Recognizes an upsert that assigns a column to itself in order to return the existing row. */
+function returnsStoredRow({ code, outcome }: Command): boolean {
+  return outcome === 'ok' && /\bDO\s+UPDATE\s+SET\s+(\w+)\s*=\s*(?!excluded\.)\w+\.\1\s+RETURNING\b/i.test(code);
 }
 
 /** Outside a transaction, `FOR UPDATE` releases its lock as soon as the statement ends. */

@@ -35,6 +35,18 @@ export function systematicScripts(workload: Workload, batchSize: number): Script
       steps: [['ordinary', name]],
       lockstep: true,
     })),
+    // Behind a load balancer, two related requests meet in one process only if there are more requests than instances.
+    ...Object.entries(inputs)
+      .filter(([, { dependent }]) => dependent && repeatable)
+      .map(([name, { description }]) => ({
+        id: `burst-${name}`,
+        description: text(
+          `A request arrives together with ${many - 1} related requests (${description.en}).`,
+          `一个请求与 ${many - 1} 个相关请求（${description['zh-cn']}）同时到达。`,
+        ),
+        steps: [['ordinary', ...times(many - 1, name)]],
+        lockstep: true,
+      })),
     ...Object.keys(workload.separateInputs ?? {}).map((name) => ({
       ...scriptOf(workload, [[name]]),
       faultFree: true,

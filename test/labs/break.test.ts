@@ -103,7 +103,8 @@ describe('dlab break', function () {
       ...(['C', 'break', 'redis-lock', '--client', solution, '--seconds', '3', '--runtime', 'processes'] as const),
     );
     assert.equal(code, 0, err);
-    assert.match(out, /^\? No failure found so far: ran \d+ of \d+ fault cases at 6 injection points in \d+ s/);
+    // Each client has one more injection point, which is discovered only if its lost response is tested in time.
+    assert.match(out, /^\? No failure found so far: ran \d+ of \d+ fault cases at [6-8] injection points in \d+ s/);
     assert.match(out, /\n {4}A release, before EVAL: .*crashes.*\n {4}--seed \d+\n$/s);
   });
 

@@ -52,10 +52,7 @@ export interface Injection {
   readonly visit?: number;
 }
 
-/**
- * Pairs each fault case with every injection point where it applies. The result is ordered by fault case so that the
- * search reaches all injection points early.
- */
+/** Pairs each fault case with every injection point where it applies. The result is ordered by fault case. */
 export function injectionsAt(
   points: readonly InjectionPoint[],
   { each }: FaultCasePlan,

@@ -43,6 +43,7 @@ interface Entry extends Omit<Injection, 'behind'> {
 }
 
 type Row = [Entry, ...Entry[]];
+type RunOrder = <T extends Injection>(injections: readonly T[]) => readonly T[];
 
 export class InjectionCoverage {
   readonly #cases: FaultCasePlan;
@@ -85,14 +86,15 @@ export class InjectionCoverage {
   /**
    * Returns one schedule per fault case for each injection point found in the fault-free run. If the code depends on
    * the Redis script cache, also returns a schedule that starts with an empty cache.
+   * @param order Sorts the runs. It does not affect the order of the results.
    */
-  schedules(seed: number): readonly Schedule[] {
+  schedules(seed: number, order?: RunOrder): readonly Schedule[] {
     const points = [...this.#points.values()];
     const faults = cacheFlushesAt(points);
     const cacheFlushes = faults.length > 0 ? [{ seed: seedAt(seed, 0), faults }] : [];
     return [
       ...cacheFlushes,
-      ...this.#plan(seed, [...injectionsAt(points, this.#cases), ...laterVisits(points, this.#cases)]),
+      ...this.#plan(seed, [...injectionsAt(points, this.#cases), ...laterVisits(points, this.#cases)], order),
     ];
   }
 
@@ -284,10 +286,10 @@ export class InjectionCoverage {
     return [...this.#points.values()].slice(known);
   }
 
-  #plan(seed: number, attempts: readonly Injection[]): readonly Schedule[] {
+  #plan(seed: number, attempts: readonly Injection[], order: RunOrder = (all) => all): readonly Schedule[] {
     const entries = attempts.map((one) => ({ ...one, planned: one.behind, schedule: scheduleFor(seed, one) }));
     this.#entries.push(...entries);
-    return entries.map(({ schedule }) => schedule);
+    return order(entries).map(({ schedule }) => schedule);
   }
 
   /** Returns the planned cases, grouped by injection point and first fault. */

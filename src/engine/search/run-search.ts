@@ -21,6 +21,7 @@ import { extendedFor } from './interleavings.ts';
 import { partitionsOf, systematicCount } from './partitions.ts';
 import { randomFrom, seedAt } from './random.ts';
 import { stepsOf } from './run-interleaving.ts';
+import { byPriority, spreadAmong } from './run-order.ts';
 import { outcomeOf } from './run-trace.ts';
 import { type Capacity, isFailure, isInconclusive } from './schedule-runner.ts';
 import { type Found, type SearchOptions, type SearchOutcome, search } from './search-loop.ts';
@@ -106,11 +107,9 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     ].map((one) => ({ seed: seedAt(seed, 0), faults: [], ...one }));
     const cuts = partitions().slice(0, systematicCount(space.partitions));
     for (const schedule of [...workloads, ...cuts]) untried.add(schedule);
-    // Workloads take several times as long as single faults, so running them all first would delay most failures.
-    const faults = [...map.schedules(seed)];
     // A quorum hides most single faults, so its partitions run early.
     const [early, late] = space.partitions?.quorum ? [[...cuts, ...workloads], []] : [workloads, cuts];
-    return [...early.flatMap((one) => [one, ...faults.splice(0, 3)]), ...faults, ...late];
+    return [...spreadAmong(early, map.schedules(seed, byPriority)), ...late];
   };
   // Batch sizes in recovery code are known only after faults have made that code run.
   const lastRound = (): readonly Schedule[] => {

@@ -155,10 +155,10 @@ export function systematicFaults(
       revisits: !quorum,
       until: { moment: another(writes ? 'write' : 'acquire'), most: 2 * expiry },
     },
+    { id: 'kill' },
     { id: 'clock-ahead' },
     { id: 'clock-behind' },
     ...(lease > 0 && !quorum ? onLease : []),
-    { id: 'kill' },
     // A third holder would hide what the paused client does to a free lock.
     {
       id: 'freeze:overtaken',

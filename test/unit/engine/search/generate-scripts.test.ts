@@ -37,6 +37,14 @@ describe('generated scripts', () => {
     assert.deepEqual(scriptFor('lockstep-same', { repeatable: true })?.steps, [['ordinary', 'same']]);
   });
 
+  it('send a burst of related requests only if the workload allows repeats', () => {
+    assert.equal(scriptFor('burst-refund'), undefined);
+    assert.equal(scriptFor('burst-ordinary', { repeatable: true }), undefined);
+    assert.deepEqual(scriptFor('burst-refund', { repeatable: true })?.steps, [
+      ['ordinary', ...Array(11).fill('refund')],
+    ]);
+  });
+
   it('run a separate input once, alone and without faults', () => {
     const audits = systematicScripts(workload, 0).filter(({ steps }) => steps.flat().includes('audit'));
     assert.deepEqual(

@@ -257,3 +257,6 @@ export function faultLabels(targetKind: TargetKind, language: Language): Readonl
   const labels = faultKinds.map((kind) => [kind, faultBehavior(kind, targetKind).label[language]]);
   return Object.fromEntries(labels);
 }
+
+/** Returns the process at the start of a link such as 'A>redis'. Any other fault target is returned unchanged. */
+export const sourceOf = (target: string): string => target.split('>')[0] ?? target;

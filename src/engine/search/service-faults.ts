@@ -1,6 +1,7 @@
 /** Derives the faults for a system of services from its processes and links. */
 import { isDeepStrictEqual } from 'node:util';
 import { isStatement } from '../../protocol/command-classification.ts';
+import { sourceOf } from '../../protocol/faults.ts';
 import type { Participant } from '../processes/process-spec.ts';
 import type { FaultCase, FaultCasePlan } from './fault-case-plan.ts';
 import type { FaultRange } from './fault-schedule.ts';
@@ -76,8 +77,6 @@ export function withServiceFaults<Request>(
     partitions: { links, until: { most: silence ?? down, sever: true } },
   };
 }
-
-const sourceOf = (link: string): string => link.split('>')[0] ?? link;
 
 /** A search may end before it has tested every fault case, so the cases that find the most bugs come first. */
 function casesOf(system: ServiceSystem<unknown>, faulted: readonly string[], links: readonly string[]): FaultCase[] {

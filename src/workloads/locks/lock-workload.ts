@@ -4,6 +4,7 @@ import { probeDelays } from '../../checkers/core/contract.ts';
 import { turnServed } from '../../checkers/locks/lock-results.ts';
 import { type Driver, type RunContext, twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
+import { sourceOf } from '../../protocol/faults.ts';
 import { text } from '../../protocol/text.ts';
 import { type LockSetup, LockTurns, longWork } from './lock-turns.ts';
 import { trackMinimumWork } from './work-after-fault.ts';
@@ -61,9 +62,9 @@ function driverFor(lock: LockSetup, { stage, random, faults }: RunContext): Driv
     if (from.when === 'succeeds' && from.operation === 'acquire') firstWork.set(from.process, 1.1 * expiry);
   }
   /** The processes and servers that have had a fault since every client last completed a turn. */
-  const faulted = new Set<string | undefined>();
+  const faulted = new Set<string>();
   stage.listen((event) => {
-    if (event.type === 'fault' && !['stop', 'time-skip'].includes(event.fault)) faulted.add(event.target.split('>')[0]);
+    if (event.type === 'fault' && !['stop', 'time-skip'].includes(event.fault)) faulted.add(sourceOf(event.target));
   });
   let arrivals: Promise<unknown> = Promise.resolve();
 
@@ -138,7 +139,7 @@ function arrival(stage: Stage, name: string, queues: boolean): Promise<void> {
   const unlisten = stage.listen((event) => {
     // A command still reaches the server if only its response is held back, and the next client must not overtake it.
     const isStopped =
-      event.type === 'fault' && event.target.split('>')[0] === name && !['stop', 'hold'].includes(event.fault);
+      event.type === 'fault' && sourceOf(event.target) === name && !['stop', 'hold'].includes(event.fault);
     if (isStopped || (event.type === 'state' && event.owner === name)) resolve();
     if (event.type !== 'ok') return;
     const hasAsked = event.process === name && (!queues || /^(acquire|zookeeper\.(exists|get))$/.test(event.operation));

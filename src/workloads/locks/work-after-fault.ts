@@ -1,11 +1,13 @@
 /** Extends the critical section after a fault, so the fault's delayed effects occur while a client holds the lock. */
 import type { Stage } from '../../engine/stage/stage.ts';
+import { sourceOf } from '../../protocol/faults.ts';
 
 /** Minimum work durations in milliseconds. */
 export interface MinimumWork {
   /**
    * The minimum work duration when another client is stalled at the time the lock is acquired. A stalled client is
-   * either frozen or waiting for a delayed response. The extra time lets that client resume and send its next command.
+   * frozen, waiting for a delayed response, or retrying an interrupted release. The extra time lets that client resume
+   * and send its next command.
    */
   readonly duringStall: number;
   /**
@@ -25,6 +27,9 @@ export function trackMinimumWork(
 ): (process: string) => number {
   /** Names of frozen processes and of links that are currently blocking traffic. */
   const stalled = new Set<string>();
+  const releasing = new Set<string>();
+  /** The processes whose current release was interrupted by a fault. */
+  const retrying = new Set<string>();
   const sessions = new Map<string, string>();
   const due = new Map<string, number>();
   const prolong = (process: string, ms: number): unknown => due.set(process, Math.max(ms, due.get(process) ?? 0));
@@ -32,10 +37,15 @@ export function trackMinimumWork(
     if (event.type === 'fault' && ['freeze', 'hold', 'cut'].includes(event.fault)) {
       if (event.phase === 'begin') stalled.add(event.target);
       else stalled.delete(event.target);
+      if (releasing.has(sourceOf(event.target))) retrying.add(sourceOf(event.target));
+    }
+    if ('operation' in event && event.operation === 'release') {
+      if (event.type === 'invoke') releasing.add(event.process);
+      else for (const processes of [releasing, retrying]) processes.delete(event.process);
     }
     if (event.type !== 'ok') return;
     const { process, operation, session } = event;
-    if (operation === 'acquire' && [...stalled].some((one) => one.split('>')[0] !== process))
+    if (operation === 'acquire' && [...stalled, ...retrying].some((one) => sourceOf(one) !== process))
       prolong(process, duringStall);
     if (session === undefined) return;
     if ((sessions.get(process) ?? session) !== session) prolong(process, afterNewSession);

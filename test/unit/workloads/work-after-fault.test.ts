@@ -23,6 +23,19 @@ describe('trackMinimumWork', () => {
     assert.deepEqual(['A', 'B', 'B', 'C'].map(atLeast), [0, 400, 0, 0]);
   });
 
+  it('extends the work while another client is retrying its release, even if the fault has healed', () => {
+    const release = (type) => ({ type, process: 'A', operation: 'release' });
+    const lostResponse = ['begin', 'end'].map((phase) => ({
+      type: 'fault',
+      fault: 'hold',
+      target: 'A>zookeeper',
+      phase,
+    }));
+    const atLeast = trackEvents(release('invoke'), ...lostResponse, acquired('B'), release('ok'), acquired('C'));
+    assert.deepEqual(['B', 'C'].map(atLeast), [400, 0]);
+    assert.equal(trackEvents(...lostResponse, release('invoke'), acquired('B'))('B'), 0);
+  });
+
   it("extends the work past the old session's expiration for a client that started a new session", () => {
     const atLeast = trackEvents(
       response('A', '0x1'),

@@ -147,18 +147,24 @@ export class WorkloadRun implements Bystanders {
   /** Waits for faults to heal and for work to finish. Returns whether the history is free of violations. */
   async #checkpoint(): Promise<boolean> {
     let result = await this.#settle();
-    if (result.outcome === 'violated' && this.#setup.workload.eventual && needsFinishedRun(result)) {
-      // The code may still be finishing the work in the background.
-      await untilQuiet(this.#stage);
-      if (!this.#stage.canSkipTimers) await untilQuiet(this.#stage, recoveryInterval);
-      await this.#skipTime(1 / 4);
-      await untilQuiet(this.#stage);
-      result = await this.#settle();
-    }
+    if (result.outcome === 'violated' && needsFinishedRun(result)) result = await this.#checkAfterBackgroundWork();
     const isOpen = ({ invoke, completion }: Operation): boolean =>
       !completion && invoke.parent === undefined && invoke.operation !== 'run';
     if (this.#timeout && [...operationsOf(this.#stage.history()).values()].some(isOpen)) throw this.#timeout;
     return result.outcome !== 'violated';
+  }
+
+  /** Checks again once the processes are idle, because the code can start background work after the workload settles. */
+  async #checkAfterBackgroundWork(): Promise<CheckResult> {
+    await untilQuiet(this.#stage);
+    if (!this.#setup.workload.eventual) {
+      await this.#stage.refreshState();
+      return this.#setup.check(this.#stage.history());
+    }
+    if (!this.#stage.canSkipTimers) await untilQuiet(this.#stage, recoveryInterval);
+    await this.#skipTime(1 / 4);
+    await untilQuiet(this.#stage);
+    return this.#settle();
   }
 
   async #settle(): Promise<CheckResult> {

@@ -18,6 +18,7 @@ import type { ServiceTools } from 'distributed-lab';
 //
 // The services are idempotent: a repeated call changes nothing and returns the same result. If a
 // compensation arrives before its step, the service skips that step when it arrives.
+// Compensating a step that was refused returns 'refused' again, because there is nothing to undo.
 //
 // Your database has this table:
 //   saga_log (id text PRIMARY KEY, request jsonb NOT NULL, state text NOT NULL)
@@ -34,7 +35,7 @@ import type { ServiceTools } from 'distributed-lab';
 //zh-cn   account-service  charge、refund（撤销 charge）
 //zh-cn
 //zh-cn 每个服务都记得自己为一笔订单做过什么。再调用一次，什么也不做，返回的结果不变。要它撤销没做过的，
-//zh-cn 它以后也不会再做。
+//zh-cn 它以后也不会再做。对已被拒绝的步骤做补偿，返回的仍是 'refused'，因为没有需要撤销的内容。
 //zh-cn
 //zh-cn 你的库里有 saga_log (id text PRIMARY KEY, request jsonb NOT NULL, state text NOT NULL)。
 

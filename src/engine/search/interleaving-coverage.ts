@@ -29,6 +29,8 @@ export class InterleavingCoverage {
     this.#tried.add(order);
     this.#left.delete(order);
     const steps = stepsOf(events, this.#race);
+    // A contender that sent nothing in this order might still send commands in another.
+    if (new Set(steps.map(({ contender }) => contender)).size < 2) return;
     for (const other of this.#left) if (isCovered(other, steps)) this.#left.delete(other);
   }
 

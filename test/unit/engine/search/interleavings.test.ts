@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { InterleavingCoverage } from '../../../../src/engine/search/interleaving-coverage.ts';
 import {
   allInterleavings,
   type Interleaving,
@@ -59,6 +60,16 @@ describe('interleavings', () => {
           JSON.stringify({ steps, order }),
         );
     }
+  });
+
+  it('are not skipped because of a run in which one contender sent nothing', () => {
+    const untriedAfterReadsBy = (...processes) => {
+      const coverage = new InterleavingCoverage({ contenders: [{ process: 'A' }, { process: 'B' }], commands: 2 });
+      const events = processes.map((process, op) => ({ type: 'invoke', time: 0, op, process, ...commands[0] }));
+      coverage.record(coverage.schedules(1).next().value, { verdict: { outcome: 'holds' }, events });
+      return coverage.result.orders.untried;
+    };
+    assert.deepEqual([untriedAfterReadsBy('A', 'B'), untriedAfterReadsBy('A')], [0, 5]);
   });
 
   it('treat a SELECT that may take a lock as a write', () => {

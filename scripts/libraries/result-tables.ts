@@ -46,7 +46,7 @@ function tablesOf(results: readonly Result[], titles: Titles, language: Language
     title,
     version,
     ...scenes.map(({ id }) => countOf(cells[id])),
-    pointCount(places, language),
+    caseCount(places, language),
   ]);
   // Libraries with identical verdicts share a row.
   const verdicts = scenes.flatMap(({ id, title }) =>
@@ -79,14 +79,13 @@ function sentencesOf(cell: Cell | undefined, language: Language): string {
   return `${signs[cell.outcome]} ${[cell.sentence, cell.cause].flatMap((part) => part?.[language] ?? []).join(space)}`;
 }
 
-function pointCount(places: readonly PointResult[], language: Language): string {
-  const { trials, broke, unknown, untried } = countOutcomes(places);
+function caseCount(places: readonly PointResult[], language: Language): string {
+  const { trials, broke, untried } = countOutcomes(places);
   const tried = trials - untried;
-  const passed = tried - broke - unknown;
   const left = untried > 0 ? text(`, ${untried} not run`, `，另有 ${untried} 个未运行`)[language] : '';
   return text(
-    `${broke > 0 ? '✗' : '✓'} ${passed} of ${tried} fault cases passed at ${places.length} injection points${left}`,
-    `${broke > 0 ? '✗' : '✓'} ${places.length} 个注入点，共 ${tried} 个故障用例，守住 ${passed} 个${left}`,
+    `${broke > 0 ? '✗' : '✓'} ${broke} of ${tried} fault cases failed${left}`,
+    `${broke > 0 ? '✗' : '✓'} ${tried} 个故障用例中 ${broke} 个失败${left}`,
   )[language];
 }
 

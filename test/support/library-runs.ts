@@ -23,8 +23,8 @@ export interface LibraryRuns {
 }
 
 /**
- * Runs each scene the given number of times, and then runs the fault search. The search tests every injection point,
- * even if it has to exceed the time limit in `seconds`.
+ * Runs each scene the given number of times, and then runs the fault search. Unless it finds a failure, the search
+ * tests every injection point, even if it has to exceed the time limit in `seconds`.
  */
 export function runLibrary(
   lab: Lab,
@@ -74,9 +74,10 @@ export function unexpectedResults({ id }: Library, { scenes, search }: LibraryRu
   const { trials, unreached, unknown } = countOutcomes(places);
   if (trials === unreached || unknown > 0)
     unexpected.push(`search: ${unknown} of ${trials - unreached} injected faults were inconclusive.`);
-  // The search does not have to find every published failure. If a fault only hits a NOSCRIPT reply, the search needs
-  // to repeat that fault case. However, a scenario may find the failure and end the search before the repetition.
-  const allPublished = failed.every((one) => published.failedFaultCases.some((known) => isDeepStrictEqual(one, known)));
+  // The search ends soon after its first failure, so it does not have to find every published one.
+  const allPublished = failed.every((one) =>
+    published.failedFaultCases.some((known) => isDeepStrictEqual(one, { ...one, ...known })),
+  );
   const violation = search.found ? (search.verdict.name ?? search.verdict.outcome) : undefined;
   if (!allPublished || violation !== published.searchViolation) {
     const history = search.found ? ` History: ${search.file}` : '';

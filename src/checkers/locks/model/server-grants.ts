@@ -151,6 +151,9 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
       grants.push(current);
     } else if (state.value === null) {
       current = undefined;
+      // A read can find the key missing before the notification of its expiration arrives.
+      const last = grants.at(-1);
+      if (last?.gone?.cause === 'seen' && state.cause === 'expired') last.gone = { ...last.gone, cause: 'expired' };
     }
     if (current) {
       // Extending or shortening an active lease only changes its expiration time. No new grant is created.

@@ -155,6 +155,20 @@ describe('checkLock', () => {
     assert.equal(verdictName(check(withLeaseAsTime(1400))), 'held-by-two');
   });
 
+  it('ends a hold when a time skip expires the key, even if a read sees the removal before its notification', () => {
+    const outcomeAfter = (cause) => {
+      const builder = new HistoryBuilder('one-at-a-time', 'mine', ['A', 'B']);
+      builder.acquire('A', 100, 120, 'a', 1500);
+      builder.state(null, null, undefined, 'seen', 400);
+      builder.state(null, null, undefined, cause, 401);
+      builder.acquire('B', 410, 420, 'b', 1500);
+      builder.operation('A', 'release', [600, 601], { reply: false });
+      builder.release('B', 700, 'redis.eval', 1, 'b');
+      return check(builder).outcome;
+    };
+    assert.deepEqual(['expired', 'del'].map(outcomeAfter), ['holds', 'violated']);
+  });
+
   it('ends a hold when the key expires, even if the expiration is observed late', () => {
     const builder = new HistoryBuilder('crash', 'mine', ['A', 'B']);
     builder.acquire('A', 100, 120, 'a', 1500);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { ServerKind } from '../../src/protocol/server-kinds.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
 import type { Observation } from '../../src/servers/core/admin.ts';
+import { readKeys } from '../../src/servers/redis/read-keys.ts';
 import { adminOf } from '../../src/servers/registry.ts';
 import { orderSchema, orderStore } from '../../src/workloads/locks/protected-store.ts';
 import { Observations } from './support/observations.ts';
@@ -63,6 +64,15 @@ describe('the Redis observer', () => {
       await client.multi().set('lock:a', 'A', 'PX', 30_000).del('lock:a').exec();
       assert.deepEqual(await seen.next(() => true), { key: 'lock:a', value: '', left: null, cause: 'set' });
       assert.deepEqual(await seen.next(() => true), { key: 'lock:a', value: null, left: null, cause: 'del' });
+    });
+  });
+
+  it('reads a hash that is deleted between TYPE and HGETALL as missing', async () => {
+    await redis(node.endpoint, async (client) => {
+      await client.hset('lock:a', 'A', 1);
+      const type = client.type.bind(client);
+      client.type = (key) => type(key).finally(() => client.del(key));
+      assert.deepEqual(await readKeys(client, ['lock:a']), [{ value: null, left: null }]);
     });
   });
 

@@ -11,6 +11,7 @@ import { explainVerdict } from './explain-verdict.ts';
 import { isExpected, type Lab, type Scene } from './lab.ts';
 import type { LabSearch } from './lab-search.ts';
 import type { Code } from './lookup.ts';
+import { withSummary } from './summarize-run.ts';
 
 /** @param code runs in every process that has no file of its own */
 function planOf(lab: Lab, scene: Scene, code: Code): TestPlan {
@@ -40,7 +41,7 @@ export function runRequestOf(lab: Lab, scene: Scene, code: Code, faultless?: boo
     label: { lab: lab.id, scene: scene.id, client: code.id },
     scripted: scene.id !== searchSceneId,
     isExpected: (outcome) => isExpected(scene, { client: code.id, faultless }, outcome),
-    explain: (run) => explainVerdict(run, scene, code),
+    explain: (run) => withSummary(lab.summarize, run.events, explainVerdict(run, scene, code)),
     faultless,
   };
 }

@@ -10,6 +10,7 @@ import type { HistoryEvent, RunHeader, Verdict } from '../protocol/history.ts';
 import type { DataAnnotations } from '../protocol/lab-data-annotations.ts';
 import type { Text } from '../protocol/text.ts';
 import type { LabSearch } from './lab-search.ts';
+import type { Summarizer } from './summarize-run.ts';
 
 /** One scripted experiment in a lab. */
 export interface Scene extends Pick<TestPlan, 'watch' | 'sharing' | 'allowBlocking'> {
@@ -58,6 +59,8 @@ export interface Lab {
   readonly meanings?: DataAnnotations;
   /** The fault search definition, if the lab supports Break My Code. */
   readonly search?: LabSearch;
+  /** Explains a run in the terms of the lab's domain. A built-in lab exports this function from its `summary.ts`. */
+  readonly summarize?: Summarizer;
 }
 
 /**

@@ -9,7 +9,9 @@ async function labIn(folder: string): Promise<Lab> {
   const exported: Record<string, Lab | undefined> = await import(`./${folder}/lab.ts`);
   const lab = Object.values(exported).find((one) => one?.id === folder);
   if (!lab) throw new Error(`${folder}/lab.ts does not export a lab with the ID '${folder}'.`);
-  return lab;
+  if (!existsSync(join(labsFolder, folder, 'summary.ts'))) return lab;
+  const { summarize }: Required<Pick<Lab, 'summarize'>> = await import(`./${folder}/summary.ts`);
+  return { ...lab, summarize };
 }
 
 const folders = readdirSync(labsFolder).filter((name) => existsSync(join(labsFolder, name, 'lab.ts')));

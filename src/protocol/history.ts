@@ -9,6 +9,7 @@
 import * as v from 'valibot';
 import { diagnosis } from './diagnosis.ts';
 import { faultKinds } from './faults.ts';
+import { runSummary } from './run-summary.ts';
 import { serverErrorCodes } from './server-errors.ts';
 import { bilingual } from './text-schema.ts';
 
@@ -307,6 +308,8 @@ export const verdict = v.object({
   line: v.optional(sourceLine),
   /** For a failure of the learner's code: the `fault`, the code's `reaction`, any `advice` and the number of `replays`. */
   diagnosis: v.optional(diagnosis),
+  /** The result in the terms of the lab's domain. Absent in older histories and in runs that neither passed nor failed. */
+  summary: v.optional(runSummary),
   /** The time interval in which the violation occurred. */
   interval: v.optional(v.object({ from: time, to: time })),
   /**

@@ -16,7 +16,7 @@ export function mapData(event: HistoryEvent, change: (text: string) => string): 
   if (event.type === 'fault')
     return event.at ? { ...event, at: { ...event.at, words: change(event.at.words) } } : event;
   const copy: Record<string, unknown> = { ...event };
-  for (const field of event.type === 'verdict' ? ['sentence', 'cause'] : dataFields) {
+  for (const field of event.type === 'verdict' ? ['sentence', 'cause', 'diagnosis', 'summary'] : dataFields) {
     if (field in copy) copy[field] = mapStrings(copy[field], change);
   }
   if (event.type === 'verdict' && event.incomplete)

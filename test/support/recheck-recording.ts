@@ -1,5 +1,6 @@
 import type { Lab } from '../../src/course/lab.ts';
 import { findScene } from '../../src/course/lookup.ts';
+import { withSummary } from '../../src/course/summarize-run.ts';
 import type { History, Verdict } from '../../src/protocol/history.ts';
 import { recorded } from './read-recording.ts';
 
@@ -9,6 +10,9 @@ export function rechecked(lab: Lab, name: string): { readonly run: History; read
   const stored = events.findLast((event) => event.type === 'verdict');
   if (!stored) throw new Error(`The recording ${name} has no verdict.`);
   const before = events.filter((event) => event !== stored);
-  const verdict = { ...stored, ...findScene(lab, header.scene).check(before) };
+  // An aborted run cannot be checked, because its history is incomplete.
+  if (stored.outcome === 'aborted') return { run: { header, events }, verdict: stored };
+  const { summary: _summary, cause: _cause, ...kept } = stored;
+  const verdict = withSummary(lab.summarize, before, { ...kept, ...findScene(lab, header.scene).check(before) });
   return { run: { header, events: [...before, verdict] }, verdict };
 }

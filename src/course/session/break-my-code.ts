@@ -18,6 +18,7 @@ import type { Lab, Scene } from '../lab.ts';
 import { runRequestOf, scheduledScene, searchPlanOf } from '../lab-plan.ts';
 import type { LabSearch } from '../lab-search.ts';
 import type { Code } from '../lookup.ts';
+import { withSummary } from '../summarize-run.ts';
 import type { RunPresenter } from './run-presenter.ts';
 
 export interface SearchLimits extends Pick<RunSearchOptions, 'seconds' | 'seed' | 'most' | 'extent' | 'onRun'> {
@@ -78,11 +79,15 @@ async function replay(
   options.onFound(scene, failureSceneInfo(namesOf(scene.processes), result.shrunk));
   /** Diagnoses the run that is shown. Its replay count includes the replays that confirmed the failure. */
   const explain = <Run extends ObservedRun>(shown: Run, of: number, failed: number): Run['verdict'] =>
-    explainVerdict(shown, scene, code, {
-      passing,
-      original: run,
-      replays: { of: replays.of + of, failed: replays.failed + failed },
-    });
+    withSummary(
+      lab.summarize,
+      shown.events,
+      explainVerdict(shown, scene, code, {
+        passing,
+        original: run,
+        replays: { of: replays.of + of, failed: replays.failed + failed },
+      }),
+    );
   for (let of = 1; of <= times; of++) {
     progress?.(text(`Replaying the failure (attempt ${of}).`, `第 ${of} 次重放。`), 1);
     const { verdict, file } = await presenter.runLive({

@@ -13,7 +13,7 @@ import type { Notice } from './naive.ts';
 import { statusLabel } from './tables.ts';
 
 /** The maximum number of attempts per notification. Exceeding this limit is reported as retrying forever. */
-const maxAttempts = 10;
+export const maxAttempts = 10;
 /** The number of attempts that the exercise requires, which is also enough to detect backoff. */
 const minAttempts = 5;
 /**

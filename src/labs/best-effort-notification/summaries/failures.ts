@@ -1,0 +1,118 @@
+/** Explains why an order disagrees with its payment, shipped twice, or was notified too often. */
+import { type Operation, parentOf } from '../../../checkers/core/operations.ts';
+import { operationOf } from '../../../checkers/core/row-changes.ts';
+import { text } from '../../../protocol/text.ts';
+import {
+  checkerCause,
+  type Explanation,
+  inSameTransaction,
+  writtenAt,
+} from '../../../workloads/messaging/summaries/explanation.ts';
+import { faultOn, faultSentence } from '../../../workloads/messaging/summaries/faults.ts';
+import { receiver, sender } from '../harness.ts';
+import { orderIn } from '../tables.ts';
+import { failureOf, isAcknowledged, type PaymentTrace, type TracedRun } from './payment-traces.ts';
+
+export function explainDisagreement(run: TracedRun, payment: PaymentTrace): Explanation {
+  const { id, row, status, updates, attempts, queries } = payment;
+  if (updates.some((state) => orderIn(state)?.status === status)) return explainOverwrite(run, payment);
+  const [first, last] = [attempts[0], attempts.at(-1)];
+  if (!first || !last) return explainUnsent(run, payment);
+  const failure = isAcknowledged(first) ? undefined : failureOf(run, first);
+  const acknowledged = attempts.find(isAcknowledged);
+  const decisive = (acknowledged ?? last).completion ?? last.invoke;
+  const events = { decisive, evidence: [row, first.invoke, failure?.fault] };
+  if (acknowledged) {
+    const ignored = text(
+      `${receiver} acknowledged ${failure ? 'a retry' : 'the notification'} without updating the order, so ${sender} stopped sending it.`,
+      `${receiver} 没有更新订单就确认了${failure ? '重发的' : ''}通知，${sender} 便不再发送。`,
+    );
+    return { ...events, sentences: [failure?.sentence, ignored] };
+  }
+  if (!last.completion || queries.some(({ invoke }) => invoke.time > writtenAt(row)))
+    return { ...events, sentences: [checkerCause(run)] };
+  const stopped = text(
+    `${sender} ${attempts.length === 1 ? 'never retried' : `stopped after ${attempts.length} attempts`}, and ${receiver} never queried the payment's state to catch up.`,
+    `${sender} 发了 ${attempts.length} 次就不再重试，${receiver} 也没有主动查询付款状态。`,
+  );
+  const reconcile = [...run.operations.values()].find(
+    ({ invoke }) => invoke.operation === 'reconcile' && invoke.time > decisive.time,
+  );
+  const missing = reconcile
+    ? { from: receiver, to: sender, label: text(`query ${id}`, `查询 ${id}`), after: reconcile.invoke.index }
+    : { from: sender, to: receiver, label: text('retry', '重试'), after: decisive.index };
+  return { ...events, sentences: [failure?.sentence, stopped], missing: [missing] };
+}
+
+function explainOverwrite(
+  run: TracedRun,
+  { updates, appliedBy, attempts, shipments, status, recorded }: PaymentTrace,
+): Explanation {
+  const [correct, decisive] = updates.slice(-2);
+  if (appliedBy?.invoke.operation !== 'notify' || status !== 'refunded' || recorded !== 'paid')
+    return { sentences: [checkerCause(run)], decisive, evidence: [correct] };
+  const fault = faultOn(run.faults, receiver, appliedBy.invoke.time, appliedBy.completion?.time);
+  const late = text(
+    `A delayed \`paid\` notification was processed after the newer \`refunded\` one. ${receiver} did not reject the older version, so it overwrote the refund.`,
+    `迟到的 \`paid\` 通知在更新的 \`refunded\` 通知之后才处理。${receiver} 没有拒绝旧版本，把退款状态覆盖了。`,
+  );
+  const evidence = [parentOf(run.operations, appliedBy)?.invoke, fault, attempts[0]?.invoke, correct, shipments.at(-1)];
+  return { sentences: [late], decisive, evidence };
+}
+
+function explainUnsent(run: TracedRun, { row, stored, status, calls }: PaymentTrace): Explanation {
+  const fault = faultOn(run.faults, sender, writtenAt(row), operationOf(run.operations, row)?.completion?.time);
+  const decisive = fault ?? row;
+  // The exercise does not prescribe the notification's format, so a call may carry the state in another form.
+  if (calls.some(({ invoke }) => invoke.time > writtenAt(row)))
+    return { sentences: [run.verdict.sentence], decisive, evidence: [row] };
+  const cause = stored.some((state) => inSameTransaction(state, row))
+    ? text('The notification was stored, but never sent.', '通知已经保存，却一直没有发出。')
+    : text(
+        `No notification was stored in the payment's transaction, and none was ever sent to ${receiver}.`,
+        `通知没有和付款在同一个事务里保存，之后也一直没有发给 ${receiver}。`,
+      );
+  return {
+    sentences: [faultSentence(fault, text('after saving the payment', '写入付款之后')), cause],
+    decisive,
+    evidence: [row],
+    missing: [{ from: sender, to: receiver, label: text(`notify ${status}`, `通知 ${status}`), after: decisive.index }],
+  };
+}
+
+export function explainDuplicate(run: TracedRun, { shipments: [first, second], calls }: PaymentTrace): Explanation {
+  const [original, repeat] = [first, second].map((state) => {
+    const handler = state && operationOf(run.operations, state);
+    return handler && calls.find(({ invoke }) => invoke.op === handler.invoke.parent);
+  });
+  const evidence = [original?.invoke, first, repeat?.invoke];
+  if (!original || !repeat || original.invoke.time >= repeat.invoke.time || isAcknowledged(original))
+    return { sentences: [checkerCause(run)], decisive: second, evidence };
+  const { sentence, fault } = failureOf(run, original);
+  const retried = text(
+    `${sender} retried, and ${receiver}, which is not idempotent, treated the duplicate as a new payment.`,
+    `${sender} 重试了，而 ${receiver} 不幂等，把重复通知当成了新的付款。`,
+  );
+  return { sentences: [sentence, retried], decisive: second, evidence: [...evidence, fault, original.completion] };
+}
+
+/** @param attempts the calls that carried one notification */
+export function explainRetries(run: TracedRun, attempts: readonly Operation[]): Explanation {
+  const [first] = attempts;
+  const failure = first && !isAcknowledged(first) ? failureOf(run, first) : undefined;
+  const policy =
+    run.verdict.name === 'no-backoff'
+      ? text(
+          'The retry intervals did not grow, so a struggling receiver would get no time to recover.',
+          '重试间隔没有逐次变长，接收方得不到恢复的时间。',
+        )
+      : text(
+          `${sender} kept retrying past the limit. It should give up and let ${receiver} query the payment later.`,
+          `${sender} 超过次数上限仍在重试。它应该放弃，让 ${receiver} 之后主动查询。`,
+        );
+  return {
+    sentences: [failure?.sentence, policy],
+    decisive: attempts.at(-1)?.invoke,
+    evidence: [failure?.fault, first?.invoke],
+  };
+}

@@ -1,0 +1,113 @@
+/** Follows each payment through its notifications to the order and its shipments. */
+import { childrenOf, type Operation, type Operations, operationsOf } from '../../../checkers/core/operations.ts';
+import { changesOf, operationOf } from '../../../checkers/core/row-changes.ts';
+import type { CheckedRun } from '../../../course/summarize-run.ts';
+import type { Fault, ServerState } from '../../../protocol/history.ts';
+import { type Text, text } from '../../../protocol/text.ts';
+import { type FaultPeriod, faultClause, faultOn, faultPeriods } from '../../../workloads/messaging/summaries/faults.ts';
+import { link, notifyCall, receiver, sender } from '../harness.ts';
+import type { Payment } from '../naive.ts';
+import { attemptsOf } from '../retry-checker.ts';
+import { orderIn, paymentIn, type Status } from '../tables.ts';
+
+export interface PaymentTrace {
+  readonly id: string;
+  readonly customer: string;
+  /** The payment's last change, and the state that it set. */
+  readonly row: ServerState;
+  readonly status: Status;
+  /** The changes to the order's row, and its final status. */
+  readonly updates: readonly ServerState[];
+  readonly recorded: Status;
+  readonly shipments: readonly ServerState[];
+  /** The changes to the payment's rows in the `notification` table. */
+  readonly stored: readonly ServerState[];
+  /** All notification calls, and those that carry the payment's final state. */
+  readonly calls: readonly Operation[];
+  readonly attempts: readonly Operation[];
+  /** The receiver's queries for the payment's state. */
+  readonly queries: readonly Operation[];
+  /** The receiver's operation that last changed the order. */
+  readonly appliedBy: Operation | undefined;
+}
+
+export interface TracedRun extends CheckedRun {
+  readonly operations: Operations;
+  readonly faults: readonly FaultPeriod[];
+  /** Ordered by last change, as in the checker. */
+  readonly payments: readonly PaymentTrace[];
+}
+
+export function tracePayments(run: CheckedRun): TracedRun {
+  const operations = operationsOf(run.events);
+  const idIn = (value: unknown): string | undefined => /order-\d+/.exec(JSON.stringify(value ?? ''))?.[0];
+  const commands = Map.groupBy(operations.values(), ({ invoke }) => idIn(invoke.value));
+  const changes = Map.groupBy(changesOf(run.events), ({ state }) => idIn(state.value));
+  const payments = [...changes.values()].flatMap((some): PaymentTrace[] => {
+    const rows = (table: string): ServerState[] =>
+      some.flatMap(({ state }) => (state.key.startsWith(`${table}/`) ? state : []));
+    const row = rows('payment').at(-1);
+    const payment = row && paymentIn(row);
+    if (!row || !payment) return [];
+    const named = (name: string): Operation[] =>
+      (commands.get(payment.id) ?? []).filter(({ invoke }) => invoke.operation === name);
+    const [updates, calls] = [rows('orders').filter(({ cause }) => cause !== 'insert'), named(notifyCall)];
+    const last = updates.at(-1);
+    return [
+      {
+        ...payment,
+        customer: (JSON.parse(String(row.value)) as Payment).customer,
+        row,
+        updates,
+        recorded: (last && orderIn(last)?.status) ?? 'placed',
+        shipments: rows('shipment'),
+        stored: rows('notification'),
+        calls,
+        attempts: attemptsOf(calls, payment.id, payment.status),
+        queries: named('call payment'),
+        appliedBy: last && operationOf(operations, last),
+      },
+    ];
+  });
+  return {
+    ...run,
+    operations,
+    faults: faultPeriods(run.events),
+    payments: payments.sort((a, b) => a.row.index - b.row.index),
+  };
+}
+
+export const isAcknowledged = ({ completion }: Operation): boolean => completion?.type === 'ok';
+
+/** Returns the receiver's side of a call, or undefined if the call never arrived. */
+export function handlerOf({ operations }: TracedRun, call: Operation): Operation | undefined {
+  return childrenOf(operations, call.invoke.op)[0];
+}
+
+/** Describes why a call was not acknowledged. */
+export function failureOf(
+  run: TracedRun,
+  call: Operation,
+): { readonly sentence: Text; readonly fault: Fault | undefined } {
+  const { invoke, completion } = call;
+  const during = [invoke.time, completion?.time] as const;
+  const outgoing = run.faults.filter(({ begin }) => begin.target === link || begin.fault === 'kill');
+  const fault = faultOn(run.faults, receiver, ...during) ?? faultOn(outgoing, sender, ...during);
+  const handler = handlerOf(run, call);
+  if (handler && isAcknowledged(handler) && fault?.target === link)
+    return {
+      fault,
+      sentence: text(
+        `${receiver} processed the notification, but its response was lost.`,
+        `${receiver} 处理了通知，响应却丢了。`,
+      ),
+    };
+  const result =
+    completion?.type === 'fail' ? text('failed', '通知失败了') : text('got no response', '通知没有得到响应');
+  if (!fault) return { fault, sentence: text(`The notification ${result.en}.`, `${result['zh-cn']}。`) };
+  const clause = faultClause(fault);
+  return {
+    fault,
+    sentence: text(`${clause.en}, so the notification ${result.en}.`, `${clause['zh-cn']}，${result['zh-cn']}。`),
+  };
+}

@@ -1,0 +1,102 @@
+/** States what a run meant for a customer's payment, order and shipment. */
+import { formatTimes } from '../../checkers/core/message-formatting.ts';
+import type { Summarizer } from '../../course/summarize-run.ts';
+import type { ComparedValue, RunSummary } from '../../protocol/run-summary.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { type Explanation, orderName, toSummary } from '../../workloads/messaging/summaries/explanation.ts';
+import { compared, none } from '../../workloads/summaries/compared-values.ts';
+import { maxAttempts } from './retry-checker.ts';
+import { explainDisagreement, explainDuplicate, explainRetries } from './summaries/failures.ts';
+import { explainPass } from './summaries/passes.ts';
+import { type PaymentTrace, type TracedRun, tracePayments } from './summaries/payment-traces.ts';
+import { orderIn, statusLabel } from './tables.ts';
+
+export const summarize: Summarizer = (checked) => {
+  const run = tracePayments(checked);
+  switch (run.verdict.name) {
+    case 'services-disagree': {
+      const payment = run.payments.find(({ status, recorded }) => status !== recorded);
+      return payment && summarizePayment(payment, explainDisagreement(run, payment));
+    }
+    case 'duplicate-effect': {
+      const payment = run.payments.find(
+        ({ shipments: [, second] }) => second && second.time === run.verdict.interval?.to,
+      );
+      return payment && summarizePayment(payment, explainDuplicate(run, payment));
+    }
+    case 'never-gives-up':
+    case 'no-backoff':
+      return summarizeRetries(run);
+    default: {
+      const found = run.verdict.outcome === 'holds' ? explainPass(run) : undefined;
+      return found && summarizePayment(...found);
+    }
+  }
+};
+
+function summarizePayment(payment: PaymentTrace, explanation: Explanation): RunSummary {
+  const { id, status, recorded, shipments, updates } = payment;
+  const refund = updates.find((state) => orderIn(state)?.status === 'refunded');
+  // An order may ship once before the receiver learns of its refund.
+  const isDue = status === 'paid' || shipments.some(({ index }) => !refund || index < refund.index);
+  return toSummary(consequenceOf(payment, explanation), explanation, [
+    paymentValue(payment),
+    compared(
+      text(`Status of ${id}`, `${id} 的状态`),
+      statusLabel('placed'),
+      statusLabel(recorded),
+      statusLabel(status),
+    ),
+    compared(text(`Shipments for ${id}`, `${id} 发货次数`), 0, shipments.length, isDue ? 1 : 0),
+  ]);
+}
+
+function paymentValue({ id, status }: PaymentTrace): ComparedValue {
+  return compared(text(`Payment for ${id}`, `${id} 的付款`), none, statusLabel(status), statusLabel(status));
+}
+
+function consequenceOf(payment: PaymentTrace, { lucky }: Explanation): Text {
+  const { status, recorded, shipments } = payment;
+  const { en, 'zh-cn': zh } = orderName(payment);
+  if (status !== recorded) {
+    return text(
+      `${en} was ${status}, but the shop shows it as ${recorded === 'placed' ? 'unpaid' : recorded}.`,
+      `${zh} ${statusLabel(status)['zh-cn']}，订单却显示${statusLabel(recorded)['zh-cn']}。`,
+    );
+  }
+  if (shipments.length > 1)
+    return text(
+      `${en} was paid once but shipped ${formatTimes(shipments.length)}.`,
+      `${zh} 只付了一次款，却发了 ${shipments.length} 次货。`,
+    );
+  const end = lucky ? text(', but only by luck.', '，但只是侥幸。') : text('.', '。');
+  return status === 'paid'
+    ? text(`${en} was marked as paid and shipped once${end.en}`, `${zh} 已记为已付款，只发了一次货${end['zh-cn']}`)
+    : text(`${en} was correctly marked as refunded${end.en}`, `${zh} 正确地记为已退款${end['zh-cn']}`);
+}
+
+function summarizeRetries(run: TracedRun): RunSummary | undefined {
+  const last = run.operations.get(run.verdict.guilty ?? -1);
+  const payment = last && run.payments.find(({ calls }) => calls.includes(last));
+  if (!last || !payment) return undefined;
+  const attempts = payment.calls.filter(
+    ({ invoke }) => JSON.stringify(invoke.value) === JSON.stringify(last.invoke.value),
+  );
+  const count = attempts.length;
+  const limit = text(`at most ${maxAttempts}`, `最多 ${maxAttempts}`);
+  const isEndless = count > maxAttempts;
+  const values = [
+    paymentValue(payment),
+    compared(text('Notification attempts', '通知次数'), 0, count, limit, isEndless),
+  ];
+  if (!isEndless)
+    values.push(
+      compared(text('Retry intervals', '重试间隔'), none, text('not growing', '没有变长'), text('growing', '逐次变长')),
+    );
+  const { en, 'zh-cn': zh } = orderName(payment);
+  const consequence = text(
+    `One notification for ${en} was sent ${count} times without ${isEndless ? 'giving up' : 'backoff'}.`,
+    `${zh} 的同一条通知发了 ${count} 次，${isEndless ? '仍不放弃' : '没有退避'}。`,
+  );
+  return toSummary(consequence, explainRetries(run, attempts), values);
+}

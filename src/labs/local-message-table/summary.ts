@@ -1,0 +1,131 @@
+/** Summarizes runs with a poison message, and leaves other runs to the shared rules. */
+import { formatTimes } from '../../checkers/core/message-formatting.ts';
+import { lastStates } from '../../checkers/core/row-changes.ts';
+import type { Summarizer } from '../../course/summarize-run.ts';
+import type { Completion, ServerState } from '../../protocol/history.ts';
+import type { ComparedValue, RunSummary } from '../../protocol/run-summary.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { redisBroker } from '../../workloads/messaging/redis-broker.ts';
+import { orderName, toSummary } from '../../workloads/messaging/summaries/explanation.ts';
+import {
+  consumer,
+  type OrderTrace,
+  type TracedRun,
+  traceOrders,
+} from '../../workloads/messaging/summaries/order-traces.ts';
+import { summarizeOrders } from '../../workloads/messaging/summaries/summarize-orders.ts';
+import { compared, none } from '../../workloads/summaries/compared-values.ts';
+import { parked } from './harness.ts';
+
+const [deducted, waiting, deadLettered] = [
+  text('stock deducted', '已扣库存'),
+  text('waiting', '等待中'),
+  text('dead-lettered', '已转入死信'),
+];
+
+export const summarize: Summarizer = (checked) => {
+  const run = traceOrders(checked);
+  const { name, outcome } = run.verdict;
+  const unprocessed = run.orders.filter(({ row, withdrawals }) => row && withdrawals.length === 0);
+  const poison = unprocessed.find((order) => rejectionsOf(order).length > 0);
+  if (name?.startsWith('poison-') || (outcome === 'holds' && unprocessed.length > 0))
+    return poison && summarizePoison(run, poison);
+  // A poison message is not expected to deduct stock.
+  if (name === 'missing-effect' && poison?.row?.time === run.verdict.interval?.from) return undefined;
+  return summarizeOrders(run, redisBroker.id);
+};
+
+/** Returns the attempts that failed because the order's item is not in the inventory. */
+function rejectionsOf({ statements }: OrderTrace): Completion[] {
+  return statements.flatMap(({ completion }) =>
+    completion?.error?.includes('withdrawal_item_fkey') ? completion : [],
+  );
+}
+
+function summarizePoison({ events, orders, verdict }: TracedRun, poison: OrderTrace): RunSummary | undefined {
+  const rejections = rejectionsOf(poison);
+  const deadLetter = lastStates(events).find((state) => parked(state)?.id === poison.id);
+  const later = orders.filter(({ row }) => row && poison.row && row.index > poison.row.index);
+  const { same = [], others = [] } = Object.groupBy(later, ({ customer }) =>
+    customer === poison.customer ? 'same' : 'others',
+  );
+  const overtaking = same.find(({ withdrawals }) => withdrawals.length > 0);
+  const blocked = others.find(({ withdrawals }) => withdrawals.length === 0);
+  const [behind, other] = [overtaking ?? same[0], blocked ?? others[0]];
+  const values = [
+    compared(
+      orderName(poison),
+      none,
+      deadLetter ? deadLettered : text('not dead-lettered', '未转入死信'),
+      deadLettered,
+    ),
+    ...progressOf(behind, waiting),
+    ...progressOf(other, deducted),
+  ];
+  const { en, 'zh-cn': zh } = orderName(poison);
+  const failed = text(
+    `${en} is for an unknown item (\`${poison.item}\`), so its message failed ${formatTimes(rejections.length)}.`,
+    `${zh} 买的商品（\`${poison.item}\`）不存在，消息失败了 ${rejections.length} 次。`,
+  );
+  const evidence = [poison.deliveries[0], rejections[0], deadLetter, other?.withdrawals[0] ?? other?.sends[0]?.invoke];
+  const summary = (consequence: Text, reaction: Text, decisive: Completion | ServerState | undefined): RunSummary =>
+    toSummary(consequence, { sentences: [failed, reaction], decisive, evidence }, values);
+
+  if (verdict.name === 'poison-blocks-others' && blocked && !deadLetter) {
+    const name = orderName(blocked);
+    return summary(
+      text(
+        `${name.en} is stuck behind a message that can never succeed.`,
+        `${name['zh-cn']} 被一条永远处理不了的消息堵住了。`,
+      ),
+      text(
+        `${consumer} never moved this poison message to a dead-letter table, so it blocks other customers' messages.`,
+        `${consumer} 没有把这条毒消息转入死信，其他顾客的消息也被堵在后面。`,
+      ),
+      rejections.at(-1),
+    );
+  }
+  if (verdict.name === 'poison-overtaken' && overtaking) {
+    const name = orderName(overtaking);
+    return summary(
+      text(
+        `${name.en} was processed ahead of the earlier ${poison.id}.`,
+        `${name['zh-cn']} 抢在更早的 ${poison.id} 之前生效了。`,
+      ),
+      text(
+        `${consumer} moved on to ${overtaking.id}, although one customer's messages must be processed in order.`,
+        `${consumer} 接着处理了 ${overtaking.id}，可同一位顾客的消息必须按顺序处理。`,
+      ),
+      overtaking.withdrawals[0],
+    );
+  }
+  if (verdict.name === 'poison-dropped') {
+    return summary(
+      text(`The message for ${en} was dropped without a record.`, `${zh} 的消息被丢掉了，没有留下记录。`),
+      text(
+        `${consumer} stored no dead letter, so an operator cannot find it.`,
+        `${consumer} 没有把它转入死信，运维人员无从发现。`,
+      ),
+      rejections.at(-1),
+    );
+  }
+  if (verdict.outcome !== 'holds' || values.some(({ wrong }) => wrong)) return undefined;
+  const held = behind
+    ? text(
+        `, and held back ${behind.id} to keep that customer's messages in sequence`,
+        `，并让这位顾客后续的 ${behind.id} 等待，以保证顺序`,
+      )
+    : text('', '');
+  return summary(
+    text(`${en} was set aside without blocking other customers.`, `${zh} 被转入死信，没有堵住其他顾客。`),
+    text(
+      `${consumer} moved this poison message to a dead-letter table${held.en}.`,
+      `${consumer} 把这条毒消息转入了死信${held['zh-cn']}。`,
+    ),
+    deadLetter,
+  );
+}
+
+function progressOf(order: OrderTrace | undefined, expected: Text): ComparedValue[] {
+  return order ? [compared(orderName(order), none, order.withdrawals.length > 0 ? deducted : waiting, expected)] : [];
+}

@@ -4,8 +4,8 @@ import type { HistoryEvent } from '../../../protocol/history.ts';
 import { text } from '../../../protocol/text.ts';
 import type { CheckResult } from '../../core/check-result.ts';
 import { formatCount } from '../../core/message-formatting.ts';
-import { childrenOf, operationsOf } from '../../core/operations.ts';
-import { analyzeHolds, type Overlap } from '../model/hold-intervals.ts';
+import { childrenOf, operationsOf, statesOf } from '../../core/operations.ts';
+import { analyzeBelievedHolds } from '../model/hold-intervals.ts';
 import { fenceOfTurn } from './explain-stale-write.ts';
 import type { Turn } from './lock-turns.ts';
 import type { AcceptedWrite, RequestedWrite, Store } from './store-writes.ts';
@@ -32,7 +32,7 @@ export function describeOrderedWrites(
   if (taken.length === 0) {
     return { name: 'nothing-written', sentence: text('Nothing was written.', '从头到尾没有写入。') };
   }
-  const overlap = overlapIgnoringLeases(events, key);
+  const overlap = analyzeBelievedHolds(events, key).violation;
   if (!overlap) {
     const sentence = text(
       `The store accepted ${formatCount(taken.length, 'write')}${taken.length === 1 ? ', which was not stale' : ' in lock acquisition order'}.`,
@@ -64,7 +64,9 @@ function describePreventedWrite(
 ): Finding {
   const { op, process } = write.invoke;
   const operations = operationsOf(events);
-  if (childrenOf(operations, op).length === 0) {
+  const server = statesOf(events, store.row)[0]?.service;
+  // A client may ask the lock server whether it still holds the lock, and then send nothing to the store.
+  if (childrenOf(operations, op).every(({ invoke: { service = server } }) => service !== server)) {
     const sentence = text(
       `${process} detected that it had lost the lock and skipped its write.`,
       `${process} 在写之前发现锁已经丢了，什么也没写。`,
@@ -83,21 +85,8 @@ function describePreventedWrite(
   return { name: 'late-write-refused', sentence };
 }
 
-/**
- * Returns the first period when two clients both believed that they held the lock. Lease expiration is ignored, so each
- * client is assumed to hold the lock until it calls `release`.
- */
-function overlapIgnoringLeases(events: readonly HistoryEvent[], key: string): Overlap | undefined {
-  const believed = events.map((event) => {
-    if (event.type !== 'ok' || event.lease === undefined) return event;
-    const { lease: _, ...won } = event;
-    return won;
-  });
-  return analyzeHolds(believed, key).violation;
-}
-
 /** Returns the fencing token stored in the row at `time` (ns). */
-function fenceBefore(events: readonly HistoryEvent[], { row, read }: Store, time: number): bigint | undefined {
+export function fenceBefore(events: readonly HistoryEvent[], { row, read }: Store, time: number): bigint | undefined {
   const last = events.findLast((event) => event.type === 'state' && event.key === row && event.time <= time);
   return last?.type === 'state' && last.value !== null ? read(last.value).fence : undefined;
 }

@@ -74,7 +74,7 @@ export function handoversOf(events: readonly HistoryEvent[], key: string): Hando
 }
 
 /** Returns whether a ZooKeeper command sets a watch. The history records the watcher argument as 'watch'. */
-function setsWatch({ invoke }: Operation): boolean {
+export function setsWatch({ invoke }: Operation): boolean {
   return Array.isArray(invoke.value) && invoke.value.includes('watch');
 }
 

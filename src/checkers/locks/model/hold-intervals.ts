@@ -63,6 +63,16 @@ export function analyzeHolds(events: readonly HistoryEvent[], key: string): Excl
   return { key, violation: firstOverlap(holds), holds, acquisitions, unknown };
 }
 
+/** Like {@link analyzeHolds}, but ignores leases: a client believes that it holds the lock until it calls `release`. */
+export function analyzeBelievedHolds(events: readonly HistoryEvent[], key: string): Exclusion {
+  const believed = events.map((event) => {
+    if (event.type !== 'ok' || event.lease === undefined) return event;
+    const { lease: _, ...won } = event;
+    return won;
+  });
+  return analyzeHolds(believed, key);
+}
+
 function collectHolds(events: readonly HistoryEvent[], key: string): Omit<Exclusion, 'key' | 'violation'> {
   const all: OpenHold[] = [];
   const owners = new Map<string, Owner>();

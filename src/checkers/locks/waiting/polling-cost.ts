@@ -5,7 +5,7 @@ import type { HistoryEvent } from '../../../protocol/history.ts';
 import { text } from '../../../protocol/text.ts';
 import { sourceLinesOf } from '../../core/blame.ts';
 import { type CheckResult, inconclusive } from '../../core/check-result.ts';
-import { childrenOf, type Operation, operationsOf } from '../../core/operations.ts';
+import { childrenOf, isWrite, type Operation, operationsOf, wasRefused } from '../../core/operations.ts';
 import { handoversOf } from '../model/handovers.ts';
 
 export interface LockCost {
@@ -99,10 +99,16 @@ export function checkPollingCost(
       `Each acquisition took ${each} commands on average. ${measured.en}`,
       `每次加锁花 ${each} 条命令；${measured['zh-cn']}`,
     );
-    const cause = text(
-      'No client polled. Each waiter was notified when its turn came.',
-      '没有客户端轮询：轮到谁，就通知谁。',
+    const refusals = childrenOf(operationsOf(events), dearest.acquire.invoke.op).filter(
+      (one) => isWrite(one.invoke.operation) && one.completion?.type === 'ok' && wasRefused(one),
     );
+    const cause =
+      refusals.length > 1
+        ? text(
+            `The waiters retried, but rarely enough to average at most ${most} commands.`,
+            `等待者有重试，但次数不多，平均不超过 ${most} 条命令。`,
+          )
+        : text('No client polled. Each waiter was notified when its turn came.', '没有客户端轮询：轮到谁，就通知谁。');
     return { outcome: 'holds', name: 'no-polling', sentence, cause, operations: [], figures };
   }
   const { op, time, process } = dearest.acquire.invoke;

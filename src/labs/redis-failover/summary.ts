@@ -1,0 +1,7 @@
+import type { Summarizer } from '../../course/summarize-run.ts';
+import { lockSummarizer } from '../../workloads/locks/summary/lock-summarizer.ts';
+import { redisFailover } from './lab.ts';
+
+export const summarize: Summarizer = lockSummarizer({
+  replicated: redisFailover.services.filter(({ kind }) => kind === 'redis').map(({ id }) => id),
+});

@@ -98,7 +98,7 @@ function reportedOutcome(operations: readonly Operation[], { said }: Transaction
  */
 export function checkAtomicity(events: readonly HistoryEvent[], transactions: Transactions): CheckResult {
   const outcomes = transactionOutcomes(events, transactions);
-  const wrong = outcomes.find(isPartial) ?? outcomes.find(isContradicted);
+  const wrong = firstNonAtomic(outcomes);
   if (!wrong) {
     const sentence = describeAtomic(outcomes);
     return outcomes.length > 0 ? passed('all-or-nothing', sentence) : inconclusive('no-transaction', sentence);
@@ -151,11 +151,16 @@ function endOf(events: readonly HistoryEvent[], { invoke, completion }: Operatio
   return completion?.type === 'ok' && completion.time <= (end?.time ?? 0) ? undefined : end;
 }
 
-function isPartial({ done, undone }: TransactionOutcome): boolean {
+/** Returns the transaction that {@link checkAtomicity} reports, if any. */
+export function firstNonAtomic<T extends TransactionOutcome>(outcomes: readonly T[]): T | undefined {
+  return outcomes.find(isPartial) ?? outcomes.find(isContradicted);
+}
+
+export function isPartial({ done, undone }: TransactionOutcome): boolean {
   return done.length > 0 && undone.length > 0;
 }
 
-function isContradicted({ done, said }: TransactionOutcome): boolean {
+export function isContradicted({ done, said }: TransactionOutcome): boolean {
   return said !== undefined && (said.word === 'done') !== done.length > 0;
 }
 

@@ -6,7 +6,7 @@ import { allOf } from '../../checkers/core/combine-checks.ts';
 import { operationsOf } from '../../checkers/core/operations.ts';
 import { checkAtomicity, type Transactions, transactionOutcomes } from '../../checkers/transactions/atomicity.ts';
 import { checkMoneyConserved } from '../../checkers/transactions/money-conservation.ts';
-import { checkIsolation } from '../../checkers/transactions/saga-isolation.ts';
+import { checkIsolation, type IsolationOptions } from '../../checkers/transactions/saga-isolation.ts';
 import type { OpenItem } from '../../checkers/transactions/unfinished-work.ts';
 import { checkUnfinished } from '../../checkers/transactions/unfinished-work.ts';
 import type { Completion, HistoryEvent, ServerState } from '../../protocol/history.ts';
@@ -27,7 +27,7 @@ interface StepRow {
   readonly state: 'done' | 'refused' | 'compensated';
 }
 
-const transactions: Transactions = {
+export const transactions: Transactions = {
   branches: ['orders', 'inventory', 'accounts'],
   branch(state) {
     const order = rowOf<OrderRow>('orders', state);
@@ -79,24 +79,25 @@ export function checkOrderCompleted(events: readonly HistoryEvent[], id: string)
   return requireCompleted(checkOrders(events), transactionOutcomes(events, transactions), id, sentence);
 }
 
+export const isolation: IsolationOptions = {
+  value: balanceIn,
+  step(state) {
+    const step = rowOf<StepRow>('saga_step', state);
+    return step && step.state !== 'refused'
+      ? { saga: step.saga, compensation: step.state === 'compensated' }
+      : undefined;
+  },
+  read({ invoke, completion }) {
+    if (invoke.operation !== 'look') return undefined;
+    const { owner, balance } = (completion as Completion).value as { owner: string; balance: number };
+    return { service: 'accounts', key: `account/${owner}`, value: balance };
+  },
+  say: formatMoney,
+};
+
 /**
  * Runs {@link checkOrders} and also checks for dirty reads. A read is dirty if it saw a charge that was later refunded.
  */
 export function checkDirtyReads(events: readonly HistoryEvent[]): CheckResult {
-  const isolation = checkIsolation(events, {
-    value: balanceIn,
-    step(state) {
-      const step = rowOf<StepRow>('saga_step', state);
-      return step && step.state !== 'refused'
-        ? { saga: step.saga, compensation: step.state === 'compensated' }
-        : undefined;
-    },
-    read({ invoke, completion }) {
-      if (invoke.operation !== 'look') return undefined;
-      const { owner, balance } = (completion as Completion).value as { owner: string; balance: number };
-      return { service: 'accounts', key: `account/${owner}`, value: balance };
-    },
-    say: formatMoney,
-  });
-  return allOf(blameCaller(events, isolation), checkOrders(events));
+  return allOf(blameCaller(events, checkIsolation(events, isolation)), checkOrders(events));
 }

@@ -17,9 +17,9 @@ import { type Text, text } from '../../protocol/text.ts';
 /** For each database, the table whose rows show that an order committed there. */
 const evidence: Readonly<Record<string, string>> = { orders: 'orders', inventory: 'shipments', accounts: 'payments' };
 
-/** Creates a checker for orders that have a branch in each of these databases. */
-export function orderChecker(databases: readonly string[]): OrderChecker {
-  const orders: Transactions = {
+/** Identifies orders that have a branch in each of these databases. */
+export function orderTransactions(databases: readonly string[]): Transactions {
+  return {
     branches: databases,
     branch({ service, key }) {
       const [table = '', transaction = ''] = key.split('/');
@@ -32,6 +32,11 @@ export function orderChecker(databases: readonly string[]): OrderChecker {
       return outcome === 'aborted' ? 'refused' : undefined;
     },
   };
+}
+
+/** Creates a checker for orders that have a branch in each of these databases. */
+export function orderChecker(databases: readonly string[]): OrderChecker {
+  const orders = orderTransactions(databases);
   const check = (events: readonly HistoryEvent[], ...more: readonly CheckResult[]): CheckResult =>
     allOf(
       checkAtomicity(events, orders),

@@ -182,6 +182,12 @@ function givenUp(events: readonly HistoryEvent[], attempts: readonly Operation[]
   const crashed = events.some(
     (event) => event.type === 'life' && event.of === sender && event.phase === 'exit' && event.time > time,
   );
+  if (!last.completion && !crashed) {
+    return text(
+      `${sender}'s notification was still in flight when the run ended. Store it as a pending row until it is acknowledged.`,
+      `运行结束时，${sender} 的通知还在途中。通知得到确认之前，应当保存为一行 pending 记录。`,
+    );
+  }
   const end = crashed
     ? text('did not retry after it restarted', '重启之后没有再重试')
     : text('did not retry', '就没有再试');

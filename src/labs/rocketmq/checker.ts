@@ -60,16 +60,19 @@ function describeDelivery(events: Events, id: string): { name: string; words: Te
   const givenUp = statesOf(events, 'half', id).find(({ state }) => state === 'given up');
   const times = statesOf(events, 'messages', id).length;
   if (givenUp) {
+    const how = (sentOf(events, 'commit', id)?.value as HalfMessage | undefined)?.checks
+      ? text('an operator resumed the checks', '靠人工让它重新回查')
+      : text("the producer's own commit arrived", '等生产者自己的 commit 到达后');
     const words = text(
-      `RocketMQ gave up on ${id} after ${givenUp.checks} status checks, and delivered it only after an operator resumed the checks.`,
-      `RocketMQ 回查 ${givenUp.checks} 次后放弃了 ${id}，靠人工让它重新回查才投递。`,
+      `RocketMQ gave up on ${id} after ${givenUp.checks} status checks, and delivered it only after ${how.en}.`,
+      `RocketMQ 回查 ${givenUp.checks} 次后放弃了 ${id}，${how['zh-cn']}才投递。`,
     );
     return { name: 'parked-until-answered', words };
   }
   if (sentOf(events, 'rollback', id)) {
     const words = text(
-      `The half message for ${id} was rolled back, but RocketMQ still delivered it when a commit arrived later.`,
-      `${id} 的半消息已经回滚，后到的 commit 照样把它投递了。`,
+      `The half message for ${id} was rolled back, and was delivered only by luck, because a commit arrived later.`,
+      `${id} 的半消息已经回滚，只因后来又到了一个 commit，才侥幸得以投递。`,
     );
     return { name: 'delivered-after-rollback', words };
   }

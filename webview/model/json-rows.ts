@@ -10,19 +10,28 @@ export function tableOf(key: string): string {
   return key.slice(0, Math.max(0, key.indexOf('/')));
 }
 
+/** Returns the part of a key after its table name, such as 'order-1' for `orders/order-1`. */
+export function rowIdOf(key: string): string {
+  return key.slice(key.indexOf('/') + 1);
+}
+
+/** Returns a value as a row, or undefined if it is not an object. */
+export function asRow(value: unknown): Row | undefined {
+  return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Row) : undefined;
+}
+
 /** Parses a value as a row, or returns undefined if it is not a JSON object. */
 export function parseRow(value: string | undefined): Row | undefined {
-  if (value === undefined) return undefined;
+  if (!value?.trimStart().startsWith('{')) return undefined;
   try {
-    const row: unknown = JSON.parse(value);
-    return typeof row === 'object' && row !== null && !Array.isArray(row) ? (row as Row) : undefined;
+    return asRow(JSON.parse(value));
   } catch {
     return undefined;
   }
 }
 
 /** Returns a field as a string, or '' if it is missing or not a scalar. */
-export function fieldOf(row: Row | undefined, name: string): string {
-  const field = row?.[name];
+export function fieldOf(row: unknown, name: string): string {
+  const field = asRow(row)?.[name];
   return typeof field === 'string' || typeof field === 'number' || typeof field === 'boolean' ? String(field) : '';
 }

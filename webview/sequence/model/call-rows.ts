@@ -1,0 +1,151 @@
+/** Builds the rows for the workload's requests and for calls between services. */
+import { type Text, text } from '../../../src/protocol/text.ts';
+import { asRow, fieldOf } from '../../model/json-rows.ts';
+import type { Operation } from '../../model/run-types.ts';
+import { type DraftRow, draftRow, weights } from './draft-row.ts';
+import { errorText, exitAfter, responseRows, statusOf } from './outcomes.ts';
+import { phrase, responseText, scalarText } from './phrases.ts';
+import { isCall, type RunIndex } from './run-index.ts';
+
+/** Returns whether an operation is a service's main loop rather than a request. */
+export const isBackground = (operation: Operation | undefined): boolean => operation?.name === 'run';
+
+/** Describes which update a request or message carries, such as '#2 paid'. */
+export function versionText(request: unknown): Text {
+  const version = scalarText(fieldOf(request, 'version'));
+  return phrase(version && `#${version}`, version && scalarText(fieldOf(request, 'body')));
+}
+
+/** Names a request or call, such as 'charge order-1'. */
+export function requestLabel(run: RunIndex, { name, op, args }: Operation): Text {
+  const verb = scalarText(name.replace(/^call /, ''));
+  const id = run.requestIdOf(op);
+  return phrase(
+    !id.startsWith(`${verb}-`) && (verb || text('call', '调用')),
+    id,
+    versionText(args),
+    scalarText(fieldOf(args, 'address')),
+  );
+}
+
+function amountOf(run: RunIndex, { args }: Operation): string | undefined {
+  const request = asRow(args)?.['request'] ?? args;
+  const amount = run.model.annotations.money?.map((name) => scalarText(fieldOf(request, name))).find(Boolean);
+  return amount && `(${amount})`;
+}
+
+export function callRows(run: RunIndex): DraftRow[] {
+  // A call's amount matters only if the callee keeps balances.
+  const start = run.operations[0]?.from ?? 0;
+  const hasMoney = (value: string | null): boolean =>
+    (run.model.annotations.money ?? []).some((name) => value?.includes(`"${name}"`));
+  const ledgers = new Set(
+    run.states.filter(({ time, value }) => time <= start && hasMoney(value)).map(({ service }) => service),
+  );
+  return run.operations.flatMap((operation) => {
+    const { parent, service } = operation;
+    if (service === undefined) return parent === undefined ? requestRows(run, operation) : [];
+    return isCall(operation)
+      ? rowsOfCall(
+          run,
+          operation,
+          run.columns.targetsOf(service).some((to) => ledgers.has(to)),
+        )
+      : [];
+  });
+}
+
+function requestRows(run: RunIndex, request: Operation): DraftRow[] {
+  const { op, process, from } = request;
+  const requestId = run.requestIdOf(op);
+  const start = draftRow({
+    id: `op-${op}`,
+    time: from,
+    from: process,
+    label: isBackground(request)
+      ? text('starts its background loop', '启动后台循环')
+      : phrase(
+          requestId ? text('receives', '收到') : text('starts', '开始'),
+          requestLabel(run, request),
+          amountOf(run, request),
+        ),
+    events: run.startOf(request),
+    line: run.childrenOf(request)[0]?.line,
+    requestId,
+    weight: weights.request,
+  });
+  const rows = [start, ...resultRows(run, request, start)];
+  return isBackground(request)
+    ? rows.filter(({ events, status }) => status !== 'ok' || events.some((index) => run.cited.has(index)))
+    : rows;
+}
+
+/** Returns the row in which a process finishes a request, unless the process died first. */
+function resultRows(run: RunIndex, request: Operation, origin: DraftRow): DraftRow[] {
+  const { op, process, to, outcome, reply } = request;
+  if (to === undefined || (outcome !== 'ok' && to >= (exitAfter(run, request) ?? Infinity))) return [];
+  const result = outcome === 'ok' ? responseText(reply, origin.requestId) : errorText(run, request);
+  return [
+    draftRow({
+      id: `end-${op}`,
+      time: to,
+      from: process,
+      label: phrase(
+        requestLabel(run, request),
+        outcome !== 'ok' ? text('fails', '失败') : result.en ? text('returns', '返回') : text('completes', '完成'),
+      ),
+      reply: result.en ? result : undefined,
+      status: statusOf(run, request),
+      events: run.endOf(request),
+      line: run.childrenOf(request).at(-1)?.line,
+      weight: outcome !== 'ok' ? weights.problem : result.en ? weights.result : weights.detail,
+      origin,
+    }),
+  ];
+}
+
+function rowsOfCall(run: RunIndex, call: Operation, showsAmount: boolean): DraftRow[] {
+  const { op, process, service = '', from, line, outcome, reply } = call;
+  const name = requestLabel(run, call);
+  const request = draftRow({
+    id: `op-${op}`,
+    kind: 'message',
+    time: from,
+    from: process,
+    to: [service],
+    label: phrase(name, showsAmount && amountOf(run, call)),
+    status: statusOf(run, call),
+    events: run.startOf(call),
+    line,
+    requestId: run.requestIdOf(op),
+    weight: weights.message,
+  });
+  const isAcknowledgment = reply === true || fieldOf(reply, 'state') === 'done';
+  const responses = responseRows(
+    run,
+    call,
+    request,
+    isAcknowledgment ? undefined : responseText(reply, request.requestId),
+  );
+  const handling = run.childrenOf(call).flatMap((handler, attempt) => {
+    const arrival = draftRow({
+      id: `op-${handler.op}`,
+      time: Math.max(handler.from, from),
+      from: service,
+      label: phrase(name, attempt > 0 ? text('arrives again', '再次到达') : text('arrives late', '延迟到达')),
+      events: run.startOf(handler),
+      line,
+      weight: weights.message,
+      origin: request,
+      adds: attempt > 0 ? undefined : 'arrival',
+    });
+    if (attempt === 0 && (outcome === 'ok' || outcome === 'fail')) {
+      responses[0]?.events.push(...run.endOf(handler));
+      return [arrival];
+    }
+    const results = resultRows(run, handler, arrival);
+    for (const result of results) result.adds = 'effect';
+    return [arrival, ...results];
+  });
+  return [request, ...handling, ...responses];
+}

@@ -1,0 +1,127 @@
+/** Describes changes to rows, keys and messages, such as 'ann: balance 100.00 → 75.00'. */
+import { isDatabase } from '../../../src/protocol/server-kinds.ts';
+import { type Text, text } from '../../../src/protocol/text.ts';
+import { fieldOf, parseRow, type Row, rowIdOf, tableOf } from '../../model/json-rows.ts';
+import { type ObservedChange, weights } from './draft-row.ts';
+import { listOf, phrase, responseText, scalarText, statusFields, verbatim, withColon } from './phrases.ts';
+import { isStreamEntry, type RunIndex } from './run-index.ts';
+
+/** Tables in which the patterns in `src/patterns/` record a decision, a message or a processed request. */
+const logTables = new Set([
+  'decisions',
+  'outbox',
+  'inbox',
+  'inbox_trouble',
+  'message_transaction',
+  'notification',
+  'received',
+  'idempotency_key',
+  'saga',
+  'tcc_log',
+]);
+/** Pattern tables that are shown only if a commit changed nothing else. */
+const internalTables = new Set(['saga_step', 'tcc_fence', 'outbox_key', 'queue_key', 'queue_partition']);
+/** Columns that change on each attempt or lease renewal. */
+const retryColumns = new Set(['tries', 'problem', 'error', 'next_try', 'until', 'epoch']);
+
+const isPatternTable = (table: string): boolean => logTables.has(table) || internalTables.has(table);
+const inDatabase = (run: RunIndex, { event }: ObservedChange): boolean =>
+  isDatabase(run.model.service(event.service)?.kind);
+
+function changedColumns(before: Row | undefined, after: Row): string[] {
+  const differs = (a: unknown, b: unknown): boolean =>
+    a !== b && (typeof a !== 'object' || JSON.stringify(a) !== JSON.stringify(b));
+  return Object.keys(after).filter((name) => differs(before?.[name], after[name]));
+}
+
+/** Returns whether a change only counts another attempt or renews a lease. */
+export function isRetryUpdate({ event, before }: ObservedChange): boolean {
+  if (!isPatternTable(tableOf(event.key))) return false;
+  const [old, row] = [parseRow(before ?? ''), parseRow(event.value ?? '')];
+  return !!old && !!row && changedColumns(old, row).every((name) => retryColumns.has(name));
+}
+
+export function weightOfChange(run: RunIndex, change: ObservedChange): number {
+  const table = tableOf(change.event.key);
+  if (!inDatabase(run, change)) return weights.message;
+  if (!isPatternTable(table) || table === 'decisions') return weights.dataChange;
+  return internalTables.has(table) || isRetryUpdate(change) ? weights.detail : weights.bookkeeping;
+}
+
+/** Returns the changes to display for one row. Successive changes to the same key are combined. */
+export function displayedChanges(run: RunIndex, changes: readonly ObservedChange[]): ObservedChange[] {
+  const combined = new Map<string, ObservedChange>();
+  const isInternal = ({ event }: ObservedChange): boolean => internalTables.has(tableOf(event.key));
+  const changedData = new Set(changes.filter((change) => !isInternal(change)).map(({ event }) => event.service));
+  for (const change of changes) {
+    const { event } = change;
+    if (isInternal(change) && changedData.has(event.service) && !run.cited.has(event.index)) continue;
+    // The command's label already says that it prepares, commits or acknowledges.
+    if (tableOf(event.key) === 'prepared' || event.cause === 'acknowledged') continue;
+    if (run.isHalfMessage(event.key) && event.value === null) continue;
+    const id = `${event.service} ${event.key}`;
+    combined.set(id, { event, before: (combined.get(id) ?? change).before });
+  }
+  return [...combined.values()];
+}
+
+export function changeText(run: RunIndex, change: ObservedChange): Text {
+  const { event, before } = change;
+  const { key, value, cause, service } = event;
+  const kind = run.model.service(service)?.kind;
+  const row = parseRow(value ?? before ?? '');
+  if (isStreamEntry(key) || kind === 'rocketmq') {
+    if (value === null) return text('message removed', '消息已移除');
+    return run.isHalfMessage(key) ? text('half message stored', '半消息已保存') : text('message queued', '消息已入队');
+  }
+  if (run.model.annotations.halfMessages?.some(({ parked }) => parked === key)) {
+    return withColon(text('no longer checked', '不再回查'), responseText(Object.values((value && row) || {})));
+  }
+  if (row && inDatabase(run, change)) return rowChangeText(run, change, row);
+  const name = kind === 'zookeeper' ? key.slice(key.lastIndexOf('/') + 1) : keyName(key);
+  if (cause === 'expired') return phrase(name, text('expires', '过期'));
+  if (value === null) return withColon(name, text('removed', '已删除'));
+  const [old, now] = [scalarText(before), responseText(value)];
+  return withColon(name, now.en ? phrase(old && `${old} →`, now) : text('set', '已写入'));
+}
+
+/** Returns a key without the punctuation of an embedded JSON array. */
+export function keyName(key: unknown): string {
+  return typeof key === 'string' ? scalarText(key.replace(/"",|["[\]{}]/g, '')) : '';
+}
+
+function rowChangeText(run: RunIndex, { event, before }: ObservedChange, row: Row): Text {
+  const table = tableOf(event.key);
+  const id = scalarText(rowIdOf(event.key));
+  const isPattern = isPatternTable(table);
+  const requestId = scalarText(fieldOf(row, 'order_id'));
+  const name = isPattern ? table : `${table} ${requestId || id}`.trim();
+  if (event.value === null) return withColon(name, text('deleted', '已删除'));
+  const old = parseRow(before ?? '');
+  const changed = changedColumns(old, row);
+  const readable = changed.filter((column) => scalarText(row[column]) || scalarText(old?.[column]));
+  const statuses = readable.filter((column) => statusFields.includes(column));
+  const describe = (column: string): string => {
+    const values = (old ? [old, row] : [row]).map(
+      (one) => scalarText(one[column]) || (one[column] === null ? 'NULL' : '?'),
+    );
+    return `${statuses.includes(column) ? '' : `${column} `}${values.join(' → ')}`;
+  };
+  if (!old) {
+    const isQuantity = (column: string): boolean => /^-?[\d,.]+$/.test(fieldOf(row, column)) && column !== 'id';
+    const quantities = readable.filter(
+      (column) => isQuantity(column) && (column === 'version' ? row[column] !== 0 : !isPattern),
+    );
+    const shown = statuses.length > 0 ? statuses : quantities.slice(0, 3);
+    return withColon(event.cause === 'seen' ? name : `+ ${name}`, listOf(shown.map(describe)));
+  }
+  const notices = run.model.annotations.notices?.find((one) => one.table === table);
+  const progress = readable.filter((column) =>
+    [notices?.tries ?? 'tries', 'parked', 'owner', 'version'].includes(column),
+  );
+  const shown = !isPattern ? readable : statuses.length > 0 ? statuses : progress;
+  if (shown.length > 0)
+    return withColon(isPattern || requestId || !/\D/.test(id) ? name : id, listOf(shown.slice(0, 4).map(describe)));
+  if (changed.length === 0) return withColon(name, text('unchanged', '未改变'));
+  return withColon(name, phrase(verbatim(changed.slice(0, 2).join(', ')), text('updated', '已更新')));
+}

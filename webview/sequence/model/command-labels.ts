@@ -1,0 +1,141 @@
+/** Decides which commands to brokers, registries and Redis get a row, and labels them. */
+import { isPreparation } from '../../../src/protocol/command-classification.ts';
+import { type Text, text } from '../../../src/protocol/text.ts';
+import { commandName } from '../../model/format.ts';
+import { fieldOf, parseRow } from '../../model/json-rows.ts';
+import type { Operation } from '../../model/run-types.ts';
+import { isBackground, requestLabel, versionText } from './call-rows.ts';
+import { keyName } from './change-text.ts';
+import { weights } from './draft-row.ts';
+import { listOf, phrase, responseText, scalarText } from './phrases.ts';
+import { argumentsOf, type RunIndex, requestIdIn } from './run-index.ts';
+
+export interface CommandLabel {
+  readonly label: Text;
+  readonly reply?: Text | undefined;
+  /** If undefined, the command gets a row only if it changed data, failed, was blocked or is cited by the verdict. */
+  readonly weight?: number | undefined;
+  /** Whether a failure is routine, and therefore no reason to show the command. */
+  readonly ignoresErrors?: boolean;
+  /** Whether the command receives a message, and is therefore drawn from the server to the process. */
+  readonly isDelivery?: boolean;
+  readonly requestId?: string;
+}
+
+/** @param delivered the messages that have been delivered so far. This function adds to the set. */
+export function commandLabel(run: RunIndex, command: Operation, delivered: Set<string>): CommandLabel {
+  const [server, verb = ''] = command.name.split('.');
+  if (server === 'rocketmq') return brokerLabel(command, verb, delivered);
+  if (server !== 'redis') return registryLabel(run, command, verb);
+  return verb.startsWith('x') ? streamLabel(run, command, verb, delivered) : redisLabel(run, command, verb);
+}
+
+function messageList(messages: readonly Text[]): Text {
+  return messages.length > 3 ? text(`${messages.length} messages`, `${messages.length} 条消息`) : listOf(messages);
+}
+
+function delivery(messages: readonly Text[], { process }: Operation, delivered: Set<string>): CommandLabel {
+  const described = messages.map((message) => {
+    const isRepeat = message.en !== '' && delivered.has(`${process} ${message.en}`);
+    delivered.add(`${process} ${message.en}`);
+    return phrase(message, isRepeat && text('again', '（重复）'));
+  });
+  return { label: phrase(text('deliver', '投递'), messageList(described)), weight: weights.message, isDelivery: true };
+}
+
+function brokerLabel(command: Operation, verb: string, delivered: Set<string>): CommandLabel {
+  const key = scalarText(fieldOf(command.args, 'key') || fieldOf(command.reply, 'key'));
+  const weight = weights.message;
+  switch (verb) {
+    case 'receive':
+      return key ? delivery([phrase(key)], command, delivered) : { label: text('wait for a message', '等待消息') };
+    case 'check':
+      return key
+        ? { label: phrase(text('status check', '回查'), key), weight, isDelivery: true }
+        : { label: text('wait for a status check', '等待回查') };
+    case 'prepare':
+      return { label: phrase(text('half message', '半消息'), key), weight };
+    case 'commit':
+      return { label: phrase(text('commit message', '提交消息'), key), weight };
+    case 'rollback':
+      return { label: phrase(text('roll back message', '回滚消息'), key), weight };
+    case 'ack':
+      return { label: phrase(text('acknowledge', '确认'), key), weight: weights.request };
+    default:
+      return { label: phrase(verb, key), weight };
+  }
+}
+
+function streamLabel(run: RunIndex, command: Operation, verb: string, delivered: Set<string>): CommandLabel {
+  const args = argumentsOf(command);
+  const label = phrase(commandName(command.name));
+  const messageText = (payload: unknown): Text => phrase(requestIdIn(payload), versionText(payload));
+  const messagesIn = (value: unknown): Text[] =>
+    Array.from(JSON.stringify(value ?? '').matchAll(/(\d{10,}-\d+)/g), ([id]) => messageText(run.payloads.get(id)));
+  if (args.some((argument) => run.isHalfMessage(argument))) return { label, ignoresErrors: true };
+  if (verb === 'xadd') {
+    const payload = args.map((one) => (typeof one === 'string' ? parseRow(one) : undefined)).find(Boolean);
+    return {
+      label: phrase(text('publish', '发布'), payload ? messageText(payload) : run.requestIdOf(command.op)),
+      weight: weights.message,
+    };
+  }
+  if (verb === 'xack')
+    return { label: phrase(text('acknowledge', '确认'), messageList(messagesIn(args))), weight: weights.request };
+  if (!/read|claim/.test(verb)) return { label, ignoresErrors: true };
+  // The first element of an XAUTOCLAIM reply is a cursor.
+  const messages = messagesIn(verb === 'xautoclaim' && Array.isArray(command.reply) ? command.reply[1] : command.reply);
+  return messages.length > 0
+    ? delivery(messages, command, delivered)
+    : { label, reply: text('no messages', '没有消息') };
+}
+
+function redisLabel(run: RunIndex, command: Operation, verb: string): CommandLabel {
+  const { name, reply, op } = command;
+  const args = argumentsOf(command);
+  const key = args[/^(eval|fcall)/.test(verb) ? 2 : 0];
+  if (run.isHalfMessage(key)) {
+    const decision = args.includes('commit')
+      ? text('commit message', '提交消息')
+      : args.includes('rollback')
+        ? text('roll back message', '回滚消息')
+        : text('update half message', '更新半消息');
+    return { label: phrase(decision, run.requestIdOf(op)) };
+  }
+  const isConditional = args.includes('NX');
+  const isRoutine = isPreparation(name) || isBackground(run.parentOf(command)) || verb === 'hgetall';
+  return {
+    label: phrase(commandName(name), keyName(key), isConditional && 'NX'),
+    reply:
+      reply === null
+        ? isConditional
+          ? text('already exists', '已存在')
+          : phrase('nil')
+        : reply === 'OK'
+          ? undefined
+          : responseText(reply),
+    weight: isRoutine ? undefined : weights.bookkeeping,
+    ignoresErrors: command.error?.includes('NOSCRIPT') === true,
+  };
+}
+
+function registryLabel(run: RunIndex, command: Operation, verb: string): CommandLabel {
+  const { name, reply } = command;
+  const [target, value] = argumentsOf(command);
+  const [path = '', query] = typeof target === 'string' ? target.split('?') : [];
+  const subject = scalarText(path.slice(path.lastIndexOf('/') + 1));
+  const request = run.parentOf(command);
+  const weight = weights.message;
+  if (verb === 'renew') return { label: text('heartbeat', '心跳'), weight: weights.detail };
+  if (verb === 'cancel') return { label: text('deregister', '注销'), weight };
+  if (verb === 'create' && !value) return { label: phrase(verb, subject), ignoresErrors: true };
+  if (verb === 'get') {
+    const addressOf = (entry: unknown): unknown =>
+      fieldOf(entry, 'ServicePort') ? `${fieldOf(entry, 'ServiceAddress')}:${fieldOf(entry, 'ServicePort')}` : entry;
+    const label = phrase(text('read', '读取'), subject, scalarText(query) && `(${query})`);
+    return { label, reply: responseText(Array.isArray(reply) ? reply.map(addressOf) : reply), weight };
+  }
+  if (request && verb !== 'sync' && fieldOf(request.args, 'address'))
+    return { label: requestLabel(run, request), weight };
+  return { label: phrase(verb || name, verb === 'register' ? scalarText(value) : subject), weight: weights.result };
+}

@@ -1,0 +1,106 @@
+/** Builds the rows for commands sent to servers, with the changes that they caused. */
+import { text } from '../../../src/protocol/text.ts';
+import { rowIdOf, tableOf } from '../../model/json-rows.ts';
+import type { Operation } from '../../model/run-types.ts';
+import { requestLabel } from './call-rows.ts';
+import type { ChangesByCause } from './change-causes.ts';
+import { weightOfChange } from './change-text.ts';
+import { commandLabel } from './command-labels.ts';
+import { type DraftRow, draftRow, type ObservedChange, weights } from './draft-row.ts';
+import { responseRows, statusOf } from './outcomes.ts';
+import { phrase } from './phrases.ts';
+import { argumentsOf, isCall, type RunIndex } from './run-index.ts';
+import { sqlLabel } from './sql-labels.ts';
+import { sqlOf, type Transaction } from './sql-transactions.ts';
+
+/** @param calls the rows of requests and calls, by ID */
+export function commandRows(
+  run: RunIndex,
+  transactions: ReadonlyMap<Operation, Transaction>,
+  causes: ChangesByCause,
+  calls: ReadonlyMap<string, DraftRow>,
+): DraftRow[] {
+  const delivered = new Set<string>();
+  const waits = run.states.filter(({ key, value }) => value !== null && tableOf(key) === 'waiting');
+  return run.operations.flatMap((command) => {
+    const { op, process, service, from, to, line, outcome } = command;
+    if (service === undefined || isCall(command)) return [];
+    const sql = sqlOf(command);
+    const transaction = transactions.get(command);
+    const described = sql ? sqlLabel(run, command, sql, transaction) : commandLabel(run, command, delivered);
+    const changes = causes.get(command) ?? [];
+    const hasFailed = (outcome === 'fail' || outcome === 'info') && !described.ignoresErrors;
+    const wait = waits.find(
+      (one) =>
+        one.service === service && rowIdOf(one.key) === process && one.time > from && one.time < (to ?? Infinity),
+    );
+    if (described.weight === undefined && changes.length === 0 && !hasFailed && !wait && !run.isCited(command))
+      return [];
+
+    const {
+      label,
+      reply,
+      requestId = run.requestIdOf(op),
+      weight = wait ? weights.message : weights.detail,
+    } = described;
+    const row = draftRow({
+      id: `op-${op}`,
+      kind: 'message',
+      time: from,
+      from: process,
+      to: [service],
+      label,
+      status: statusOf(run, command),
+      events: run.startOf(command),
+      line,
+      requestId,
+      weight,
+    });
+    if (described.isDelivery)
+      return [
+        { ...row, time: to ?? from, from: service, to: [process], events: [...row.events, ...run.endOf(command)] },
+      ];
+
+    // A commit to the callee's own storage is part of the call that it handles.
+    const handler = run.parentOf(command);
+    const isPrivate =
+      run.columns.of(service, process) === process || argumentsOf(command).some((one) => run.isHalfMessage(one));
+    if (handler?.parent !== undefined) {
+      row.origin = calls.get(`op-${handler.op}`);
+      const isCommit = sql?.ends === 'commit' || changes.length > 0;
+      if (isPrivate && outcome === 'ok' && sql?.gid === undefined && isCommit && !(sql?.ends && reply)) {
+        row.adds = 'effect';
+        if (sql) row.label = phrase(requestLabel(run, handler), text('commits', '提交'));
+      }
+    }
+    const effects = changes.length === 0 ? [] : [effectRow(run, command, row, changes)];
+    return [row, ...effects, ...responseRows(run, command, row, changes.length > 0 ? undefined : reply)];
+  });
+}
+
+function effectRow(run: RunIndex, command: Operation, origin: DraftRow, changes: readonly ObservedChange[]): DraftRow {
+  const { op, process, service = '', from, outcome } = command;
+  const { time: observed = from, since = from } = changes[0]?.event ?? {};
+  const latest = Math.min(observed, outcome === 'ok' ? (command.to ?? observed) : observed);
+  // A command takes effect when it is sent, unless it waits for a lock, a blocked link or a frozen server.
+  let time = sqlOf(command)?.ends ? from : since;
+  for (const fault of run.model.faults) {
+    const blocks =
+      fault.kind === 'cut'
+        ? fault.target === `${process}>${service}`
+        : fault.kind === 'freeze' && fault.target === service;
+    if (blocks && fault.from <= from) time = Math.max(time, fault.to ?? from);
+  }
+  return draftRow({
+    id: `effect-${op}`,
+    time: Math.max(from, Math.min(time, latest)),
+    from: run.columns.of(service, process) === process ? process : service,
+    label: origin.adds ? origin.label : phrase(origin.label, text('takes effect', '生效')),
+    changes: [...changes],
+    events: changes.map(({ event }) => event.index),
+    line: origin.line,
+    weight: changes.reduce((weight, change) => Math.max(weight, weightOfChange(run, change)), 0),
+    origin,
+    adds: 'effect',
+  });
+}

@@ -1,0 +1,71 @@
+/** Determines how a call or command ended, and builds the row for its response. */
+import { type Text, text } from '../../../src/protocol/text.ts';
+import type { Operation } from '../../model/run-types.ts';
+import { type DraftRow, draftRow, weights } from './draft-row.ts';
+import { isRefusal, reasonText, withColon } from './phrases.ts';
+import { isCall, type RunIndex } from './run-index.ts';
+
+/** Returns when the process that started an operation next exited, if it did. */
+export function exitAfter({ model }: RunIndex, { process, from }: Operation): number | undefined {
+  const { deaths = [], exit } = model.client(process) ?? {};
+  return (deaths.find(({ time }) => time >= from) ?? exit)?.time;
+}
+
+export function statusOf(run: RunIndex, operation: Operation): DraftRow['status'] {
+  const { outcome, reply, error = '', service } = operation;
+  if (outcome === 'ok') return isRefusal(reply) ? 'refused' : 'ok';
+  if (outcome === 'pending') return exitAfter(run, operation) === undefined ? 'pending' : 'unanswered';
+  if (service === undefined) return 'failed';
+  if (isCall(operation))
+    return outcome === 'fail' ? 'failed' : run.childrenOf(operation).length > 0 ? 'unanswered' : 'undelivered';
+  // A driver that has lost its connection rejects commands without sending them.
+  if (/not queryable|in closed state/.test(error) || (outcome === 'fail' && error.startsWith('ConnectionLoss')))
+    return 'undelivered';
+  return outcome === 'fail' ? 'failed' : 'unanswered';
+}
+
+/** Describes why an operation did not succeed. */
+export function errorText(run: RunIndex, operation: Operation): Text {
+  const reason = reasonText(operation.error ?? '');
+  if (statusOf(run, operation) === 'failed') return withColon(text('error', '出错'), reason);
+  const wasHandled = run
+    .childrenOf(operation)
+    .some(({ outcome, to = Infinity }) => outcome === 'ok' && to < (operation.to ?? 0));
+  if (wasHandled) return text('response lost', '响应丢失');
+  return reason.en ? reason : text('no response', '没有响应');
+}
+
+/**
+ * Returns the row for a response, or for the error that the sender received instead. The list is empty while the
+ * operation is pending.
+ * @param result describes a successful response, if it is informative
+ */
+export function responseRows(
+  run: RunIndex,
+  operation: Operation,
+  request: DraftRow,
+  result: Text | undefined,
+): DraftRow[] {
+  const { op, to, outcome, process, service = '' } = operation;
+  if (to === undefined) return [];
+  const { status, label, line } = request;
+  const hasResponse = status !== 'undelivered' && status !== 'unanswered';
+  const reply = outcome === 'ok' ? result : errorText(run, operation);
+  return [
+    draftRow({
+      id: `end-${op}`,
+      kind: hasResponse ? 'response' : 'note',
+      time: to,
+      from: hasResponse ? service : process,
+      to: hasResponse ? [process] : [],
+      label,
+      reply: reply?.en ? reply : undefined,
+      status,
+      events: run.endOf(operation),
+      line,
+      weight: status === 'ok' ? Math.min(request.weight, weights.result) : weights.problem,
+      origin: request,
+      adds: 'reply',
+    }),
+  ];
+}

@@ -85,9 +85,18 @@ function lostChangeResult(
     actual === null
       ? text('the item is not in the cart', '购物车里却没有')
       : text(`the cart shows a quantity of ${actual}`, `购物车里却有 ${actual} 个`);
-  const late = changesOf(events).findLast(({ state }) => state.key === `entry/${key}`)?.state;
-  const done = sending?.completion?.time ?? 0;
+  const writes = changesOf(events).flatMap(({ state }) => (state.key === `entry/${key}` ? state : []));
+  const late = writes.at(-1);
   const madeAt = late ? timeOf(late) : 0;
+  const acknowledged = sending?.completion?.time ?? 0;
+  const stored = writes.findLast(
+    (state) =>
+      lineIn(state)?.quantity === quantity &&
+      timeOf(state) >= (sending?.invoke.time ?? 0) &&
+      state.transaction !== late?.transaction,
+  );
+  // A change can be stored and overwritten before its acknowledgment reaches the shop.
+  const done = stored && madeAt < acknowledged ? timeOf(stored) : acknowledged;
   const command = late && commandOf(operations, late);
   const proof = {
     operations: [sending?.invoke.op, command?.invoke.parent].filter((op) => op !== undefined),

@@ -13,11 +13,16 @@ import { systems as all, eureka, type System } from './registries.ts';
 
 const cachedOperations = cachedByHistory(operationsOf);
 
+/** Returns the lookups of one registry's client. */
+export function lookupsOn(events: readonly HistoryEvent[], system: System): Lookup[] {
+  const own = events.filter((event) => event.type !== 'state' || system.servers.includes(event.service));
+  return lookupsOf(own, system).flatMap((one) => (one.client === system.client ? { ...one, server: system.last } : []));
+}
+
 export function checkRegistries(events: readonly HistoryEvent[], systems: readonly System[] = all): CheckResult {
   const operations = operationsOf(events);
   const results = systems.flatMap((system) => {
-    const own = events.filter((event) => event.type !== 'state' || system.servers.includes(event.service));
-    const lookups = lookupsOf(own, system).filter(({ client }) => client === system.client);
+    const lookups = lookupsOn(events, system);
     const decisive = lookups.find(({ outdated }) => outdated !== undefined) ?? lookups.at(-1);
     return decisive ? [{ ...system, decisive, hasAnswered: lookups.some(({ address }) => address !== undefined) }] : [];
   });

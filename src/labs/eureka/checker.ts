@@ -4,14 +4,14 @@
  */
 import { blame } from '../../checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
-import { activeFaults, type FaultAt, statesByService } from '../../checkers/core/history-indexes.ts';
-import { type GroupedIndex, memoized } from '../../checkers/core/interval-index.ts';
+import { activeFaults, statesByService } from '../../checkers/core/history-indexes.ts';
+import { memoized } from '../../checkers/core/interval-index.ts';
 import { childrenOf, type Operation, type Operations, operationsOf } from '../../checkers/core/operations.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 
-const isOk = ({ completion }: Operation): boolean => completion?.type === 'ok';
-const isCall = ({ invoke }: Operation): boolean => invoke.operation === 'call charge';
+export const isOk = ({ completion }: Operation): boolean => completion?.type === 'ok';
+export const isCall = ({ invoke }: Operation): boolean => invoke.operation === 'call charge';
 
 /** Returns the attempts to make each payment. */
 function attemptsOf(operations: Operations): Operation[][] {
@@ -52,8 +52,7 @@ function checkAttempts(events: readonly HistoryEvent[], excused: ReadonlySet<num
   const listedAt = firstListings(own);
   const wasListed = ({ invoke }: Operation): boolean =>
     (listedAt.get(invoke.service) ?? Number.POSITIVE_INFINITY) <= invoke.time;
-  const states = memoized((key: string) => statesByService(events, key));
-  const faultAt = activeFaults(events);
+  const explainFailure = failureExplainer(events);
   const checked = own.flatMap(({ invoke: pay, completion }): CheckResult[] => {
     if (pay.operation !== 'pay' || !completion) return [];
     const { id } = pay.value as { id: string };
@@ -86,7 +85,7 @@ function checkAttempts(events: readonly HistoryEvent[], excused: ReadonlySet<num
       return [broken('duplicate-effect', sentence, renamed)];
     }
     const failed = commands.find((command) => !isOk(command));
-    const cause = failed && explainFailure(states, faultAt, failed);
+    const cause = failed && explainFailure(failed).cause;
     if (!charged) {
       if (excused.has(pay.op)) return [];
       const sentence = text(
@@ -136,26 +135,42 @@ function firstListings(commands: readonly Operation[]): ReadonlyMap<unknown, num
   return first;
 }
 
-/** Explains why a command failed, based on the recorded server state. */
-function explainFailure(
-  states: (key: string) => GroupedIndex<string, ServerState>,
-  faultAt: FaultAt,
-  failed: Operation,
-): Text {
-  const { service = '', time } = failed.invoke;
-  if (!isCall(failed)) return text(`checkout could not reach ${service}.`, `checkout 连不上 ${service}。`);
-  const has = (server: string, key: string): boolean =>
-    states(key)(server).findLast({ to: time })?.value?.includes(service) === true;
-  if (faultAt('eureka-2', time) && has('eureka-2', 'payments') && !has('eureka-1', 'payments')) {
-    return text(
-      `${service} had deregistered, but eureka-2 was isolated and still listed it.`,
-      `${service} 已经下线，可 eureka-2 被断开了，列表里还有它。`,
+/** The reason that a command failed. */
+export interface Failure {
+  readonly kind: 'registry-unreachable' | 'stale-list' | 'expired-lease' | 'no-response';
+  readonly cause: Text;
+  /** The server state that shows the cause. */
+  readonly state?: ServerState | undefined;
+}
+
+/** Returns a function that explains why a command failed, based on the recorded server state. */
+export function failureExplainer(events: readonly HistoryEvent[]): (failed: Operation) => Failure {
+  const states = memoized((key: string) => statesByService(events, key));
+  const faultAt = activeFaults(events);
+  return (failed) => {
+    const { service = '', time } = failed.invoke;
+    if (!isCall(failed))
+      return {
+        kind: 'registry-unreachable',
+        cause: text(`checkout could not reach ${service}.`, `checkout 连不上 ${service}。`),
+      };
+    const stateOf = (server: string, key: string): ServerState | undefined =>
+      states(key)(server).findLast({ to: time });
+    const has = (state: ServerState | undefined): boolean => state?.value?.includes(service) === true;
+    const [peerList, overdue] = [stateOf('eureka-1', 'payments'), stateOf('eureka-2', 'overdue/payments')];
+    if (faultAt('eureka-2', time) && has(stateOf('eureka-2', 'payments')) && !has(peerList)) {
+      const cause = text(
+        `${service} had deregistered, but eureka-2 was isolated and still listed it.`,
+        `${service} 已经下线，可 eureka-2 被断开了，列表里还有它。`,
+      );
+      return { kind: 'stale-list', cause, state: peerList };
+    }
+    if (!has(overdue))
+      return { kind: 'no-response', cause: text(`${service} did not respond.`, `${service} 没有响应。`) };
+    const cause = text(
+      `${service} had crashed and its lease had expired, but Eureka still listed it.`,
+      `${service} 已经宕机，租约也过期了，Eureka 却没有剔除它。`,
     );
-  }
-  return has('eureka-2', 'overdue/payments')
-    ? text(
-        `${service} had crashed and its lease had expired, but Eureka still listed it.`,
-        `${service} 已经宕机，租约也过期了，Eureka 却没有剔除它。`,
-      )
-    : text(`${service} did not respond.`, `${service} 没有响应。`);
+    return { kind: 'expired-lease', cause, state: overdue };
+  };
 }

@@ -71,12 +71,12 @@ export function explainDoubleCharge(
   );
 }
 
-/** Identifies the instance that claimed `key` and crashed. Returns undefined unless the claim outlasted the run. */
-export function explainAbandonedKey(
+/** Finds the crash of the instance that claimed `key`. Returns undefined unless the claim outlasted the run. */
+export function findAbandonedKey(
   events: readonly HistoryEvent[],
   operations: Operations,
   key: string,
-): Text | undefined {
+): { readonly claim: ServerState; readonly killed: Fault } | undefined {
   const records = recordsOf(events, key);
   const claim = records[records.findLastIndex(({ value }) => value === null) + 1];
   if (!claim) return undefined;
@@ -85,6 +85,15 @@ export function explainAbandonedKey(
       paymentKeyOf(one) === key && one.invoke.time <= claim.time && (!claim.by || claim.by === one.invoke.process),
   );
   const killed = faultsOf(events, 'kill').find((kill) => claimants.some((one) => wasInterrupted(one, kill)));
+  return killed && { claim, killed };
+}
+
+export function explainAbandonedKey(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+  key: string,
+): Text | undefined {
+  const killed = findAbandonedKey(events, operations, key)?.killed;
   if (!killed) return undefined;
   const at = formatDuration(killed.time);
   return text(
@@ -93,7 +102,7 @@ export function explainAbandonedKey(
   );
 }
 
-function faultsOf(events: readonly HistoryEvent[], kind: Fault['fault']): Fault[] {
+export function faultsOf(events: readonly HistoryEvent[], kind: Fault['fault']): Fault[] {
   return events.filter(
     (event): event is Extract<HistoryEvent, { type: 'fault' }> =>
       event.type === 'fault' && event.fault === kind && event.phase === 'begin',
@@ -112,20 +121,20 @@ function callOf(operations: Operations, { invoke }: Operation): Operation | unde
   return invoke.parent === undefined ? undefined : operations.get(invoke.parent);
 }
 
-function wasInterrupted({ invoke, completion }: Operation, { target, time }: Fault): boolean {
+export function wasInterrupted({ invoke, completion }: Operation, { target, time }: Fault): boolean {
   return target === invoke.process && invoke.time <= time && time <= (completion?.time ?? time);
 }
 
-function paymentKeyOf({ invoke }: Operation): string | undefined {
+export function paymentKeyOf({ invoke }: Operation): string | undefined {
   return (invoke.value as { readonly key?: string } | undefined)?.key;
 }
 
-function changedAt({ since, time }: ServerState): number {
+export function changedAt({ since, time }: ServerState): number {
   return since ?? time;
 }
 
 /** Returns the changes to the rows and Redis keys that are named after an idempotency key. */
-function recordsOf(events: readonly HistoryEvent[], key: string): ServerState[] {
+export function recordsOf(events: readonly HistoryEvent[], key: string): ServerState[] {
   return events.filter(
     (event): event is ServerState =>
       event.type === 'state' && event.cause !== 'seen' && event.key.split(/[^\w-]/).includes(key),

@@ -16,7 +16,7 @@ import { checkImpact, checkSecondImpact } from './schema-change-checker.ts';
  * Maximum number of service calls per report. The limit allows two calls to each service, because some solutions fetch
  * data in stages.
  */
-const maxCalls = 10;
+export const maxCalls = 10;
 
 /** Checks that every report matches the tables. */
 export function checkReports(events: readonly HistoryEvent[]): CheckResult {

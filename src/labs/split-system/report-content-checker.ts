@@ -11,7 +11,7 @@ import { columnOwners, type Report } from './report-history.ts';
  * @returns a violation, or undefined if the report is correct.
  */
 export function checkReportLines(operations: Operations, report: Report): CheckResult | undefined {
-  const { operation, truth, silent } = report;
+  const { operation, truth } = report;
   const { op, time } = operation.invoke;
   const lines = linesOf(report);
   const proof = {
@@ -27,22 +27,24 @@ export function checkReportLines(operations: Operations, report: Report): CheckR
     );
     return { ...proof, name: 'wrong-number-of-lines', sentence };
   }
-  for (const { reported, line } of paired(lines, truth)) {
+  const cell = findWrongCell(report);
+  return cell && { ...proof, name: 'wrong-line', ...wrongCell(cell) };
+}
+
+export function findWrongCell(report: Report): Cell | undefined {
+  const { truth, silent } = report;
+  for (const { reported, line } of paired(linesOf(report), truth)) {
     for (const name of columns) {
       const owner = columnOwners[name];
       const [actual, expected] = [reported[name], line[name]];
       if (actual === expected || (actual === null && silent.includes(owner))) continue;
-      return {
-        ...proof,
-        name: 'wrong-line',
-        ...wrongCell({ line, name, owner, actual, isSilent: silent.includes(owner) }),
-      };
+      return { line, name, owner, actual, isSilent: silent.includes(owner) };
     }
   }
   return undefined;
 }
 
-interface Cell {
+export interface Cell {
   /** The expected line. */
   readonly line: Line;
   readonly name: keyof Line;

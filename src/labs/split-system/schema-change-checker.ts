@@ -8,7 +8,11 @@ import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { monolithOperations, operations, type ServiceOperation } from './operations.ts';
 
-interface Impact {
+export interface Impact {
+  /** The migration that changed the table. */
+  readonly change: Operation;
+  /** The statements that failed because of the change. */
+  readonly errors: readonly Operation[];
   /** Operations with a query that must be rewritten. */
   readonly broken: readonly ServiceOperation[];
   /** Operations that failed because a dependency failed. */
@@ -20,7 +24,7 @@ interface Impact {
  * operation completed afterward.
  * @param nth the zero-based index of the change
  */
-function impactOf(
+export function impactOf(
   events: readonly HistoryEvent[],
   nth: number,
   entries: readonly ServiceOperation[],
@@ -30,8 +34,9 @@ function impactOf(
   const changes = asked.filter(
     ({ invoke, completion }) => invoke.operation === 'addCurrency' && completion?.type === 'ok',
   );
-  const since = changes[nth]?.invoke.time;
-  if (since === undefined) return undefined;
+  const change = changes[nth];
+  if (!change) return undefined;
+  const since = change.invoke.time;
   const tried = entries.map((entry): [ServiceOperation, Operation | undefined] => [
     entry,
     asked.find(
@@ -39,9 +44,12 @@ function impactOf(
     ),
   ]);
   if (tried.some(([, operation]) => operation?.completion === undefined)) return undefined;
-  const isBroken = (operation: Operation | undefined): boolean =>
-    operation !== undefined && childrenOf(all, operation.invoke.op).some(isSchemaError);
+  const errorsOf = (operation: Operation | undefined): Operation[] =>
+    operation ? childrenOf(all, operation.invoke.op).filter(isSchemaError) : [];
+  const isBroken = (operation: Operation | undefined): boolean => errorsOf(operation).length > 0;
   return {
+    change,
+    errors: tried.flatMap(([, operation]) => errorsOf(operation)),
     broken: tried.filter(([, operation]) => isBroken(operation)).map(([entry]) => entry),
     behind: tried
       .filter(([, operation]) => operation?.completion?.type !== 'ok' && !isBroken(operation))

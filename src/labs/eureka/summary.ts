@@ -1,0 +1,162 @@
+/** Summarizes the payment that failed, or the last payment that succeeded despite a failed command. */
+import { activeFaults, statesByService } from '../../checkers/core/history-indexes.ts';
+import { formatList } from '../../checkers/core/message-formatting.ts';
+import { childrenOf, type Operation, operationsOf } from '../../checkers/core/operations.ts';
+import type { CheckedRun, Summarizer } from '../../course/summarize-run.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
+import type { ComparedValue } from '../../protocol/run-summary.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { ap } from '../../workloads/registry/lookup-context.ts';
+import {
+  type Claim,
+  checkerClaim,
+  claim,
+  type Explanation,
+  summaryOf,
+} from '../../workloads/services/run-explanation.ts';
+import { compared, none } from '../../workloads/summaries/compared-values.ts';
+import { type Failure, failureExplainer, isCall, isOk } from './checker.ts';
+import { instances, servers } from './harness.ts';
+
+interface Payment {
+  readonly id: string;
+  readonly request: Operation;
+  /** The successful registry lookups. */
+  readonly lists: readonly Operation[];
+  readonly calls: readonly Operation[];
+  /** The first command that failed. */
+  readonly failed: Operation | undefined;
+}
+
+export const summarize: Summarizer = (run) => {
+  const { events, verdict } = run;
+  const operations = operationsOf(events);
+  const payments = childrenOf(operations, undefined).flatMap((request): Payment[] => {
+    if (request.invoke.operation !== 'pay' || !request.completion) return [];
+    const commands = childrenOf(operations, request.invoke.op);
+    const { id } = request.invoke.value as { id: string };
+    const lists = commands.filter((one) => !isCall(one) && isOk(one));
+    return [{ id, request, lists, calls: commands.filter(isCall), failed: commands.find((one) => !isOk(one)) }];
+  });
+  if (verdict.outcome === 'holds') {
+    const paid = payments.filter(({ calls }) => calls.some(isOk));
+    const payment = paid.findLast(({ failed }) => failed) ?? paid.at(-1);
+    const charge = payment?.calls.find(isOk);
+    if (!payment || !charge) return undefined;
+    const { service } = charge.invoke;
+    const consequence = text(
+      `${payment.id} was paid through the live instance ${service}.`,
+      `${payment.id} 通过可用的实例 ${service} 付款成功。`,
+    );
+    const claims = [...explainFailure(events, payment), explainRecovery(payment, charge)];
+    return summaryOf(consequence, { claims, decisive: charge.completion }, valuesOf(events, payment, 1));
+  }
+  const payment = payments.find(({ request }) => verdict.operations.includes(request.invoke.op));
+  if (payment && verdict.name === 'needless-refusal')
+    return summaryOf(verdict.sentence, explainUnpaid(run, payment), valuesOf(events, payment, 0));
+  const charges = payment?.calls.filter(isOk) ?? [];
+  if (!payment || verdict.name !== 'duplicate-effect' || charges.length < 2) return undefined;
+  const { en, 'zh-cn': zh } = formatList(charges.map(({ invoke }) => invoke.service ?? ''));
+  const sentence = text(
+    `checkout called ${en} instead of stopping at the first success.`,
+    `checkout 调用了 ${zh}，没有在第一次成功后停下。`,
+  );
+  const explanation = { claims: [claim(sentence, charges[0]?.invoke)], decisive: charges[1]?.completion };
+  return summaryOf(verdict.sentence, explanation, valuesOf(events, payment, charges.length));
+};
+
+const tradeOffs: Partial<Record<Failure['kind'], Text>> = {
+  'stale-list': text(`Eureka is ${ap.en}, not CP.`, `Eureka 是 ${ap['zh-cn']}，不是 CP。`),
+  'expired-lease': text(
+    'This is self-preservation: Eureka is AP, so it prefers a stale list to an empty one.',
+    '这是自我保护：Eureka 是 AP，宁可给出过时的列表，也不给空列表。',
+  ),
+};
+
+function explainFailure(events: readonly HistoryEvent[], { failed, lists }: Payment): (Claim | undefined)[] {
+  if (!failed) return [];
+  const { kind, cause, state } = failureExplainer(events)(failed);
+  const { process, service = '', time } = failed.invoke;
+  const faultAt = activeFaults(events);
+  const faults = [service, `${process}>${service}`, ...servers].map((target) => faultAt(target, time));
+  const tradeOff = tradeOffs[kind];
+  return [claim(cause, ...faults, state, lists[0]?.invoke, failed.invoke), tradeOff && claim(tradeOff)];
+}
+
+function explainRecovery({ failed, lists }: Payment, { invoke }: Operation): Claim {
+  const { service } = invoke;
+  const list = lists.find(
+    ({ completion }) =>
+      Array.isArray(completion?.value) && completion.value.includes(service) && completion.time <= invoke.time,
+  )?.invoke;
+  const source = list
+    ? text(`${list.service}'s list`, ` ${list.service} 的列表`)
+    : text('its cached instance list', '本地缓存的实例列表');
+  const { en, 'zh-cn': zh } = source;
+  if (!failed)
+    return claim(
+      text(
+        `checkout chose ${service} from ${en}, and the first call succeeded.`,
+        `checkout 从${zh}中选了 ${service}，一次调用就成功了。`,
+      ),
+      list,
+    );
+  if (isCall(failed))
+    return claim(
+      text(
+        `When the call failed, checkout retried on ${service} from ${en}.`,
+        `调用失败后，checkout 改用${zh}中的 ${service} 重试。`,
+      ),
+      list,
+    );
+  const sentence = text(
+    `It fell back to ${en}. That is the AP choice: stay available with data that may be stale, where CP would fail.`,
+    `它改用了${zh}。这是 AP 的取舍：数据可能过时，但服务仍然可用；换作 CP 则会直接失败。`,
+  );
+  return claim(sentence, list);
+}
+
+function explainUnpaid(run: CheckedRun, payment: Payment): Explanation {
+  const { events } = run;
+  const { id, request, calls, failed } = payment;
+  const decisive = request.completion;
+  const faultAt = activeFaults(events);
+  const listed = statesByService(events, 'payments');
+  const { process, time } = request.invoke;
+  const untried = instances.find(
+    (one) =>
+      !faultAt(one, decisive?.time ?? time) &&
+      calls.every(({ invoke }) => invoke.service !== one) &&
+      servers.some((server) => listed(server).findLast({ to: time })?.value?.includes(one)),
+  );
+  if (!untried || !failed) return { claims: [checkerClaim(run)], decisive };
+  const reaction =
+    calls.length > 0
+      ? text(
+          `When the call failed, checkout gave up without trying ${untried}.`,
+          `调用失败后，checkout 没有改试 ${untried} 就放弃了。`,
+        )
+      : text(
+          `It gave up, although ${untried} was running. An AP client stays available by falling back to a cached, possibly stale instance list.`,
+          `${untried} 明明还在运行，它却放弃了。AP 的客户端会改用缓存的实例列表，即使列表可能过时，也要保持可用。`,
+        );
+  const after = (failed.completion ?? failed.invoke).index;
+  const missing = [{ from: process, to: untried, label: text(`charge ${id}`, `为 ${id} 扣款`), after }];
+  return { claims: [...explainFailure(events, payment), claim(reaction)], decisive, missing };
+}
+
+function valuesOf(events: readonly HistoryEvent[], { id, request }: Payment, charges: number): ComparedValue[] {
+  const listed = statesByService(events, 'payments');
+  const start = events.find((event) => event.type === 'invoke' && event.operation === 'pay') ?? request.invoke;
+  const lists = servers.map((server) => {
+    const at = ({ time }: HistoryEvent): Text | string => listed(server).findLast({ to: time })?.value || none;
+    return compared(
+      text(`${server}'s list`, `${server} 的列表`),
+      at(start),
+      at(request.invoke),
+      text('may be stale', '允许过时'),
+      false,
+    );
+  });
+  return [compared(text(`Confirmed charges for ${id}`, `${id} 已确认的扣款次数`), 0, charges, 1), ...lists];
+}

@@ -1,0 +1,241 @@
+/** Explains where a duplicate request came from, and why it was or was not charged. */
+import { formatList } from '../../checkers/core/message-formatting.ts';
+import { childrenOf, type Operation, type Operations, parentOf, statesOf } from '../../checkers/core/operations.ts';
+import { operationOf } from '../../checkers/core/row-changes.ts';
+import type { Fault, HistoryEvent } from '../../protocol/history.ts';
+import { formatMoney } from '../../protocol/money.ts';
+import { text } from '../../protocol/text.ts';
+import { type Claim, claim, type Explanation } from '../../workloads/services/run-explanation.ts';
+import type { Answer, Payment } from './charge.ts';
+import { balancerName } from './instances.ts';
+import type { Charge } from './payment-history.ts';
+import { changedAt, faultsOf, paymentKeyOf, recordsOf, wasInterrupted } from './violation-causes.ts';
+
+/** A charge, together with the other requests that had the same idempotency key. */
+export interface ChargedKey {
+  readonly events: readonly HistoryEvent[];
+  readonly operations: Operations;
+  readonly key: string;
+  readonly charge: Charge;
+  /** The instance operation that made the charge. */
+  readonly original: Operation;
+  /** The other instance operations that returned a response. */
+  readonly duplicates: readonly Operation[];
+}
+
+export function chargedKeys(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+  charges: readonly Charge[],
+): ChargedKey[] {
+  const handled = [...operations.values()].filter(
+    ({ invoke, completion }) => invoke.process !== balancerName && completion?.type === 'ok',
+  );
+  const byKey = Map.groupBy(handled, paymentKeyOf);
+  return charges.flatMap((charge) => {
+    const original = operationOf(operations, charge.state);
+    const key = original && paymentKeyOf(original);
+    if (!original || !key) return [];
+    return {
+      events,
+      operations,
+      key,
+      charge,
+      original,
+      duplicates: byKey.get(key)?.filter((one) => one !== original) ?? [],
+    };
+  });
+}
+
+export const answerOf = ({ completion }: Operation): Answer | undefined => completion?.value as Answer | undefined;
+
+/** Finds the last duplicate that was answered with the original charge or rejected as a mismatch. */
+export function finalDuplicate({ duplicates }: ChargedKey): Operation | undefined {
+  return duplicates.findLast((one) => [201, 422].includes(answerOf(one)?.status ?? 0));
+}
+
+function crashOf({ events, original }: ChargedKey): Fault | undefined {
+  return original.completion?.type === 'ok'
+    ? undefined
+    : faultsOf(events, 'kill').find((kill) => wasInterrupted(original, kill));
+}
+
+function dataLossBefore({ events, charge }: ChargedKey, { invoke }: Operation): Fault | undefined {
+  return faultsOf(events, 'restart-empty').find(
+    ({ target, time }) => target === 'redis' && time > charge.made && time < invoke.time,
+  );
+}
+
+function keyCommands({ operations, key }: ChargedKey, { invoke }: Operation): Operation[] {
+  return childrenOf(operations, invoke.op).filter(
+    ({ invoke: { service, value } }) =>
+      service === 'redis' || [key, 'idempotency'].some((word) => JSON.stringify(value ?? '').includes(word)),
+  );
+}
+
+function rowsOf({ completion }: Operation): number | undefined {
+  return (completion?.value as { readonly rows?: readonly unknown[] } | null | undefined)?.rows?.length;
+}
+
+/** Explains why a second request arrived with the same key. */
+export function describeDuplicate(charged: ChargedKey, duplicate: Operation): Claim {
+  const { operations, key, charge, original } = charged;
+  const a = original.invoke.process;
+  const both = formatList([...new Set([a, duplicate.invoke.process])].sort());
+  const [call, second] = [parentOf(operations, original), parentOf(operations, duplicate)];
+  const evidence = [call?.invoke, charge.state, second?.invoke];
+  const { amount, order } = duplicate.invoke.value as Payment;
+  const first = original.invoke.value as Payment;
+  if (amount !== first.amount || order !== first.order) {
+    const [before, after] = order === first.order ? [first.amount, amount].map(formatMoney) : [first.order, order];
+    return claim(
+      text(
+        `A second request reused \`${key}\` for ${after} instead of ${before}.`,
+        `第二个请求复用了 \`${key}\`，内容却从 ${before} 变成了 ${after}。`,
+      ),
+      ...evidence,
+    );
+  }
+  if (duplicate.invoke.time < (original.completion?.time ?? charge.made))
+    return claim(
+      text(
+        `The same payment reached ${both.en} in concurrent requests.`,
+        `同一笔付款的两个请求同时到达了 ${both['zh-cn']}。`,
+      ),
+      ...evidence,
+    );
+  if (!call || call.completion?.type === 'ok')
+    return claim(text('The same payment was sent again.', '同一笔付款又发了一次。'), ...evidence);
+  const crash = crashOf(charged);
+  const sentence = crash
+    ? text(
+        `${a} crashed after charging ${order}, so the load balancer retried.`,
+        `${a} 为 ${order} 扣款后宕机，负载均衡于是重试。`,
+      )
+    : text(
+        `${a} charged Ann, but its response was lost, so the load balancer retried.`,
+        `${a} 扣了款，但响应丢失，负载均衡于是重试。`,
+      );
+  return claim(sentence, ...evidence, crash ?? call.completion);
+}
+
+/** Explains why the key did not prevent the second charge, or returns undefined if the history does not show why. */
+export function explainSecondCharge(first: ChargedKey, second: ChargedKey): Claim | undefined {
+  const { events, key } = first;
+  const { process, time } = second.original.invoke;
+  const [earlier, later] = [keyCommands(first, first.original), keyCommands(first, second.original)];
+  if (earlier.length + later.length === 0)
+    return claim(
+      text(
+        `No command stored or checked the idempotency key, so ${process} charged again.`,
+        `没有任何命令保存或检查幂等键，${process} 就又扣了一次款。`,
+      ),
+    );
+  const records = recordsOf(events, key);
+  const stored = records.filter((state) => state.value !== null && changedAt(state) < time);
+  const isOnlyInRedis = stored.length > 0 && stored.every(({ service }) => service === 'redis');
+  const loss = dataLossBefore(first, second.original);
+  if (isOnlyInRedis && loss) {
+    const sentence = text(
+      `The idempotency key was only in Redis, which restarted and lost it, so ${process} charged again.`,
+      `幂等键只存在 Redis 里，Redis 重启后把它丢了，${process} 就又扣了一次款。`,
+    );
+    return claim(sentence, stored.at(-1), loss);
+  }
+  const expired = records.findLast((state) => state.cause === 'expired' && state.time < second.charge.made);
+  if (isOnlyInRedis && expired) {
+    const sentence = text(
+      `The idempotency key was in Redis, outside the charge's transaction. Once it expired, ${process} charged again.`,
+      `幂等键存在 Redis 里，不在扣款的事务中。它一过期，${process} 就又扣了一次款。`,
+    );
+    return claim(sentence, stored.at(-1), expired);
+  }
+  // An unrecognized record could be this key under another name.
+  if (records.length > 0 && stored.length === 0 && crashOf(first)) {
+    const sentence = text(
+      `The idempotency key was not committed in the charge's transaction, so ${process} found no key and charged again.`,
+      `幂等键没有和扣款在同一个事务里提交，${process} 查不到它，就又扣了一次款。`,
+    );
+    return claim(sentence, later[0]?.invoke);
+  }
+  const isMiss = (one: Operation | undefined): boolean =>
+    one !== undefined &&
+    /^\s*select/i.test(String(one.invoke.value)) &&
+    rowsOf(one) === 0 &&
+    one.invoke.time < first.charge.made;
+  const isSameLookup = String(earlier[0]?.invoke.value) === String(later[0]?.invoke.value);
+  if (!isSameLookup || !isMiss(earlier[0]) || !isMiss(later[0])) return undefined;
+  const sentence = text(
+    'Both looked up the idempotency key before either had stored it (a check-then-act race), so both charged.',
+    '两边都在幂等键写入之前查询（先查后写的竞态），于是都扣了款。',
+  );
+  return claim(sentence, earlier[0]?.invoke, later[0]?.invoke);
+}
+
+/** Explains how a duplicate was answered without a second charge. */
+export function explainDeduplication(charged: ChargedKey, duplicate: Operation): Explanation {
+  const { events, operations, key, charge, duplicates } = charged;
+  const { process } = duplicate.invoke;
+  const call = parentOf(operations, duplicate);
+  const decisive = call?.completion ?? duplicate.completion;
+  const read = keyCommands(charged, duplicate).findLast(
+    (one) => rowsOf(one) ?? String(one.completion?.value).startsWith('{'),
+  )?.invoke;
+  if (answerOf(duplicate)?.status === 422) {
+    const sentence = text(
+      `${process} saw that the idempotency key belonged to a different request, and returned 422 without charging.`,
+      `${process} 发现这个幂等键属于另一个请求，返回 422，没有扣款。`,
+    );
+    return { claims: [describeDuplicate(charged, duplicate), claim(sentence, read)], decisive };
+  }
+  // The load balancer retries after a 409, so the duplicate may have first arrived at another instance.
+  const arrival =
+    duplicates.find((one) => call && parentOf(operations, one)?.invoke.parent === call.invoke.parent) ?? duplicate;
+  const record = recordsOf(events, key).findLast(
+    ({ transaction }) => transaction && transaction === charge.state.transaction,
+  );
+  const store = read?.service === 'redis' ? 'Redis' : 'Postgres';
+  const atomic =
+    record && store === 'Postgres' ? text(', committed with the charge,', '与扣款一同提交的') : text('', '');
+  const replay = read
+    ? text(
+        `${process} found the idempotency key in ${store}${atomic.en} and returned the original response.`,
+        `${process} 在 ${store} 里查到了${atomic['zh-cn']}幂等键，返回了第一次的响应。`,
+      )
+    : text(
+        `${process} returned the original response without a second charge.`,
+        `${process} 返回了第一次的响应，没有重复扣款。`,
+      );
+  return {
+    claims: [describeDuplicate(charged, arrival), describeInterim(charged, arrival), claim(replay, read, call?.invoke)],
+    decisive,
+  };
+}
+
+/** Describes what happened between the original request and the response to its duplicate. */
+function describeInterim(charged: ChargedKey, duplicate: Operation): Claim | undefined {
+  const { process, time } = duplicate.invoke;
+  if (answerOf(duplicate)?.status === 409)
+    return claim(
+      text(
+        `${process} returned 409 (in progress), and the request was retried.`,
+        `${process} 返回 409（处理中），请求随后被重试。`,
+      ),
+    );
+  const wait = statesOf(charged.events, `waiting/${process}`).find(
+    (state) =>
+      state.value?.includes(charged.original.invoke.process) &&
+      state.time > time &&
+      state.time < (duplicate.completion?.time ?? 0),
+  );
+  if (wait)
+    return claim(
+      text(
+        'A database lock made the duplicate wait for the first transaction.',
+        '数据库锁让重复请求等到第一个事务结束。',
+      ),
+      wait,
+    );
+  const loss = dataLossBefore(charged, duplicate);
+  return loss && claim(text('Redis lost its data, which did no harm.', 'Redis 丢了数据，但没有造成影响。'), loss);
+}

@@ -1,0 +1,59 @@
+/** Builds the table of values for a payment's summary. */
+import { statesOf } from '../../checkers/core/operations.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
+import { formatMoney } from '../../protocol/money.ts';
+import type { ComparedValue } from '../../protocol/run-summary.ts';
+import { text } from '../../protocol/text.ts';
+import { type Cell, compared, none } from '../../workloads/summaries/compared-values.ts';
+import type { Answer } from './charge.ts';
+import { type Charge, chargesOf, moneyIn } from './payment-history.ts';
+
+export const totalOf = (charges: readonly Charge[]): number => charges.reduce((sum, { amount }) => sum + amount, 0);
+
+/** @param due the amount that should have been charged for `order`, in cents */
+export function moneyRows(events: readonly HistoryEvent[], order: string, due: number): ComparedValue[] {
+  const charges = chargesOf(events);
+  const own = charges.filter((one) => one.order === order);
+  const others = charges.filter((one) => one.order !== order);
+  const othersDue = totalOf([...Map.groupBy(others, (one) => one.order).values()].flatMap(([first]) => first ?? []));
+  const balances = statesOf(events, 'account/ann').map(moneyIn);
+  const [before, after] = [balances[0] ?? 0, balances.at(-1) ?? 0];
+  const charged =
+    own.length === 2 ? own.map(({ amount }) => formatMoney(amount)).join(' + ') : formatMoney(totalOf(own));
+  const zero = formatMoney(0);
+  return [
+    compared(
+      text("Ann's balance", 'Ann 的余额'),
+      formatMoney(before),
+      formatMoney(after),
+      formatMoney(before - due - othersDue),
+    ),
+    compared(text(`Charged for ${order}`, `${order} 的扣款`), zero, charged, formatMoney(due)),
+    ...(others.length > 0
+      ? [
+          compared(
+            text('Charged for other orders', '其他订单的扣款'),
+            zero,
+            formatMoney(totalOf(others)),
+            formatMoney(othersDue),
+          ),
+        ]
+      : []),
+  ];
+}
+
+export function responseRow(
+  first: Answer | undefined,
+  actual: Answer | undefined,
+  expected: Answer | undefined,
+): ComparedValue {
+  return compared(text('Response', '响应'), responseCell(first), responseCell(actual), responseCell(expected));
+}
+
+function responseCell(answer: Answer | undefined): Cell {
+  if (!answer) return none;
+  const { status, body } = answer;
+  const { charge } = (body ?? {}) as { readonly charge?: unknown };
+  if (status === 422) return text('422 (rejected)', '422（拒绝）');
+  return charge === undefined ? status : text(`${status} (charge ${charge})`, `${status}（扣款编号 ${charge}）`);
+}

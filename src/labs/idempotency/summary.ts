@@ -1,0 +1,161 @@
+/** Summarizes what Ann was charged, and what the idempotency key did about each duplicate. */
+import { formatTimes } from '../../checkers/core/message-formatting.ts';
+import { type Operations, operationsOf, parentOf } from '../../checkers/core/operations.ts';
+import type { CheckedRun, Summarizer } from '../../course/summarize-run.ts';
+import { formatMoney } from '../../protocol/money.ts';
+import type { RunSummary } from '../../protocol/run-summary.ts';
+import { text } from '../../protocol/text.ts';
+import { shop } from '../../workloads/orders/shop-databases.ts';
+import { checkerClaim, claim, summaryOf } from '../../workloads/services/run-explanation.ts';
+import {
+  answerOf,
+  type ChargedKey,
+  chargedKeys,
+  describeDuplicate,
+  explainDeduplication,
+  explainSecondCharge,
+  finalDuplicate,
+} from './duplicate-explanations.ts';
+import { type CompletedRequest, chargesOf, completedRequests } from './payment-history.ts';
+import { moneyRows, responseRow, totalOf } from './payment-values.ts';
+import { findAbandonedKey } from './violation-causes.ts';
+
+export const summarize: Summarizer = (run) => {
+  const { events, verdict } = run;
+  const operations = operationsOf(events);
+  const charges = chargesOf(events);
+  const keys = chargedKeys(events, operations, charges);
+  if (keys.length < charges.length) return undefined;
+  if (verdict.outcome === 'holds') return chargedOnce(run, keys);
+  if (verdict.name === 'duplicate-effect') return chargedAgain(run, keys);
+  const request = completedRequests(operations).find(({ op, served }) =>
+    verdict.operations.includes(served?.invoke.op ?? op),
+  );
+  if (!request) return undefined;
+  const charged = keys.find(({ key }) => key === request.payment.key);
+  return charged ? wrongResponse(run, charged, request) : notCharged(run, operations, request);
+};
+
+function chargedOnce({ events }: CheckedRun, keys: readonly ChargedKey[]): RunSummary | undefined {
+  const charged = keys.findLast(finalDuplicate) ?? keys.at(-1);
+  if (!charged) return undefined;
+  const { order, amount, state } = charged.charge;
+  const sum = formatMoney(amount);
+  const values = moneyRows(events, order, amount);
+  const duplicate = finalDuplicate(charged);
+  if (!duplicate) {
+    const sentence = text(
+      'No request was repeated after its charge, so there was no duplicate to detect.',
+      '扣款之后没有再出现重复的请求，因此无须去重。',
+    );
+    const consequence = text(`Ann paid ${sum} once for ${order}.`, `Ann 的 ${order} 只扣了一次款（${sum}）。`);
+    return summaryOf(consequence, { claims: [claim(sentence)], decisive: state }, values);
+  }
+  return summaryOf(
+    text(
+      `Ann paid ${sum} once for ${order}, despite a repeated request.`,
+      `请求虽有重复，Ann 的 ${order} 只扣了一次款（${sum}）。`,
+    ),
+    explainDeduplication(charged, duplicate),
+    [...values, responseRow(answerOf(charged.original), answerOf(duplicate), answerOf(duplicate))],
+  );
+}
+
+function chargedAgain(run: CheckedRun, keys: readonly ChargedKey[]): RunSummary | undefined {
+  const byOrder = Map.groupBy(keys, ({ charge }) => charge.order);
+  const second = keys.find((one) => byOrder.get(one.charge.order)?.[0] !== one);
+  const all = (second && byOrder.get(second.charge.order)) ?? [];
+  const [first] = all;
+  if (!first || !second) return undefined;
+  const { order, amount } = first.charge;
+  const [paid, due] = [totalOf(all.map(({ charge }) => charge)), amount].map(formatMoney);
+  const trigger = describeDuplicate(first, second.original);
+  const reason = explainSecondCharge(first, second);
+  return summaryOf(
+    text(
+      `Ann was charged ${formatTimes(all.length)} for ${order}: ${paid} instead of ${due}.`,
+      `Ann 的 ${order} 被扣了 ${all.length} 次款：应付 ${due}，实扣 ${paid}。`,
+    ),
+    {
+      claims: reason ? [trigger, reason] : [{ ...trigger, text: checkerClaim(run).text }],
+      decisive: second.charge.state,
+    },
+    moneyRows(run.events, order, amount),
+  );
+}
+
+function wrongResponse(
+  run: CheckedRun,
+  charged: ChargedKey,
+  { payment, answer, served }: CompletedRequest,
+): RunSummary | undefined {
+  const { events, operations, charge, original } = charged;
+  const isMismatch = run.verdict.name === 'reused-key-accepted';
+  if (!served || served === original || !(isMismatch || run.verdict.name === 'answer-not-repeated')) return undefined;
+  const { order, amount } = payment;
+  const due = order === charge.order ? charge.amount : 0;
+  const { status } = answer;
+  const { process } = served.invoke;
+  const paid = formatMoney(totalOf(chargesOf(events).filter((one) => one.order === order)));
+  const asked = formatMoney(amount);
+  const consequence =
+    isMismatch && status === 201 && paid !== asked
+      ? text(
+          `Ann's payment of ${asked} for ${order} was confirmed, but she was charged ${paid}.`,
+          `Ann 为 ${order} 支付 ${asked} 的请求返回成功，实际却扣了 ${paid}。`,
+        )
+      : text(
+          `Ann paid ${paid} for ${order}, but a repeated request got the wrong response.`,
+          `Ann 为 ${order} 付了 ${paid}，重复的请求却得到了错误的响应。`,
+        );
+  const reason = isMismatch
+    ? text(
+        `${process} did not detect that the idempotency key belonged to a different request, and returned ${status} instead of 422.`,
+        `${process} 没有发现这个幂等键属于另一个请求，返回了 ${status}，而不是 422。`,
+      )
+    : text(
+        `${process} returned a new ${status} response instead of the original one.`,
+        `${process} 返回了新的 ${status} 响应，而不是第一次的响应。`,
+      );
+  const expected = isMismatch ? { status: 422, body: {} } : { status: 201, body: { charge: charge.id } };
+  const blamed = operations.get(run.verdict.guilty ?? -1)?.invoke;
+  return summaryOf(
+    consequence,
+    {
+      claims: [describeDuplicate(charged, served), claim(reason, blamed)],
+      decisive: parentOf(operations, served)?.completion,
+    },
+    [...moneyRows(events, order, due), responseRow(answerOf(original), answer, expected)],
+  );
+}
+
+function notCharged(
+  { events, verdict }: CheckedRun,
+  operations: Operations,
+  { op, payment, answer }: CompletedRequest,
+): RunSummary | undefined {
+  const { key, order, amount } = payment;
+  const isConfirmed = verdict.name === 'false-success';
+  if (!(isConfirmed || verdict.name === 'never-succeeded') || amount > shop.balances.ann) return undefined;
+  const abandoned = findAbandonedKey(events, operations, key);
+  const instance = abandoned?.killed.target;
+  const reason = abandoned
+    ? text(
+        `${instance} claimed the idempotency key and crashed before charging. The claim was never released, and the last retry got ${answer.status}.`,
+        `${instance} 占住幂等键后，还没扣款就宕机了。这个键一直没有释放，最后一次重试得到的是 ${answer.status}。`,
+      )
+    : verdict.sentence;
+  return summaryOf(
+    isConfirmed
+      ? text(
+          `Ann's payment for ${order} was confirmed but never charged.`,
+          `Ann 的 ${order} 显示付款成功，其实没有扣款。`,
+        )
+      : text(`Ann could not pay for ${order}.`, `Ann 的 ${order} 付不了款。`),
+    { claims: [claim(reason, abandoned?.claim, abandoned?.killed)], decisive: operations.get(op)?.completion },
+    [
+      ...moneyRows(events, order, amount),
+      isConfirmed ? undefined : responseRow(undefined, answer, { status: 201, body: {} }),
+    ],
+  );
+}

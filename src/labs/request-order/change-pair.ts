@@ -1,0 +1,98 @@
+/** Collects what the history shows about an older and a newer change to the same cart item. */
+import { activeFaults } from '../../checkers/core/history-indexes.ts';
+import { childrenOf, type Operation, type Operations } from '../../checkers/core/operations.ts';
+import { changesOf } from '../../checkers/core/row-changes.ts';
+import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { type Claim, claim } from '../../workloads/services/run-explanation.ts';
+import { changeIn, lineIn, sender } from './cart.ts';
+import { timeOf } from './checker.ts';
+import type { Change } from './naive.ts';
+
+export interface TracedChange extends Change {
+  /** A phrase such as "change 2 (remove)". */
+  readonly name: Text;
+  readonly sends: readonly Operation[];
+  /** The calls or queue appends that carried the change. */
+  readonly deliveries: readonly Operation[];
+  /** The commands that the called instances sent. Empty if the change went through a queue. */
+  readonly commands: readonly Operation[];
+  /** The last row change that stored this change's quantity. */
+  readonly write: ServerState | undefined;
+}
+
+export interface ChangePair {
+  readonly events: readonly HistoryEvent[];
+  readonly operations: Operations;
+  readonly older: TracedChange;
+  readonly newer: TracedChange;
+}
+
+export const sentAt = ({ sends }: Pick<TracedChange, 'sends'>): number => sends[0]?.invoke.time ?? 0;
+export const isQueued = ({ invoke }: Operation): boolean => invoke.operation === 'redis.xadd';
+export const versionIn = (state: ServerState | undefined): number => JSON.parse(state?.value ?? '{}').version ?? 0;
+
+export function pairOf(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+  older: Change,
+  newer: Change,
+): ChangePair {
+  const writes = changesOf(events).flatMap(({ state }) => (state.key === `entry/${newer.key}` ? state : []));
+  const children = ({ invoke }: Operation): readonly Operation[] => childrenOf(operations, invoke.op);
+  const trace = (change: Change): TracedChange => {
+    const { key, version, quantity } = change;
+    const sends = childrenOf(operations, undefined).filter(
+      ({ invoke }) => changeIn(invoke)?.key === key && changeIn(invoke)?.version === version,
+    );
+    const deliveries = sends.flatMap(children).filter((one) => isQueued(one) || one.invoke.operation === 'call write');
+    const action =
+      quantity === null
+        ? text('remove', '删除')
+        : version === 1
+          ? text('add', '添加')
+          : text(`set to ${quantity}`, `改为 ${quantity} 个`);
+    return {
+      ...change,
+      name: text(`change ${version} (${action.en})`, `第 ${version} 次变更（${action['zh-cn']}）`),
+      sends,
+      deliveries,
+      commands: deliveries.flatMap(children).flatMap(children),
+      write: writes.findLast((state) => lineIn(state)?.quantity === quantity && timeOf(state) >= sentAt({ sends })),
+    };
+  };
+  return { events, operations, older: trace(older), newer: trace(newer) };
+}
+
+/** Finds a delivery of the older change from a request that was repeated after the newer change. */
+export function resendOf({ older, newer }: ChangePair): Operation | undefined {
+  const resend = older.sends.slice(1).findLast(({ invoke }) => invoke.time > sentAt(newer));
+  return resend && older.deliveries.find(({ invoke }) => invoke.parent === resend.invoke.op);
+}
+
+/** Explains why the older change was late. Returns undefined if it was neither resent nor delayed by a fault. */
+export function describeDelay(pair: ChangePair): Claim | undefined {
+  const { events, older, newer } = pair;
+  const { en, 'zh-cn': zh } = older.name;
+  const resend = resendOf(pair);
+  if (resend) return claim(text(`The shop resent the old ${en}.`, `shop 重发了旧的${zh}。`), resend.invoke);
+  const at = sentAt(newer);
+  const call = older.deliveries.find(
+    (one) => !isQueued(one) && one.invoke.time <= at && (one.completion?.time ?? at) >= at,
+  );
+  const pause = events
+    .filter((event) => event.type === 'fault')
+    .findLast((fault) => fault.time > sentAt(older) && fault.time <= at && fault.at?.words.includes(older.key));
+  const instance = call?.invoke.service ?? pause?.target ?? '';
+  const faultAt = activeFaults(events);
+  const fault = faultAt(instance, at) ?? (call && faultAt(`${sender}>${instance}`, at));
+  if (fault?.fault === 'freeze')
+    return claim(text(`${instance} froze while handling ${en}.`, `${instance} 处理${zh}时卡住了。`), fault);
+  if (fault?.fault === 'stop')
+    return claim(text(`${instance} paused while handling ${en}.`, `${instance} 处理${zh}时停顿了。`), fault);
+  if (fault?.fault !== 'cut' && fault?.fault !== 'delay') return undefined;
+  return claim(
+    text(`The network delayed ${en} on its way to ${instance}.`, `${zh}在发往 ${instance} 的途中被网络延迟。`),
+    fault,
+  );
+}

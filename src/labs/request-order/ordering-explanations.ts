@@ -1,0 +1,173 @@
+/** Explains why an older change did or did not overwrite a newer one. */
+import { commandPhrase } from '../../checkers/core/message-formatting.ts';
+import { type Operation, statesOf, wasRefused } from '../../checkers/core/operations.ts';
+import type { Invoke, ServerState } from '../../protocol/history.ts';
+import { text } from '../../protocol/text.ts';
+import { type Claim, claim, type Explanation } from '../../workloads/services/run-explanation.ts';
+import { type ChangePair, describeDelay, isQueued, resendOf, sentAt, versionIn } from './change-pair.ts';
+import { timeOf } from './checker.ts';
+
+const isLockCommand = ({ invoke }: Operation): boolean => invoke.key?.startsWith('lock:') === true;
+const usesCart = ({ invoke }: Operation): boolean => /\bentry\b/.test(String(invoke.value));
+const deliveriesOf = ({ older, newer }: ChangePair): (Invoke | undefined)[] =>
+  [older, newer].map(({ deliveries }) => deliveries[0]?.invoke);
+
+/** Returns undefined unless the older change was written after the newer change was handled. */
+export function explainOverwrite(pair: ChangePair): Explanation | undefined {
+  const { older, newer } = pair;
+  const late = older.write;
+  const handled = newer.write ?? newer.commands.findLast(usesCart)?.invoke;
+  if (!late || !handled || (!newer.write && handled.time > timeOf(late))) return undefined;
+  const overwrite = text(
+    `${late.by} wrote change ${older.version} after ${newer.name.en}, and no version check rejected the stale write.`,
+    `${late.by} 在${newer.name['zh-cn']}之后写入了第 ${older.version} 次变更，没有版本检查拦下这次过时的写入。`,
+  );
+  return {
+    claims: [describeDelay(pair), claim(overwrite, ...deliveriesOf(pair), handled), explainFailedGuard(pair, late)],
+    decisive: late,
+  };
+}
+
+function explainFailedGuard({ events, older, newer }: ChangePair, late: ServerState): Claim | undefined {
+  const attempt = newer.commands.findLast(usesCart)?.invoke;
+  if (!newer.write && attempt && commandPhrase(attempt) !== 'DELETE')
+    return claim(
+      text(
+        `Change ${newer.version} had been acknowledged without being stored.`,
+        `第 ${newer.version} 次变更返回了成功，却没有被保存。`,
+      ),
+    );
+  const commands = older.commands.filter(({ invoke }) => invoke.process === late.by && invoke.time < timeOf(late));
+  const lock = commands.findLast(isLockCommand)?.invoke;
+  if (lock) {
+    const expired = statesOf(events, lock.key ?? '').find(
+      ({ cause, time }) => cause === 'expired' && time > lock.time && time < timeOf(late),
+    );
+    return expired
+      ? claim(text('Its lock had expired in the meantime.', '它的锁在此期间已经过期。'), lock, expired)
+      : claim(
+          text('A lock prevents concurrent writes but does not order them.', '锁只能防止并发写入，不能保证顺序。'),
+          lock,
+        );
+  }
+  if (versionIn(late) !== older.version) return undefined;
+  if (!newer.write?.value)
+    return newer.quantity === null
+      ? claim(text('The removal left no tombstone with its version.', '删除时没有留下带版本号的墓碑。'))
+      : undefined;
+  const read = commands.findLast((one) => usesCart(one) && commandPhrase(one.invoke) === 'SELECT')?.invoke;
+  if (!read || read.time > timeOf(newer.write)) return undefined;
+  return claim(
+    text(
+      'It had read the row before that change (a check-then-act race).',
+      '它读取这一行时，新的变更还没写入（先查后写的竞态）。',
+    ),
+    read,
+  );
+}
+
+/** Explains what preserved the newer change, or returns undefined if the history does not show it. */
+export function explainProtection(pair: ChangePair): Explanation | undefined {
+  const explanation = pair.newer.deliveries.some(isQueued)
+    ? explainQueue(pair)
+    : (explainVersionCheck(pair) ?? explainInOrder(pair));
+  return explanation && { ...explanation, claims: [describeDelay(pair), ...explanation.claims] };
+}
+
+function explainVersionCheck(pair: ChangePair): Explanation | undefined {
+  const { older, newer } = pair;
+  const check = older.commands.findLast(usesCart)?.completion;
+  if (!newer.write || versionIn(newer.write) !== newer.version || check?.type !== 'ok') return undefined;
+  if (check.time < timeOf(newer.write) || (older.write && !resendOf(pair))) return undefined;
+  const row = newer.quantity === null ? text('a tombstone', '墓碑') : text('a row', '记录');
+  const sentence = text(
+    `The newer ${newer.name.en} had left ${row.en} with version ${newer.version}, so ${check.process}'s version check skipped the stale write.`,
+    `${newer.name['zh-cn']}已经留下版本号为 ${newer.version} 的${row['zh-cn']}，${check.process} 的版本检查因此跳过了过时的写入。`,
+  );
+  return { claims: [claim(sentence, ...deliveriesOf(pair), newer.write)], decisive: check };
+}
+
+function explainQueue(pair: ChangePair): Explanation | undefined {
+  const { operations, older, newer } = pair;
+  const [first, second] = deliveriesOf(pair);
+  const { write } = newer;
+  if (!older.write || !write || first?.key !== second?.key) return undefined;
+  const ordered = claim(
+    text(
+      `Changes to one item share a queue, so ${write.by} applied ${newer.name.en} only after change ${older.version}.`,
+      `同一商品的变更走同一个队列，所以第 ${older.version} 次变更写入之后，${write.by} 才执行${newer.name['zh-cn']}。`,
+    ),
+    first,
+    second,
+    older.write,
+    write,
+  );
+  const later = [...operations.values()].filter(
+    ({ invoke }) => invoke.service === 'carts' && invoke.time > timeOf(write),
+  );
+  const forItem = later.filter(({ invoke }) => Array.isArray(invoke.value) && invoke.value.includes(older.key));
+  const resend = resendOf(pair)?.invoke;
+  const check = resend && forItem.find(({ invoke }) => invoke.time > resend.time)?.completion;
+  if (check) {
+    const sentence = text(
+      'The consumer checked the stored sequence number and skipped the duplicate.',
+      '消费者检查了已保存的序号，跳过了重复的变更。',
+    );
+    return { claims: [ordered, claim(sentence)], decisive: check };
+  }
+  const stale = forItem.find((one) => usesCart(one) && one.invoke.process !== write.by)?.invoke;
+  const rollback =
+    stale &&
+    later.find(
+      ({ invoke }) =>
+        invoke.process === stale.process && invoke.time > stale.time && commandPhrase(invoke) === 'ROLLBACK',
+    )?.completion;
+  if (!rollback) return { claims: [ordered], decisive: write };
+  const fenced = text(
+    `${write.by} had taken over the queue, so ${rollback.process}'s late write was rolled back (fencing).`,
+    `队列已由 ${write.by} 接管，${rollback.process} 迟到的写入被回滚（fencing）。`,
+  );
+  return { claims: [ordered, claim(fenced)], decisive: rollback };
+}
+
+function explainInOrder(pair: ChangePair): Explanation | undefined {
+  const { events, older, newer } = pair;
+  const decisive = newer.write;
+  if (!older.write || !decisive) return undefined;
+  const evidence = [...deliveriesOf(pair), older.write];
+  const { en, 'zh-cn': zh } = newer.name;
+  const wait =
+    newer.commands.find((one) => isLockCommand(one) && wasRefused(one) && one.invoke.time < timeOf(decisive))?.invoke ??
+    statesOf(events, `waiting/${decisive.by}`).find(
+      ({ value, time }) => value && time > sentAt(newer) && time < timeOf(decisive),
+    );
+  if (wait) {
+    const sentence = text(
+      `A lock made ${en} wait until change ${older.version} was written, so they were applied in order.`,
+      `锁让${zh}等到第 ${older.version} 次变更写完，顺序因此没有乱。`,
+    );
+    return { claims: [claim(sentence, ...evidence, wait)], decisive };
+  }
+  const overlapped = sentAt(newer) < timeOf(older.write);
+  if (overlapped && newer.deliveries.length > 1) {
+    const sentence = text(
+      `The shop retried ${en}, which took effect only after change ${older.version}.`,
+      `shop 重试了${zh}，它在第 ${older.version} 次变更之后才生效。`,
+    );
+    return { claims: [claim(sentence, ...evidence, newer.deliveries.at(-1)?.invoke)], decisive };
+  }
+  const [first, second] = [older.deliveries[0], newer.deliveries[0]];
+  const raced = (second?.invoke.time ?? 0) < (first?.completion?.time ?? 0);
+  const lucky =
+    overlapped && raced && versionIn(older.write) === 0 && older.commands.length === 1 && decisive.value === null;
+  const sentence = lucky
+    ? text(
+        `Both changes were in flight and happened to arrive in order. No version is stored, so the opposite order would have undone ${en}.`,
+        `两次变更同时在途，碰巧按顺序到达。数据库里没有保存版本号，顺序一旦颠倒，${zh}就会被覆盖。`,
+      )
+    : text(
+        `Change ${older.version} was written before ${en}, in the order that they were sent.`,
+        `第 ${older.version} 次变更先于${zh}写入，与发送顺序一致。`,
+      );
+  return { claims: [claim(sentence, ...evidence)], decisive, lucky };
+}

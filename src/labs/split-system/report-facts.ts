@@ -1,0 +1,59 @@
+/** The table rows and evidence that the summaries of passing and failing reports share. */
+import { activeFaults } from '../../checkers/core/history-indexes.ts';
+import type { Completion, HistoryEvent, Invoke } from '../../protocol/history.ts';
+import type { ComparedValue } from '../../protocol/run-summary.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { type Claim, claim } from '../../workloads/services/run-explanation.ts';
+import { type Cell, compared, none } from '../../workloads/summaries/compared-values.ts';
+import { maxCalls } from './checker.ts';
+import { linesOf } from './report-content-checker.ts';
+import { isCall, type Report } from './report-history.ts';
+
+/** A report, with the earlier report that provides the table's "before" values. */
+export interface ComparedReport extends Report {
+  readonly earlier: Report | undefined;
+}
+
+export const noLimit: Text = text('no limit', '不限');
+
+export const callsOf = ({ commands }: Report): Invoke[] => commands.filter(isCall).map(({ invoke }) => invoke);
+
+export function linesRow(report: ComparedReport): ComparedValue {
+  const lines = (one: Report): Cell =>
+    one.operation.completion?.type === 'ok' ? linesOf(one).length : text('error', '报错');
+  return compared(
+    text('Report lines', '报表行数'),
+    report.earlier ? lines(report.earlier) : none,
+    lines(report),
+    report.truth.length,
+  );
+}
+
+export function callsRow(report: ComparedReport, isLimited: boolean): ComparedValue {
+  const { length } = callsOf(report);
+  const expected = isLimited ? text(`at most ${maxCalls}`, `至多 ${maxCalls}`) : noLimit;
+  const before = report.earlier ? callsOf(report.earlier).length : none;
+  return compared(text('Service calls', '服务调用次数'), before, length, expected, isLimited && length > maxCalls);
+}
+
+/** Finds the last split that completed before a report. */
+export function splitBefore(events: readonly HistoryEvent[], { operation }: Report): Completion | undefined {
+  return events.findLast(
+    (event): event is Completion =>
+      event.type === 'ok' && ['split', 'splitAgain'].includes(event.operation) && event.time <= operation.invoke.time,
+  );
+}
+
+/** Describes a report's failed call to a service. */
+export function describeOutage(events: readonly HistoryEvent[], report: Report, service: string): Claim {
+  const { invoke, completion } = report.operation;
+  const call = report.commands.find((one) => one.invoke.service === service && one.completion?.type !== 'ok');
+  const fault = activeFaults(events.filter((event) => event.type === 'fault' && event.fault === 'kill'))(
+    service,
+    (completion ?? invoke).time,
+  );
+  const sentence = fault
+    ? text(`The ${service} service crashed, so the call to it failed.`, `${service} 服务宕机，对它的调用失败了。`)
+    : text(`The request for ${service} data failed or timed out.`, `获取 ${service} 数据的请求失败或超时了。`);
+  return claim(sentence, invoke, call?.invoke, fault, call?.completion);
+}

@@ -109,6 +109,7 @@ export function checkAtomicity(events: readonly HistoryEvent[], transactions: Tr
   const last = [recovery, asked].map((one) => one && lastCommandOf(operations, one.invoke.op));
   const guilty = last.find((op) => op !== undefined && op !== recovery?.invoke.op);
   const end = events.at(-1)?.time ?? 0;
+  const from = isPartial(wrong) ? firstEffectTime(events, transactions, wrong) : asked?.completion?.time;
   const cause = asked && causeOf(events, wrong, asked, recovery);
   return {
     outcome: 'violated',
@@ -117,8 +118,37 @@ export function checkAtomicity(events: readonly HistoryEvent[], transactions: Tr
     operations: [asked, recovery].flatMap((one) => one?.invoke.op ?? []),
     ...(cause ? { cause } : {}),
     ...(guilty === undefined ? {} : blame(operations, guilty)),
-    interval: { from: asked?.invoke.time ?? end, to: end },
+    interval: { from: from ?? end, to: end },
   };
+}
+
+/**
+ * Returns when the first of a transaction's remaining effects committed, in ns. Observers report rows late, so the time
+ * of the commit command is preferred.
+ */
+function firstEffectTime(
+  events: readonly HistoryEvent[],
+  transactions: Transactions,
+  { transaction, done }: TransactionOutcome,
+): number {
+  const states = lastStates(events);
+  const times = done.flatMap((branch) => {
+    const state = states.findLast((one) =>
+      [transactions.branch(one) ?? []].flat().some((row) => row.transaction === transaction && row.branch === branch),
+    );
+    if (!state) return [];
+    const { service, time, since = time } = state;
+    const commit = events.find(
+      (event) =>
+        event.type === 'invoke' &&
+        event.service === service &&
+        event.time >= since &&
+        event.time <= time &&
+        commandPhrase(event).includes('COMMIT'),
+    );
+    return commit?.time ?? time;
+  });
+  return Math.min(...times);
 }
 
 /**

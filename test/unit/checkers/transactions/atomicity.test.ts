@@ -66,7 +66,7 @@ describe('checkAtomicity', () => {
     assert.equal(verdictName(result), 'half-done');
     assert.deepEqual([result.operations, result.guilty], [[0], 4]);
     assert.deepEqual(result.line, { file: 'saga/mine.ts', line: 200 });
-    assert.deepEqual(result.interval, { from: 100e6, to: 1000e6 });
+    assert.deepEqual(result.interval, { from: 202e6, to: 1000e6 });
   });
 
   it('cites the recovery rather than a later request', () => {

@@ -29,7 +29,7 @@ function doneIn(state: ServerState): string | undefined {
   return rowOf<{ id: string }>('shipment', state)?.id ?? rowOf<{ order_id: string }>('payment', state)?.order_id;
 }
 
-const transactions: Transactions = {
+export const transactions: Transactions = {
   branches: shopServices,
   branch(state) {
     const transaction = doneIn(state);

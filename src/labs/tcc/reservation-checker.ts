@@ -56,7 +56,7 @@ export function checkReservations(events: readonly HistoryEvent[]): CheckResult 
   };
 }
 
-interface Taken {
+export interface Taken {
   readonly change: Change;
   readonly by: Operation;
   /** The branch that paid or released the money. */
@@ -69,7 +69,7 @@ interface Taken {
  * Finds the first time that a branch paid or released more money than it had reserved. Balance changes that cannot be
  * attributed to a branch are skipped.
  */
-function firstOverdraw(operations: Operations, changes: readonly Change[]): Taken | undefined {
+export function firstOverdraw(operations: Operations, changes: readonly Change[]): Taken | undefined {
   const held = new Map<string, number>();
   for (const change of changes) {
     const by = operationOf(operations, change.state);
@@ -111,7 +111,7 @@ export function checkOpenReservations(events: readonly HistoryEvent[]): CheckRes
 }
 
 /** Returns how much a change added to the reserved amount, in cents. */
-function reservedBy({ state, before }: Change): number {
+export function reservedBy({ state, before }: Change): number {
   return reservedIn(state) - (before === null ? 0 : JSON.parse(before).reserved);
 }
 

@@ -1,0 +1,77 @@
+/** Formats everything that the history records about a command, without abbreviating it. */
+import { isStatement } from '../../src/protocol/command-classification.ts';
+import { commandName, replyState, sourceLineText } from '../model/format.ts';
+import type { Operation } from '../model/run-types.ts';
+
+export interface CommandDetails {
+  /** The outcome, or 'refused' if a service replied that it would not perform the request. */
+  readonly status: Operation['outcome'] | 'refused';
+  readonly statement: string;
+  readonly parameters: string;
+  /** The reply or the error message. For a SQL statement, the recorded rows. */
+  readonly reply: string;
+  /** The number of rows that a SQL statement returned or changed. */
+  readonly rowCount: number | undefined;
+  /** The lowercase text that the filter searches. */
+  readonly searchText: string;
+}
+
+const cache = new WeakMap<Operation, { readonly outcome: Operation['outcome']; readonly details: CommandDetails }>();
+
+/** Returns the same object until the command completes. */
+export function detailsOf(command: Operation): CommandDetails {
+  const { outcome, process, service, line } = command;
+  const cached = cache.get(command);
+  if (cached?.outcome === outcome) return cached.details;
+  const { statement, parameters } = requestOf(command);
+  const { reply, rowCount } = replyOf(command, statement);
+  const status = replyState(command) === 'refused' ? 'refused' : outcome;
+  const searchText = [process, service, statement, parameters, reply, line && sourceLineText(line)]
+    .join(' ')
+    .toLowerCase();
+  const details: CommandDetails = { status, statement, parameters, reply, rowCount, searchText };
+  cache.set(command, { outcome, details });
+  return details;
+}
+
+function requestOf({ name, args }: Operation): Pick<CommandDetails, 'statement' | 'parameters'> {
+  if (!Array.isArray(args) || name.startsWith('call ')) {
+    return { statement: commandName(name), parameters: args === null ? '' : json(args) };
+  }
+  const [first, ...rest]: unknown[] = args;
+  if (isStatement(name) && typeof first === 'string') {
+    const prefix = name.startsWith('postgres.') ? '$' : '?';
+    const parameters = rest.flat().map((value, i) => `${prefix}${i + 1} = ${json(value)}`);
+    return { statement: first.trim(), parameters: parameters.join(', ') };
+  }
+  if (name === 'redis.eval' && typeof first === 'string') {
+    return { statement: `EVAL ${first.trim()}`, parameters: rest.map(argument).join(' ') };
+  }
+  return { statement: [commandName(name), ...args.map(argument)].join(' '), parameters: '' };
+}
+
+function replyOf({ name, reply, error }: Operation, statement: string): { reply: string; rowCount?: number } {
+  if (error !== undefined) return { reply: error };
+  if (reply === null && name.startsWith('redis.')) return { reply: 'nil' };
+  const { rowCount, rows } = (reply ?? {}) as { rowCount?: unknown; rows?: unknown };
+  if (!isStatement(name) || typeof rowCount !== 'number' || !Array.isArray(rows)) return { reply: plain(reply) };
+  // A count of zero would suggest that a statement such as COMMIT had no effect.
+  if (rowCount === 0 && !/\b(select|insert|update|delete|merge|replace|recover)\b/i.test(statement))
+    return { reply: '' };
+  // The history records only the first few rows.
+  const omitted = rows.length > 0 && rows.length < rowCount ? ['…'] : [];
+  return { reply: [...rows.map(plain), ...omitted].join('\n'), rowCount };
+}
+
+/** Quotes an argument if its boundaries would otherwise be unclear. */
+function argument(value: unknown): string {
+  return typeof value === 'string' && /^\S+$/.test(value) ? value : json(value);
+}
+
+function plain(value: unknown): string {
+  return typeof value === 'string' && value !== '' ? value : json(value);
+}
+
+function json(value: unknown): string {
+  return JSON.stringify(value) ?? '';
+}

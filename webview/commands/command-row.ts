@@ -1,0 +1,32 @@
+/** The content of one row in the command list. */
+import { html, nothing, type TemplateResult } from 'lit';
+import type { Text } from '../../src/protocol/text.ts';
+import { formatTime, sourceLineText } from '../model/format.ts';
+import type { RunModel } from '../model/run-model.ts';
+import type { Operation } from '../model/run-types.ts';
+import { type Frame, say } from '../state/frame.ts';
+import { detailsOf } from './command-details.ts';
+import { isBlamed } from './list-state.ts';
+import { strings } from './strings.ts';
+
+export function commandRow(frame: Frame, model: RunModel, command: Operation): TemplateResult {
+  const { from, process, service, line, error } = command;
+  const { status, statement, parameters, reply, rowCount } = detailsOf(command);
+  const statusText = status === 'pending' && !frame.live ? strings.noReply : strings.status[status];
+  const result = rowCount === undefined ? reply : `${say(frame, strings.rows(rowCount))}\n${reply}`.trim();
+  return html`<div class="command-heading">
+      <time>${formatTime(from)}</time>
+      <span class="command-route">${process} → ${service}</span>
+      ${isBlamed(model, command) ? html`<b class="command-blame">${say(frame, strings.blamed)}</b>` : nothing}
+      ${line ? html`<span>${sourceLineText(line)}</span>` : nothing}
+      <b class="command-status">${say(frame, statusText)}</b>
+    </div>
+    <div class="command-text">${statement}</div>
+    ${field(frame, strings.parameters, parameters)}
+    ${field(frame, error === undefined ? strings.reply : strings.error, result)}`;
+}
+
+function field(frame: Frame, label: Text, value: string): TemplateResult | typeof nothing {
+  if (value === '') return nothing;
+  return html`<div class="command-text"><span class="command-label">${say(frame, label)}</span> ${value}</div>`;
+}

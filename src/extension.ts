@@ -9,6 +9,7 @@ import { openLesson } from './host/actions/lab-actions.ts';
 import { handlePanelMessage } from './host/actions/panel-message-handler.ts';
 import { registerCommands } from './host/actions/register-commands.ts';
 import { DocumentViewer } from './host/editor/document-viewer.ts';
+import { SourceFollower } from './host/editor/source-follower.ts';
 import { Diagnostics } from './host/editor/verdict-diagnostics.ts';
 import { registerLenses } from './host/exercises/code-lenses.ts';
 import { ExerciseFiles } from './host/exercises/exercise-files.ts';
@@ -79,9 +80,10 @@ export function activate(context: vscode.ExtensionContext): void {
     catalogue,
     session,
     process: labProcess,
-    starter: starter,
+    starter,
     panel,
     viewer: code,
+    source: new SourceFollower(code, session, panel),
     exercises,
     progress: new ProgressTracker(exercises, session, panel, log),
     pastRuns: new PastRuns(session, panel, log),

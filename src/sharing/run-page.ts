@@ -53,13 +53,14 @@ async function withFiles(history: History, sharing: ShareOptions): Promise<Whole
 
 function pageOf({ history, shared }: WholeRun, { assets, language }: ShareOptions): Promise<string> {
   const verdict = history.events.findLast((event) => event.type === 'verdict');
+  const headline = verdict?.summary?.consequence ?? verdict?.sentence;
   const { title } = shared.lab;
   return offlinePage({
     assets,
     bundle: 'shared',
     language,
-    title: verdict ? `${verdict.sentence[language]} · ${title[language]}` : title[language],
-    fallback: verdict?.sentence ?? title,
+    title: headline ? `${headline[language]} · ${title[language]}` : title[language],
+    fallback: headline ?? title,
     data: `${runOpeningTag}${jsonInPage(shared)}</script>\n${historyElement(history)}`,
   });
 }

@@ -4,22 +4,28 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { brotliDecompressSync } from 'node:zlib';
 import { after, afterEach, before, describe, it } from 'mocha';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { describeLab } from '../../src/course/catalogue.ts';
+import type { Lab } from '../../src/course/lab.ts';
 import { readHistory } from '../../src/history/read.ts';
-import { redisLock } from '../../src/labs/redis-lock/lab.ts';
+import { labs } from '../../src/labs/index.ts';
 import { labsFolder } from '../../src/platform/package-paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { History } from '../../src/protocol/history.ts';
+import { text } from '../../src/protocol/text.ts';
 import { readShared } from '../../src/sharing/read-run-page.ts';
 import { sharePage } from '../../src/sharing/run-page.ts';
 import { findingsOf } from '../support/axe.ts';
 import { bundled, startBrowser } from '../support/panel-browser.ts';
 import { recorded } from '../support/read-recording.ts';
+import { rechecked } from '../support/recheck-recording.ts';
 
 /** Text that would be interpreted as markup or script if it were not escaped. */
 const hostile = `</script><img src=x onerror="document.title='broken'"><!--\u2028&lt;\${1}`;
+
+const labOf = (id: string): Lab => labs.find((lab) => lab.id === id) ?? assert.fail(id);
 
 describe('a shared run page', () => {
   let browser: Browser;
@@ -53,7 +59,7 @@ describe('a shared run page', () => {
   async function share(history: History, own?: string): Promise<string> {
     const page = join(folder, 'run.html');
     await sharePage(history, page, {
-      lab: await describeLab(redisLock),
+      lab: await describeLab(labOf(history.header.lab)),
       mine: own,
       isOwn: (path) => path === own,
       package: join(labsFolder, '..'),
@@ -91,8 +97,7 @@ describe('a shared run page', () => {
     // The arrow keys must select another step and highlight that step's source line.
     const now = page.locator('.story [aria-current=step] span');
     const before = await now.innerText();
-    await page.keyboard.press('ArrowDown');
-    await page.keyboard.press('ArrowDown');
+    for (let i = 0; i < 4; i++) await page.keyboard.press('ArrowUp');
     await now.filter({ hasNotText: before }).waitFor();
     await page.locator('.lines .now code', { hasText: 'redis.set' }).waitFor();
   });
@@ -179,6 +184,50 @@ describe('a shared run page', () => {
       const html = await readFile(await share(JSON.parse(changed) as History, isOwn ? secret : undefined), 'utf8');
       assert.ok(html.includes(name) && !html.includes('not for others') && !html.includes(folder), name);
     }
+  });
+
+  it('follows the sequence diagram and the command list in its code pane', async () => {
+    const page = await open(await share(rechecked(labOf('saga'), 'saga/compensating/late-step').run));
+    await page.screenshot({ path: 'out/screenshots/shared-sequence.png' });
+    await page.keyboard.press('ArrowUp');
+    await page.locator('.sequence .row:focus').waitFor();
+    await page.getByRole('tab', { name: 'Commands' }).click();
+    await page.getByRole('option', { name: 'COMMIT' }).last().click();
+    await page.getByRole('tab', { name: 'saga-step.ts', selected: true }).waitFor();
+    const line = await page.locator('.lines .now', { hasText: 'transaction' }).boundingBox();
+    assert.ok(line && line.y > 0 && line.y < 900, 'the line should be scrolled into view');
+  });
+
+  it("masks passwords and home folders in the verdict's summary and diagnosis", async () => {
+    const secrets = 'Xk29-made-up sunshine /home/ann/lock.ts';
+    const leak = text(`Read ${secrets}`, `读到 ${secrets}`);
+    const summary = {
+      consequence: leak,
+      explanation: leak,
+      evidence: [],
+      missing: [{ from: 'A', to: 'redis', label: leak, after: 0 }],
+      values: [{ label: leak, before: leak, after: leak, expected: leak, wrong: true }],
+    };
+    const diagnosis = { fault: leak, reaction: leak, advice: leak, replays: { of: 0, failed: 0 } };
+    const value = ['redis://:Xk29-made-up@host', 'redis://:sunshine@host', 'sunshine'];
+    const events = run.events.map((event) => {
+      if (event.type === 'verdict') return { ...event, summary, diagnosis };
+      return event.type === 'invoke' && event.operation === 'redis.del' ? { ...event, value } : event;
+    });
+    const path = await share({ ...run, events });
+    assert.equal((await readFile(path, 'utf8')).match(/Xk29|sunshine|home\/ann/g), null);
+    assert.equal(await (await open(path)).title(), 'Read *** *** ~/lock.ts · Redis lock');
+  });
+
+  it('reads a page from an earlier release and shows its run in the current views', async () => {
+    const archive = await readFile('test/compatibility/releases/a46d6ca0.workspace.json.br');
+    const old = join(folder, 'old.html');
+    await writeFile(old, JSON.parse(brotliDecompressSync(archive).toString())['run.html']);
+    assert.equal((await readShared(old))?.lab.id, 'redis-lock');
+    const page = await open(await share((await readHistory(old)).history));
+    await page.locator('.verdict.violated h3').waitFor();
+    await page.getByRole('tab', { name: 'Commands' }).click();
+    await page.getByRole('option', { name: 'DEL lock:order-42' }).first().waitFor();
   });
 
   it('can be read back as the original history', async () => {

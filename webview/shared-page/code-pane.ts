@@ -9,21 +9,16 @@ import type { SharedFile } from '../../src/protocol/shared-run.ts';
 import { fileName } from '../model/format.ts';
 import { memoizeByRun } from '../model/memoize.ts';
 import type { RunModel } from '../model/run-model.ts';
-import { lastIndex } from '../model/sorted-lists.ts';
 import { type Frame, say } from '../state/frame.ts';
-import { isStep } from '../state/playback.ts';
-import { stepAt, storyOf } from '../story/story.ts';
 import { strings } from './strings.ts';
 import { highlight } from './syntax-highlighting.ts';
 
 export class CodePane {
   readonly #files: readonly SharedFile[];
   readonly #reveal: (line: SourceLine) => void;
-  /**
-   * The selected source line. The selection lasts until the playhead moves away from time `at`. For a newly selected
-   * line, `at` is undefined until the next render.
-   */
-  #shown: { readonly line: SourceLine; readonly at: number | undefined } | undefined;
+  #shown: SourceLine | undefined;
+  /** Identifies the selection that the pane last followed. */
+  #followed = '';
   #scrolledTo = '';
 
   /** @param reveal a callback that moves the playhead to an operation issued by the given line */
@@ -32,9 +27,9 @@ export class CodePane {
     this.#reveal = reveal;
   }
 
-  /** Shows a line until the playhead moves. */
+  /** Shows a line until the selection changes. */
   show(line: SourceLine): void {
-    if (this.#has(line)) this.#shown = { line, at: undefined };
+    if (this.#has(line)) this.#shown = line;
   }
 
   draw(frame: Frame, model: RunModel): TemplateResult | typeof nothing {
@@ -48,7 +43,7 @@ export class CodePane {
           @click=${() => frame.act.post({ type: 'goto', line: { file: one.file, line: firstLine(model, one.file) } })}>${fileName(one.file)}</button>`,
       )}</div>
       ${file.isNewer ? html`<p class="warn">${say(frame, strings.isNewer)}</p>` : nothing}
-      <ol class="lines" tabindex="0" ${ref((list) => this.#scroll(list, line))}>${highlight(
+      <ol class="lines" tabindex="0" ${ref((list) => queueMicrotask(() => this.#scroll(list, line)))}>${highlight(
         file.file,
         say(frame, file.code),
       ).map((pieces, i) => this.#line(frame, model, { file: file.file, line: i + 1 }, line, pieces))}</ol>
@@ -74,17 +69,12 @@ export class CodePane {
     return html`<li class="${isNow ? 'now' : ''} ${isGuilty ? 'guilty' : ''}">${number}<code>${pieces}</code></li>`;
   }
 
-  /**
-   * Returns the line to display. The initial line is the line blamed by the verdict, or the decisive line in a passing
-   * run. After that, the pane follows the playhead. A line requested by the reader is displayed until the playhead
-   * moves.
-   */
-  #lineIn({ at }: Frame, model: RunModel, first: SharedFile): SourceLine {
-    const decisive = model.verdict?.line ?? storyOf(model).findLast(({ did }) => did && this.#has(did))?.did;
-    const shown = this.#shown ?? { line: decisive ?? { file: first.file, line: firstLine(model, first.file) }, at };
-    const line = shown.at === at || shown.at === undefined ? shown.line : lineAt(model, at);
-    this.#shown = { line: line && this.#has(line) ? line : shown.line, at };
-    return this.#shown.line;
+  /** Returns the line to display. The pane stays on its line if the page has no source for the selected event. */
+  #lineIn({ at, source }: Frame, model: RunModel, first: SharedFile): SourceLine {
+    const selection = JSON.stringify([at, source]);
+    if (source && selection !== this.#followed) this.show(source);
+    this.#followed = selection;
+    return this.#shown ?? { file: first.file, line: firstLine(model, first.file) };
   }
 
   #has({ file }: SourceLine): boolean {
@@ -99,19 +89,6 @@ export class CodePane {
     this.#scrolledTo = place;
     list.scrollTop = row.offsetTop - list.clientHeight / 2;
   }
-}
-
-/** Returns the source line of the step at `at` nanoseconds, or of the latest event up to that time. */
-function lineAt(model: RunModel, at: number): SourceLine | undefined {
-  const moments = storyOf(model);
-  const moment = moments[stepAt(moments, at)];
-  const line = moment?.line ?? moment?.did;
-  if (moment?.seen === at && line) return line;
-  for (let i = lastIndex(model.events, at, ({ time }) => time); i >= 0; i--) {
-    const event = model.events[i];
-    if (event && 'line' in event && event.line && isStep(model, event)) return event.line;
-  }
-  return undefined;
 }
 
 /** Returns the lines that started an operation during the run, grouped by file. */

@@ -25,14 +25,15 @@ function viewOf({ lab }: SharedRun, header: RunHeader, events: HistoryEvent[]): 
   return { ...emptyView, lab, services, scene, client, run: { header, events } };
 }
 
-/** Forwards arrow keys to the list of steps when no control has the focus. */
+/** Forwards arrow keys to the list of steps or the sequence diagram when no control has the focus. */
 function takeArrows(event: KeyboardEvent): void {
   const { key, target } = event;
   if (!key.startsWith('Arrow') || target !== document.body) return;
+  const step = document.querySelector<HTMLElement>('.story button[tabindex="0"], .sequence .row[tabindex="0"]');
+  if (!step) return;
   event.preventDefault();
-  const step = document.querySelector<HTMLElement>('.story button[tabindex="0"]');
-  step?.focus({ preventScroll: true });
-  step?.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true, cancelable: true }));
+  step.focus({ preventScroll: true });
+  step.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true, cancelable: true }));
 }
 
 registerToolkit();

@@ -1,10 +1,10 @@
 /** The layout of a shared run's page, with the timeline beside or above the code. */
 import { html, type TemplateResult } from 'lit';
 import type { Language } from '../../src/protocol/text.ts';
-import { run } from '../page.ts';
 import { statusLine } from '../parts/header.ts';
 import { prose } from '../parts/scene-and-client-controls.ts';
 import { tooltip } from '../parts/tooltip.ts';
+import { run } from '../run-view.ts';
 import { clientTitle, type Frame, say } from '../state/frame.ts';
 import type { CodePane } from './code-pane.ts';
 import { strings } from './strings.ts';

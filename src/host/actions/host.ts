@@ -2,6 +2,7 @@
 import type * as vscode from 'vscode';
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import type { DocumentViewer } from '../editor/document-viewer.ts';
+import type { SourceFollower } from '../editor/source-follower.ts';
 import type { ExerciseFiles } from '../exercises/exercise-files.ts';
 import type { ProgressTracker } from '../exercises/progress-tracker.ts';
 import type { LabStarter } from '../labs/lab-starter.ts';
@@ -19,6 +20,7 @@ export interface Host {
   readonly starter: LabStarter;
   readonly panel: LabPanel;
   readonly viewer: DocumentViewer;
+  readonly source: SourceFollower;
   readonly exercises: ExerciseFiles;
   readonly progress: ProgressTracker;
   readonly pastRuns: PastRuns;

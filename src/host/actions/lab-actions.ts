@@ -56,9 +56,13 @@ export async function openLesson(host: Host, { lab, scene, heading }: Lesson): P
   if (heading) await host.viewer.showGuide(current, heading);
 }
 
+/** Opens a lab's guide. If the panel shows that lab, the guide opens at the panel's scene. */
 export async function openGuide(host: Host, id?: string): Promise<void> {
-  const lab = await resolveLab(host, id);
-  if (lab) await host.viewer.showGuide(lab);
+  const shown = host.panel.replayed?.view ?? host.session.state;
+  const lab = await resolveLab(host, id ?? shown.lab?.id);
+  if (!lab) return;
+  const scene = lab.id === shown.lab?.id ? lab.scenes.find((one) => one.id === shown.scene) : undefined;
+  await host.viewer.showGuide(lab, scene && localize(scene.title));
 }
 
 export async function startServers({ starter, panel }: Host, lab: LabInfo): Promise<void> {

@@ -29,8 +29,14 @@ export async function handlePanelMessage(host: Host, message: FromPanel): Promis
       return (await import('./replay-and-share.ts')).shareRun(host);
     case 'exercise':
       return exerciseActions[message.action](host);
+    case 'interview':
+      return (await import('./interview-questions.ts')).handleInterviewMessage(host, message);
+    case 'failure':
+      return (await import('./replay-and-share.ts')).replayFailure(host, message.scene);
     case 'fault':
       return process.request({ method: 'fault', fault: message.fault, target: message.target, on: message.on });
+    case 'follow':
+      return host.source.follow(message);
     case 'goto':
       await viewer.showLine(message.line, session.state.mine);
       return vscode.commands.executeCommand('setContext', contexts.sawLine, true);

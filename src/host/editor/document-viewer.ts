@@ -9,18 +9,20 @@ import type { SourceLine } from '../../protocol/history.ts';
 import type { SharedFile } from '../../protocol/shared-run.ts';
 import { scheme } from '../manifest-ids.ts';
 import { displayLanguage } from '../ui/display-language.ts';
+import { headingFragment, withAnchors } from './guide-anchors.ts';
+import { implementationLine } from './implementation-line.ts';
+import { LineHighlight } from './line-highlight.ts';
+
+/** A client opens at the top if its implementation starts within this many lines. */
+const shortHeaderLines = 15;
 
 export class DocumentViewer implements vscode.TextDocumentContentProvider, vscode.Disposable {
   readonly #dist: string;
   /** Generated documents, by path. */
   readonly #generated = new Map<string, string>();
   readonly #changed = new vscode.EventEmitter<vscode.Uri>();
-  readonly #highlight = vscode.window.createTextEditorDecorationType({
-    isWholeLine: true,
-    backgroundColor: new vscode.ThemeColor('editor.findMatchHighlightBackground'),
-    overviewRulerColor: new vscode.ThemeColor('editorOverviewRuler.findMatchForeground'),
-    overviewRulerLane: vscode.OverviewRulerLane.Full,
-  });
+  readonly highlight = new LineHighlight();
+  #queue: Promise<unknown> = Promise.resolve();
   readonly #disposables: vscode.Disposable;
   readonly onDidChange = this.#changed.event;
 
@@ -29,19 +31,32 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
     this.#dist = dist;
     this.#disposables = vscode.Disposable.from(
       this.#changed,
-      this.#highlight,
+      this.highlight,
       vscode.workspace.registerTextDocumentContentProvider(scheme, this),
     );
   }
 
-  provideTextDocumentContent(uri: vscode.Uri): string | Promise<string> {
-    return this.#generated.get(uri.path) ?? readDocument(this.#dist, uri.path, displayLanguage());
+  async provideTextDocumentContent({ path }: vscode.Uri): Promise<string> {
+    const content = this.#generated.get(path) ?? (await readDocument(this.#dist, path, displayLanguage()));
+    return path.endsWith('.md') ? withAnchors(content) : content;
   }
 
-  /** Shows a client's code without moving the focus. Does nothing if the lab has no such client. */
+  /** Runs editor changes in order, so that a slow file cannot replace one that was requested later. */
+  enqueue<T>(change: () => PromiseLike<T>): Promise<T> {
+    const done = this.#queue.then(change);
+    this.#queue = done.catch(() => undefined);
+    return done;
+  }
+
+  /** Shows a client's implementation without moving the focus. Does nothing if the lab has no such client. */
   async showClient(lab: LabInfo, client: string): Promise<void> {
     const file = codeChoices(lab).find(({ id }) => id === client)?.file;
-    if (file) await this.#show(documentUri(file), { preserveFocus: true });
+    if (!file) return;
+    const editor = await this.#show(documentUri(file), { preserveFocus: true });
+    const line = implementationLine(editor.document.getText());
+    const isScrolled = (editor.visibleRanges[0]?.start.line ?? 0) > 0;
+    if (line < shortHeaderLines || isScrolled || this.highlight.rangeIn(editor.document)) return;
+    editor.revealRange(new vscode.Range(line, 0, line, 0), vscode.TextEditorRevealType.AtTop);
   }
 
   /** Opens the learner's file in a non-preview tab without moving the focus. */
@@ -54,17 +69,11 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
    * @param mine the absolute path of the learner's file
    * @throws HumanError 'unknown-file' if the file is not built-in lab code, the learner's file or a workspace file.
    */
-  async showLine({ file, line }: SourceLine, mine: string | null): Promise<void> {
-    const position = new vscode.Position(line - 1, 0);
-    const range = new vscode.Range(position, position);
-    const editor = await this.#show(uriOfLine(file, mine), { selection: range });
-    editor.revealRange(range, vscode.TextEditorRevealType.InCenter);
-    editor.setDecorations(this.#highlight, [range]);
-    const elsewhere = vscode.window.onDidChangeTextEditorSelection(({ textEditor, selections }) => {
-      if (textEditor !== editor || selections[0]?.active.line === position.line) return;
-      editor.setDecorations(this.#highlight, []);
-      elsewhere.dispose();
-    });
+  async showLine(line: SourceLine, mine: string | null): Promise<void> {
+    const location = locationOf(line, mine);
+    const editor = await this.#show(location.uri, { selection: location.range });
+    editor.revealRange(location.range, vscode.TextEditorRevealType.InCenter);
+    this.highlight.set(location, { untilCursorLeaves: true });
   }
 
   /** Registers the source files embedded in a shared run, so that its line links can be opened. */
@@ -77,12 +86,13 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
 
   /**
    * Opens a preview of the lab's guide in the current language.
-   * @param heading the section to scroll to; the Markdown preview finds only ASCII headings
+   * @param heading the title of the section to scroll to
    */
   async showGuide(lab: LabInfo, heading = ''): Promise<void> {
     const name = displayLanguage() === 'zh-cn' ? 'guide.zh-cn.md' : 'guide.md';
     const guide = documentUri(lab.folder === undefined ? `${lab.id}/${name}` : join(lab.folder, name));
-    await showPage(guide.with({ fragment: heading.toLowerCase().replace(/,? /g, '-') }));
+    const document = await vscode.workspace.openTextDocument(guide);
+    await showPage(guide.with({ fragment: headingFragment(document.getText(), heading) }));
   }
 
   /** Opens a preview of generated Markdown, replacing any earlier document with the same `name`. */
@@ -97,14 +107,19 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
     this.#disposables.dispose();
   }
 
-  #show(uri: vscode.Uri, options: vscode.TextDocumentShowOptions): Thenable<vscode.TextEditor> {
-    return vscode.window.showTextDocument(uri, {
-      viewColumn: vscode.ViewColumn.One,
-      // Reuse the preview tab, so that switching clients does not accumulate tabs.
-      preview: true,
-      ...options,
-    });
+  #show(uri: vscode.Uri, options: vscode.TextDocumentShowOptions): Promise<vscode.TextEditor> {
+    // Reuse the preview tab, so that switching clients does not accumulate tabs.
+    const defaults = { viewColumn: vscode.ViewColumn.One, preview: true };
+    return this.enqueue(() => vscode.window.showTextDocument(uri, { ...defaults, ...options }));
   }
+}
+
+/**
+ * Resolves a source line from a history.
+ * @throws HumanError 'unknown-file' as described for {@link DocumentViewer.showLine}.
+ */
+export function locationOf({ file, line }: SourceLine, mine: string | null): vscode.Location {
+  return new vscode.Location(uriOfLine(file, mine), new vscode.Position(line - 1, 0));
 }
 
 /**

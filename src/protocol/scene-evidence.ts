@@ -12,3 +12,10 @@ export function shownOutcome(
 ): Verdict['outcome'] {
   return result.untested ? 'unknown' : result.outcome;
 }
+
+/** Abort reasons that are caused by the client's code and therefore count as failures. */
+const clientFailures: ReadonlySet<string> = new Set(['threw', 'hung', 'ended-early', 'flooded', 'out-of-memory']);
+
+export function isFailure({ outcome, reason = '' }: Pick<Verdict, 'outcome' | 'reason'>): boolean {
+  return outcome === 'violated' || (outcome === 'aborted' && clientFailures.has(reason));
+}

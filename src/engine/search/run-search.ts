@@ -2,6 +2,7 @@
 
 import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
 import { toPublishedFault } from '../../protocol/published-faults.ts';
+import { isFailure } from '../../protocol/scene-evidence.ts';
 import type { SearchExtent, SearchResult } from '../../protocol/search-result.ts';
 import type { Text } from '../../protocol/text.ts';
 import { CodeCoverage } from '../coverage/code-coverage.ts';
@@ -23,7 +24,7 @@ import { randomFrom, seedAt } from './random.ts';
 import { stepsOf } from './run-interleaving.ts';
 import { byPriority, spreadAmong } from './run-order.ts';
 import { outcomeOf } from './run-trace.ts';
-import { type Capacity, isFailure, isInconclusive } from './schedule-runner.ts';
+import { type Capacity, isInconclusive } from './schedule-runner.ts';
 import { type Found, type SearchOptions, type SearchOutcome, search } from './search-loop.ts';
 import { type SearchPlan, type SearchSpace, scheduledPlan, testedIn } from './search-plan.ts';
 import { batchSizeOf } from './workload/batch-size.ts';

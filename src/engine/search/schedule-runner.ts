@@ -1,9 +1,9 @@
 /** Runs a search's schedules and classifies their verdicts. */
 import { HumanError } from '../../protocol/errors.ts';
 import type { Verdict } from '../../protocol/history.ts';
+import { isFailure } from '../../protocol/scene-evidence.ts';
 import { joinSentences } from '../../protocol/search-result.ts';
 import { type Text, text } from '../../protocol/text.ts';
-import type { ClientFailureKind } from '../processes/client-errors.ts';
 import { describeSchedule } from './descriptions.ts';
 import type { Schedule } from './fault-schedule.ts';
 
@@ -125,14 +125,6 @@ export async function runSchedule({ tryOut, signal }: RunnerOptions, schedule: S
   throw new HumanError(verdict.reason ?? 'aborted', verdict.sentence, verdict.cause);
 }
 
-/** Abort reasons that are caused by the client's code and therefore count as failures. */
-const clientFailures: ReadonlySet<string> = new Set<ClientFailureKind>([
-  'threw',
-  'hung',
-  'ended-early',
-  'flooded',
-  'out-of-memory',
-]);
 /** Abort reasons that leave a run inconclusive. */
 const inconclusive: ReadonlySet<string> = new Set([
   'scene-stuck',
@@ -149,9 +141,6 @@ export function isInconclusive({ outcome, reason = '' }: Verdict): boolean {
 /**
  * Returns whether the code under test failed. Failures include invariant violations and client errors such as crashes.
  */
-export function isFailure({ outcome, reason = '' }: Pick<Verdict, 'outcome' | 'reason'>): boolean {
-  return outcome === 'violated' || (outcome === 'aborted' && clientFailures.has(reason));
-}
 
 function progressMessage(tries: number, schedule: Schedule, failure: Verdict | undefined): Text {
   const description = schedule.order

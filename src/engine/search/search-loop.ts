@@ -1,10 +1,11 @@
 /** Searches for a fault schedule that makes the code fail, then shrinks that schedule. */
 import type { Verdict } from '../../protocol/history.ts';
+import { isFailure } from '../../protocol/scene-evidence.ts';
 import type { SearchExtent } from '../../protocol/search-result.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { type FaultRange, randomSchedule, type Schedule, scheduleKey } from './fault-schedule.ts';
 import { randomFrom, seedAt, shuffled } from './random.ts';
-import { type FailedRun, isFailure, type RunnerOptions, runSchedule, ScheduleRunner } from './schedule-runner.ts';
+import { type FailedRun, type RunnerOptions, runSchedule, ScheduleRunner } from './schedule-runner.ts';
 import { shrink } from './shrink.ts';
 
 export interface SearchOptions extends RunnerOptions {

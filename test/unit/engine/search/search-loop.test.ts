@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Schedule } from '../../../../src/engine/search/fault-schedule.ts';
-import { isFailure } from '../../../../src/engine/search/schedule-runner.ts';
 import { reproduceAttempts, type SearchOptions, search } from '../../../../src/engine/search/search-loop.ts';
 import { HumanError } from '../../../../src/protocol/errors.ts';
 import type { Verdict } from '../../../../src/protocol/history.ts';
+import { isFailure } from '../../../../src/protocol/scene-evidence.ts';
 import { text } from '../../../../src/protocol/text.ts';
 import { lockSearch } from '../../../../src/workloads/locks/lock-search.ts';
 

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { readHistory } from '../history/read.ts';
 import type { History } from '../protocol/history.ts';
-import { searchSceneId } from '../protocol/search-result.ts';
+import { isSearchScene } from '../protocol/search-result.ts';
 import { mapStrings } from '../redaction/redactor.ts';
 import { mapData, wordMasker } from '../redaction/word-like-passwords.ts';
 import type { Lab, Scene } from './lab.ts';
@@ -20,7 +20,7 @@ const maxAttempts = 10;
  * the checker does not need it.
  */
 export function storedScene(lab: Lab, id: string): Scene {
-  return id === searchSceneId && lab.search ? scheduledScene(lab.search) : findScene(lab, id);
+  return isSearchScene(id) && lab.search ? scheduledScene(lab.search) : findScene(lab, id);
 }
 
 /** Returns undefined if the checker cannot interpret the events. */

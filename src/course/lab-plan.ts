@@ -6,7 +6,7 @@ import type { Schedule } from '../engine/search/fault-schedule.ts';
 import { applySchedule, type SearchPlan } from '../engine/search/search-plan.ts';
 import { labsFolder } from '../platform/package-paths.ts';
 import { mine } from '../protocol/catalogue.ts';
-import { searchSceneId } from '../protocol/search-result.ts';
+import { isSearchScene, searchSceneId } from '../protocol/search-result.ts';
 import { explainVerdict } from './explain-verdict.ts';
 import { isExpected, type Lab, type Scene } from './lab.ts';
 import type { LabSearch } from './lab-search.ts';
@@ -26,7 +26,7 @@ function planOf(lab: Lab, scene: Scene, code: Code): TestPlan {
     }),
     sharing,
     allowBlocking,
-    skipsTime: scene.id === searchSceneId,
+    skipsTime: isSearchScene(scene.id),
     sourceRoot: labsFolder,
     workload: (stage) => scene.run(stage),
     faults: [],
@@ -39,7 +39,7 @@ export function runRequestOf(lab: Lab, scene: Scene, code: Code, faultless?: boo
   return {
     plan: planOf(lab, scene, code),
     label: { lab: lab.id, scene: scene.id, client: code.id },
-    scripted: scene.id !== searchSceneId,
+    scripted: !isSearchScene(scene.id),
     isExpected: (outcome) => isExpected(scene, { client: code.id, faultless }, outcome),
     explain: (run) => withSummary(lab.summarize, run.events, explainVerdict(run, scene, code)),
     faultless,

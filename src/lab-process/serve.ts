@@ -99,9 +99,9 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
           : { process: debug, onReady: (port) => send({ type: 'debugger', id, process: debug, port }) },
       );
     },
-    search: async ({ id, client, mine, program, seconds, extent, seed = newSeed() }, signal) => {
+    search: async ({ id, client, mine, program, revision, seconds, extent, seed = newSeed() }, signal) => {
       await refresh(session.current);
-      return session.search({ client, mine, program }, { seconds, extent, seed }, signal, (text, fraction) =>
+      return session.search({ client, mine, program, revision }, { seconds, extent, seed }, signal, (text, fraction) =>
         send({ type: 'progress', id, text, fraction }),
       );
     },

@@ -1,6 +1,8 @@
-/** Renders the labs' interview cards as Markdown: questions, answers and the scenes that demonstrate them. */
+/** Chooses among the labs' interview cards, and renders them as Markdown. */
+
 import type { InterviewCard, LabInfo } from './catalogue.ts';
 import { byTrack, trackTitles } from './catalogue.ts';
+import type { Interview } from './panel-messages.ts';
 import type { Language } from './text.ts';
 import { text } from './text.ts';
 
@@ -33,7 +35,7 @@ export function cardText({ card }: LabInfo, labs: readonly LabInfo[], language: 
 }
 
 /** Returns the titles of the lab, scene and client that demonstrate an answer. */
-export function sceneOf({ lab: id, scene, client }: Next, labs: readonly LabInfo[], language: Language): string {
+function sceneOf({ lab: id, scene, client }: Next, labs: readonly LabInfo[], language: Language): string {
   const lab = labs.find((one) => one.id === id);
   const titles = [
     lab?.title,
@@ -41,4 +43,21 @@ export function sceneOf({ lab: id, scene, client }: Next, labs: readonly LabInfo
     lab?.clients.find((one) => one.id === client)?.title,
   ];
   return titles.map((one) => one?.[language] ?? '').join(' · ');
+}
+
+/**
+ * Returns the question of the `wanted` lab, or else of a visited lab. The first question is random. Later questions
+ * follow `previous` in course order, so none repeats before all have been asked.
+ */
+export function nextQuestion(
+  labs: readonly LabInfo[],
+  visited: readonly string[],
+  { wanted, previous }: { readonly wanted?: string | undefined; readonly previous?: string | undefined },
+): Interview['question'] {
+  const candidates = labs.filter(({ id, card }) => card && visited.includes(id));
+  const last = candidates.findIndex(({ id }) => id === previous);
+  const next = last < 0 ? Math.floor(Math.random() * candidates.length) : (last + 1) % candidates.length;
+  const lab = labs.find(({ id, card }) => card && id === wanted) ?? candidates[next];
+  if (!lab?.card) return null;
+  return { lab: lab.id, title: lab.title, card: lab.card, hasNext: candidates.some((other) => other !== lab) };
 }

@@ -17,6 +17,7 @@ const choice = {
   mine: v.optional(v.string()),
   /** The program returned by `compile` for the learner's file, or by `build` for a library. */
   program: v.optional(v.string()),
+  revision: result.entries.revision,
 };
 
 /**
@@ -71,6 +72,7 @@ export const request = v.variant('method', [
     client: choice.client,
     mine: choice.mine,
     program: choice.program,
+    revision: choice.revision,
     seconds: v.pipe(v.number(), v.minValue(1), v.maxValue(searchSeconds.most)),
     extent: v.optional(v.picklist(searchExtents)),
     seed: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0))),

@@ -2,12 +2,24 @@
  * Messages between the panel (webview) and the extension host. Messages that do not match these schemas are ignored.
  */
 import * as v from 'valibot';
+import { card } from './catalogue.ts';
 import { coverageReport } from './code-coverage.ts';
 import { sourceLine } from './history.ts';
 import { faultRequest } from './lab-process-messages.ts';
 import { chosen, run, viewMessage } from './panel-state.ts';
+import { bilingual } from './text-schema.ts';
 
 const name = v.pipe(v.string(), v.maxLength(200));
+
+/** The maximum length of an answer to an interview question, in characters. */
+export const maxDraftLength = 20_000;
+
+const interviewRequest = v.variant('action', [
+  v.object({ action: v.picklist(['reveal', 'toggle', 'next', 'close', 'start']) }),
+  v.object({ action: v.literal('draft'), text: v.pipe(v.string(), v.maxLength(maxDraftLength)) }),
+  v.object({ action: v.literal('demonstrate'), followUp: v.pipe(v.number(), v.integer(), v.minValue(0)) }),
+]);
+export type InterviewRequest = v.InferOutput<typeof interviewRequest>;
 
 export const fromPanel = v.variant('type', [
   /** Requests a snapshot, after the panel has loaded or missed a sequence number. */
@@ -21,23 +33,36 @@ export const fromPanel = v.variant('type', [
   v.object({ type: v.literal('fault'), ...faultRequest.entries }),
   /** A button on the exercise card was clicked. */
   v.object({ type: v.literal('exercise'), action: v.picklist(['open', 'hint', 'solution', 'done', 'break', 'next']) }),
+  /** Replays the run in which the learner's code failed a scene. */
+  v.object({ type: v.literal('failure'), scene: name }),
+  v.object({ type: v.literal('interview'), request: interviewRequest }),
   /** Opens the clients' code at a line. */
   v.object({ type: v.literal('goto'), line: sourceLine }),
+  /**
+   * Highlights the source line of the selected event without moving the focus. A null line removes the highlight. `by`
+   * is 'run' if the panel made the selection itself, when it opened a run.
+   */
+  v.object({ type: v.literal('follow'), line: v.nullable(sourceLine), by: v.picklist(['user', 'run']) }),
 ]);
 export type FromPanel = v.InferOutput<typeof fromPanel>;
+
+export const exerciseResult = v.object({
+  /** 'untested' means that the code did not trigger the scene's fault. */
+  outcome: v.picklist(['passed', 'failed', 'untested']),
+  /** Whether the result was earned by a different version of the code. */
+  stale: v.boolean(),
+});
+export type ExerciseResult = v.InferOutput<typeof exerciseResult>;
 
 /** The learner's progress in a lab, across all sessions. */
 export const exerciseProgress = v.object({
   lab: v.string(),
-  /**
-   * Completed scenes, keyed by ID. A scene is complete if the learner's code passed it or the learner marked it as
-   * done.
-   */
+  /** The scenes that any version of the code has passed, or that the learner marked as done. */
   scenes: v.record(v.string(), v.picklist(['passed', 'marked'])),
-  /** The scenes whose faults the learner's code does not trigger. */
-  untested: v.optional(v.array(v.string())),
-  /** Whether the code passed at every injection point. */
-  places: v.optional(v.boolean()),
+  /** The revision of the code in the editor. Absent if no trusted folder is open. */
+  revision: v.optional(v.string()),
+  /** The current file's saved results, by scene ID. The fault search's result is listed under `searchSceneId`. */
+  results: v.optional(v.record(v.string(), exerciseResult)),
   /** The number of hints revealed. */
   hints: v.pipe(v.number(), v.integer(), v.minValue(0)),
   solutionSeen: v.boolean(),
@@ -52,11 +77,28 @@ const searchCoverage = v.object({
 });
 export type SearchCoverage = v.InferOutput<typeof searchCoverage>;
 
+/** The interview card's state. The host keeps it, because VS Code unloads a hidden panel. */
+const interview = v.object({
+  /** Null if the user has not visited a lab with a question. `hasNext` tells whether there is another question. */
+  question: v.nullable(v.object({ lab: v.string(), title: bilingual, card, hasNext: v.boolean() })),
+  /** The user's answer. */
+  draft: v.string(),
+  revealed: v.boolean(),
+  collapsed: v.boolean(),
+});
+export type Interview = v.InferOutput<typeof interview>;
+
+const scrollTarget = v.picklist(['hint', 'interview']);
+export type ScrollTarget = v.InferOutput<typeof scrollTarget>;
+
 export const toPanel = v.variant('type', [
   v.object({ type: v.literal('hello'), language: v.picklist(['en', 'zh-cn']) }),
   v.object({ type: v.literal('view'), message: viewMessage }),
   v.object({ type: v.literal('chosen'), chosen }),
   v.object({ type: v.literal('exercise'), ...exerciseProgress.entries }),
+  v.object({ type: v.literal('interview'), interview: v.nullable(interview) }),
+  /** Scrolls the latest hint or the interview card into view. */
+  v.object({ type: v.literal('scroll'), target: scrollTarget }),
   /** The code coverage of the last fault search, or null if there is none for the current code. */
   v.object({ type: v.literal('coverage'), coverage: v.nullable(searchCoverage) }),
   /**

@@ -36,6 +36,10 @@ export const result = v.object({
   file: v.optional(v.string()),
   /** The path of the previous run's history file. */
   before: v.optional(v.string()),
+  /** The revision of the learner's code that ran. See `exercise-results.ts`. */
+  revision: v.optional(v.string()),
+  /** The history file of this revision's most recent failure in the scene. */
+  failure: v.optional(v.string()),
 });
 
 /**

@@ -62,17 +62,30 @@ describe('Break My Code in VS Code', function () {
     // The replayed crash is harmless. A "Passed" verdict therefore proves that the panel is showing the replay instead
     // of the earlier failed run.
     await panel.verdict('Passed');
-    const shown = await window.panel();
+    let shown = await window.panel();
     await shown.locator('#scene-title').filter({ hasText: 'Fault replay' }).waitFor();
     await shown
       .getByText(/^A crashes (before|after) DEL in release/)
       .first()
       .waitFor();
+    await shown.getByRole('button', { name: /What broke it/ }).waitFor();
+    await shown.locator('.verdict .result-notice.failure').waitFor();
+    await window.page.locator('.squiggly-error').first().waitFor();
     await window.screenshot('break-trial');
+
+    // The failure also outlasts the window.
+    await window.reload();
+    await window.openExercise();
+    shown = await window.panel();
+    await shown.locator('.passes li.violated', { hasText: 'Fault search' }).waitFor();
+    await shown.locator('.exercise').getByRole('link', { name: 'Show the failure' }).click();
+    assert.equal(await panel.verdict('Failed'), sentence);
 
     const coverage = shown.locator('.code-coverage');
     assert.equal(await coverage.count(), 0, 'a search that stopped at a failure should not report coverage');
     await window.replaceText('redis-lock.ts', withDeadCode);
+    await shown.locator('.passes li.stale', { hasText: 'Fault search' }).waitFor();
+    await shown.locator('.verdict .stale').waitFor();
     await window.command('Distributed Lab: Break My Code');
     await input.fill('10');
     await window.page.keyboard.press('Enter');

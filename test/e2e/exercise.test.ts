@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { exerciseFolder } from '../../src/platform/files/exercise-paths.ts';
 import { labsFolder } from '../../src/platform/package-paths.ts';
@@ -22,6 +22,19 @@ const progress = async (): Promise<{ labs: Record<string, unknown> }> => JSON.pa
 async function untilBlamed(window: Window, blamed: boolean): Promise<void> {
   const drawn = `[...document.querySelectorAll('.view-line span')].some((span) => getComputedStyle(span, '::after').content.includes('←'))`;
   await window.page.waitForFunction(`${drawn} === ${blamed}`);
+}
+
+/** Waits until a hint lies within the panel's viewport. */
+async function untilHintInView(window: Window, number: number): Promise<void> {
+  const hint = (await window.panel()).locator('.hints summary').nth(number - 1);
+  await hint.evaluate(
+    (element) =>
+      new Promise((resolve) => {
+        new IntersectionObserver((entries) => entries.some((entry) => entry.isIntersecting) && resolve(true)).observe(
+          element,
+        );
+      }),
+  );
 }
 
 describe('the exercise in VS Code', function () {
@@ -49,7 +62,7 @@ describe('the exercise in VS Code', function () {
     await window.page.locator('.squiggly-error').first().waitFor();
 
     // Clicking a line moves the playhead, but only if that line sent a command.
-    const frame = await window.panel();
+    let frame = await window.panel();
     const playhead = frame.locator('.playhead text');
     const parked = await playhead.textContent();
     await window.line('redis.del(key').click({ position: { x: 60, y: 8 } });
@@ -67,6 +80,28 @@ describe('the exercise in VS Code', function () {
     await link.click();
     await window.status(`Ln ${line}, Col 1`).waitFor();
 
+    await window.lens('Hint', frame.locator('.hints li').first());
+    await untilHintInView(window, 1);
+    await window.tab('Distributed Lab').click({ button: 'middle' });
+    await window.command('Distributed Lab: Show Next Hint');
+    frame = await window.panel();
+    await panel.verdict('Failed');
+    await frame.locator('.hints li').nth(1).waitFor();
+    await untilHintInView(window, await frame.locator('.hints li').count());
+    await window.screenshot('exercise-hint-in-view');
+
+    // The starter does not handle a lost response to its SET.
+    await panel.scene(4);
+    await panel.run();
+    await panel.verdict('Aborted');
+    const report = await frame.locator('.verdict').innerText();
+    await window.screenshot('exercise-lost-response');
+    const set = (await written('redis-lock.ts')).split('\n').findIndex((code) => code.includes('redis.set(')) + 1;
+    assert.ok(report.includes(`redis-lock.ts:${set}`), report);
+    assert.match(report, /response.*(lost|dropped)|(lost|dropped).*response/);
+    assert.doesNotMatch(report, /maxRetriesPerRequest/);
+    await panel.scene(2);
+
     // Editing the file clears the failure marker, and the next run includes unsaved changes.
     await window.replaceText('redis-lock.ts', await solution());
     await untilBlamed(window, false);
@@ -76,8 +111,33 @@ describe('the exercise in VS Code', function () {
     await frame.locator('.passes li.holds', { hasText: "Releasing another client's lock" }).waitFor();
     assert.equal(await written('redis-lock.ts'), await solution());
     await window.screenshot('exercise-held');
-    assert.match(JSON.stringify((await progress()).labs), /"wrong-release":"\d{4}-/);
     await window.treeRow(/Releasing another client's lock.*✓ mine/).waitFor();
+
+    const untilStale = async (stale: boolean): Promise<void> => {
+      await frame.locator(`.dot.${stale ? 'stale' : 'holds'}[aria-current=step]`).waitFor();
+      await frame.locator('.verdict .stale').waitFor({ state: stale ? 'visible' : 'detached' });
+      await window.treeRow(stale ? /✓ mine \(stale\)/ : /✓ mine(?! \(stale)/).waitFor();
+    };
+    await window.replaceText('redis-lock.ts', `// edited\n${await solution()}`);
+    await untilStale(true);
+    await window.screenshot('exercise-stale');
+    await window.page.keyboard.press('Control+z');
+    await untilStale(false);
+    assert.match(JSON.stringify((await progress()).labs), /"wrong-release":"\d{4}-/);
+
+    // A file in another language takes the exercise's place, but not its results.
+    const java = join(exerciseFolder((await theServer()).workspace), 'redis-lock.java');
+    await writeFile(java, '');
+    await frame.getByText('This run used redis-lock.ts').waitFor();
+    assert.equal(await frame.locator('.passes li:not(.none)').count(), 0);
+    await rm(java);
+    await untilStale(false);
+
+    await panel.run();
+    await frame.locator('.verdict.pending').waitFor();
+    await window.replaceText('redis-lock.ts', `// edited during the run\n${await solution()}`);
+    await untilStale(true);
+    await window.save();
     assert.deepEqual(window.violations, []);
   });
 
@@ -101,6 +161,33 @@ describe('the exercise in VS Code', function () {
     await window.page.locator('.monaco-diff-editor .view-line', { hasText: 'compareAndDelete' }).first().waitFor();
     await window.screenshot('exercise-solution');
     assert.match(JSON.stringify((await progress()).labs), /marked by hand.*"hints":3,"solutionSeen":true/);
+  });
+
+  it('asks an interview question, keeps the answer while the panel is closed, and runs a follow-up', async () => {
+    const window = await begin();
+    const panel = new PanelPage(window);
+    await window.openView();
+    const question = window.treeRow(/How do you implement a distributed lock with Redis/);
+    await window.insist(() => window.treeRow('Interview questions').click(), question, 3_000);
+    await question.click();
+    await (await window.panel()).getByRole('textbox', { name: 'Your answer' }).fill('With *SETNX*\nand a lease');
+    await (await panel.button('Show model answer')).click();
+    await (await panel.button('Hide model answer')).waitFor();
+    await window.tab('Distributed Lab').click({ button: 'middle' });
+    await window.command('Distributed Lab: Open Panel');
+    const frame = await window.panel();
+    assert.equal(await frame.locator('.interview textarea').inputValue(), 'With *SETNX*\nand a lease');
+    await window.screenshot('interview');
+    await frame.getByRole('link', { name: /See It Happen: .*lock holder crashes/ }).click();
+    await frame.locator('.verdict h3').waitFor({ timeout: 120_000 });
+    await window.screenshot('interview-follow-up');
+    await window.command('Distributed Lab: Ask Me an Interview Question');
+    await frame.locator('.interview textarea').waitFor();
+    await (await panel.button('Close the interview question')).click();
+    await frame.locator('.interview').waitFor({ state: 'detached' });
+    // Collapse the interview questions, so that they do not push the labs out of view in later tests.
+    await window.treeRow('Interview questions').click();
+    await question.waitFor({ state: 'detached' });
   });
 
   // Only the full suite runs this test. In the default suite, `workspace-lab.test.ts` checks that the editor loads the

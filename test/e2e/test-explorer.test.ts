@@ -36,6 +36,10 @@ describe("the learner's file in the editor", function () {
     await scene.locator('.codicon-testing-failed-icon').waitFor();
     await window.page.getByText('lock:order-42').first().waitFor();
     await window.screenshot('tests-failed');
+    await window.replaceText('redis-lock.ts', rightLock);
+    await scene.locator('.codicon-testing-failed-icon.retired').waitFor();
+    await window.page.keyboard.press('Control+z');
+    await scene.locator('.codicon-testing-failed-icon:not(.retired)').waitFor();
     await window.press(scene, /Continuous Run/);
     await change(window, rightLock);
     await scene.locator('.codicon-testing-passed-icon').waitFor();

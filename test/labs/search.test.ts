@@ -147,11 +147,15 @@ describe('the fault search on a lock', function () {
     // Client A resumes after its lease has expired, so its DEL removes another client's lock.
     const release = reported.indexOf('A release before DEL');
     session.selectFaultCase(release, 'stands-still');
+    assert.deepEqual(
+      view.lab?.scenes.slice(-2).map(({ id }) => id),
+      ['break', 'break-case'],
+    );
     const names: (string | undefined)[] = [];
     // The violation occurs only if another client requests the lock while the new holder is working. A run on a busy
     // machine can miss that window, so try up to five times.
     while (names.length < 5 && names.at(-1) !== 'held-by-two') {
-      const { verdict } = await session.run({ scene: 'break', client: 'naive' }, never);
+      const { verdict } = await session.run({ scene: 'break-case', client: 'naive' }, never);
       names.push(verdict.name ?? verdict.reason);
     }
     assert.equal(names.at(-1), 'held-by-two', names.join());

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { LabInfo } from '../../src/protocol/catalogue.ts';
+import type { ExerciseResult } from '../../src/protocol/panel-messages.ts';
 import type { View } from '../../src/protocol/panel-state.ts';
 import { text } from '../../src/protocol/text.ts';
 import { findingsOf } from '../support/axe.ts';
@@ -29,6 +30,19 @@ const run = wrongRelease('naive');
 const own = { header: { ...run.header, client: 'mine' }, events: run.events };
 const mine = viewOf(own, { lab, client: 'mine', mine: '/w/distributed-lab/redis-lock.ts', results });
 const progress = { type: 'exercise', lab: 'redis-lock', scenes: {}, hints: 0, solutionSeen: false } as const;
+const saved = (outcome: ExerciseResult['outcome'], scenes: string[], stale = false): Record<string, ExerciseResult> =>
+  Object.fromEntries(scenes.map((scene) => [scene, { outcome, stale }]));
+
+const revision = 'redis-lock.ts@1';
+const sceneIds = lab.scenes.map(({ id }) => id);
+const latestPass = {
+  ...results[0],
+  scene: 'wrong-release',
+  revision,
+  file: `/runs/${own.header.run}.jsonl`,
+  failure: '/runs/earlier.jsonl',
+};
+const passing = viewOf({ ...own, events: wrongRelease('reference').events }, { lab, results: [latestPass] });
 
 describe('the exercise in the panel', () => {
   const open = onePanel();
@@ -55,13 +69,13 @@ describe('the exercise in the panel', () => {
     const [scene = '', ...untested] = lab.scenes.map(({ id }) => id);
     const latest = { scene, client: 'mine', outcome: 'holds', expected: true, untested: true } as const;
     await shown.snapshot(viewOf({ ...own, events }, { lab, client: 'mine', results: [latest] }));
-    await shown.send({ ...progress, untested });
+    await shown.send({ ...progress, results: saved('untested', untested) });
     await page.locator('.verdict.unknown').getByText('No COMMIT.').waitFor();
     await page.getByText('does not trigger every planned fault').waitFor();
     assert.equal(await page.locator('.passes .untested').count(), lab.scenes.length);
     const next = page.locator('.exercise').getByRole('button', { name: 'Next lab' });
     assert.equal(await next.count(), 0);
-    await shown.send({ ...progress, untested, places: true });
+    await shown.send({ ...progress, results: { ...saved('untested', untested), ...saved('passed', ['break']) } });
     await next.waitFor();
   });
 
@@ -106,8 +120,12 @@ describe('the exercise in the panel', () => {
         .locator('.passes .sign')
         .evaluateAll((signs) => signs.map((sign) => sign.getAttribute('aria-label') ?? ''));
     assert.deepEqual(await states(), ['passed', 'failed', 'not run yet', 'not run yet', 'not run yet']);
-    await shown.send({ ...progress, scenes: { 'wrong-release': 'passed', crash: 'passed', 'lost-reply': 'marked' } });
-    assert.deepEqual(await states(), ['passed', 'failed', 'passed earlier', 'marked as done', 'not run yet']);
+    await shown.send({
+      ...progress,
+      scenes: { 'lost-reply': 'marked' },
+      results: saved('passed', ['wrong-release', 'crash']),
+    });
+    assert.deepEqual(await states(), ['passed', 'failed', 'passed', 'marked as done', 'not run yet']);
     assert.equal(await shown.page.locator('.all-hold').count(), 0);
     const passed = (scene: string): View['results'][number] => {
       return { scene, client: 'mine', outcome: 'holds', expected: true };
@@ -116,12 +134,61 @@ describe('the exercise in the panel', () => {
     await shown.batch([{ type: 'standing', standing: { results: all } }]);
     const next = shown.page.locator('.all-hold');
     assert.match(await next.innerText(), /every scene\. Next, test it with faults injected/);
-    await shown.send({ ...progress, places: true });
-    assert.equal((await states()).at(-1), 'passed earlier');
+    await shown.send({ ...progress, results: saved('passed', ['break']) });
+    assert.equal((await states()).at(-1), 'passed');
     assert.match(await next.innerText(), /every scene\.$/);
     await shown.posted();
     await shown.page.getByRole('button', { name: 'Next lab' }).click();
     assert.deepEqual(await shown.posted(), [{ type: 'exercise', action: 'next' }]);
+  });
+
+  it('marks results as stale after an edit, and leaves out the results of another file', async () => {
+    const shown = await open();
+    const counts = (): Promise<number[]> =>
+      Promise.all(
+        ['.passes .stale', '.dot.stale', '.dot.holds', '.verdict .stale', '.all-hold'].map((part) =>
+          shown.page.locator(part).count(),
+        ),
+      );
+    await shown.snapshot(passing);
+    await shown.send({ ...progress, revision, results: saved('passed', sceneIds) });
+    assert.deepEqual(await counts(), [0, 0, 1, 0, 1]);
+    await shown.send({ ...progress, revision: 'redis-lock.java@1' });
+    assert.deepEqual(await counts(), [0, 0, 0, 1, 0]);
+    await shown.page.getByText('This run used redis-lock.ts').waitFor();
+    await shown.send({ ...progress, revision: 'redis-lock.ts@2', results: saved('passed', sceneIds, true) });
+    assert.deepEqual(await counts(), [4, 1, 0, 1, 0]);
+    await assertFits(shown, 'exercise-stale');
+    await assertReadable(shown);
+  });
+
+  it('does not claim success when code with a known failure passes', async () => {
+    const shown = await open();
+    await shown.snapshot(passing);
+    for (const failed of ['break', 'wrong-release']) {
+      await shown.send({
+        ...progress,
+        revision,
+        results: { ...saved('passed', sceneIds), ...saved('failed', [failed]) },
+      });
+      const parts = ['.passes .violated', '.verdict .failure', '.all-hold'];
+      assert.deepEqual(await Promise.all(parts.map((part) => shown.page.locator(part).count())), [1, 1, 0]);
+    }
+    await shown.page.getByRole('link', { name: 'Show the failure' }).click();
+    assert.deepEqual((await shown.posted()).at(-1), { type: 'failure', scene: 'wrong-release' });
+  });
+
+  it('scrolls a requested hint into view, even if the run above it loads later', async () => {
+    const shown = await open({ width: 330, height: 605 });
+    await shown.send({ ...progress, hints: 2 }, { type: 'scroll', target: 'hint' });
+    await shown.snapshot({ ...mine, run: null });
+    await shown.snapshot(mine);
+    const hint = shown.page.locator('.hints details').last();
+    const box = await hint.boundingBox();
+    assert.ok(box && box.y >= 0 && box.y + box.height <= 605, JSON.stringify(box));
+    await hint.locator('summary').click();
+    await shown.send({ ...progress, hints: 2 });
+    assert.equal(await hint.getAttribute('open'), null);
   });
 
   it('ignores progress for another lab', async () => {
@@ -164,7 +231,7 @@ describe('the exercise in the panel', () => {
     await shown.snapshot(mine);
     await shown.send({ ...progress, hints: 2 });
     const reached: string[] = [];
-    for (let i = 0; i < 24; i++) {
+    for (let i = 0; i < 50 && !reached.includes('Mark as done'); i++) {
       await shown.page.keyboard.press('Tab');
       reached.push(await shown.page.evaluate<string>('host.focused()'));
     }

@@ -1,21 +1,31 @@
 /** The exercise card, with the task, progress and hints. It is shown while the learner's code is selected. */
 import { html, nothing, type TemplateResult } from 'lit';
-import type { LabInfo, SceneInfo } from '../../src/protocol/catalogue.ts';
+import type { LabInfo } from '../../src/protocol/catalogue.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
+import {
+  asShownResult,
+  fileOfRevision,
+  type ShownResult,
+  shownResults,
+  staleLabel,
+} from '../../src/protocol/exercise-results.ts';
 import type { FromPanel } from '../../src/protocol/panel-messages.ts';
+import { isSearchScene, searchSceneId } from '../../src/protocol/search-result.ts';
 import type { Text } from '../../src/protocol/text.ts';
 import { type Frame, say } from '../state/frame.ts';
+import { resultStrings } from '../strings/exercise.ts';
 import { codeCoverage } from './code-coverage.ts';
 import { icons, outcomeIcons } from './icons.ts';
 import { richText } from './markdown.ts';
+import { failureNotice } from './result-notice.ts';
 
 type Action = Extract<FromPanel, { type: 'exercise' }>['action'];
 /** The learner's result for a scene. It comes from the latest run, or from saved progress if there is no run. */
-type State = 'holds' | 'violated' | 'unknown' | 'aborted' | 'untested' | 'passed' | 'marked' | 'none';
+type State = 'holds' | 'violated' | 'unknown' | 'aborted' | 'untested' | 'marked' | 'none';
+type Status = { readonly state: State; readonly stale: boolean };
 
 const signs = {
   ...outcomeIcons,
-  passed: icons.check,
   marked: icons.check,
   untested: outcomeIcons.unknown,
   none: icons.dash,
@@ -26,17 +36,25 @@ export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeo
   if (view.client !== mine) return nothing;
   const { hints, text } = lab.exercise;
   const taken = Math.min(hints.length, frame.exercise?.hints ?? 0);
-  const scenes = lab.scenes.filter(({ beyond }) => !beyond);
-  const states = scenes.map((scene) => stateOf(frame, scene));
+  const scenes = lab.scenes
+    .filter(({ id, beyond }) => !beyond && !isSearchScene(id))
+    .map((scene) => ({ ...scene, ...sceneStatus(frame, scene.id) }));
+  const search = statusOf(savedResult(frame, searchSceneId));
+  const searchState = search.stale ? 'none' : search.state;
   const done = frame.exercise?.scenes[view.scene];
-  const allHold = states.every((state) => state === 'holds' || state === 'passed' || state === 'untested');
-  const isSolved = allHold && (!lab.searched || frame.exercise?.places === true);
+  const allHold =
+    searchState !== 'violated' &&
+    scenes.every(({ state, stale }) => !stale && (state === 'holds' || state === 'untested'));
+  const isSolved = allHold && (!lab.searched || searchState === 'holds');
+  const file = frame.exercise?.revision ? fileOfRevision(frame.exercise.revision) : `${lab.id}.ts`;
   const ask = (action: Action) => () => act.post({ type: 'exercise', action });
   return html`<section class="exercise card" aria-labelledby="exercise-title">
-    <h3 id="exercise-title">${t.exercise}<span class="dim">${view.mine?.split(/[/\\]/).at(-1) ?? `${lab.id}.ts`}</span></h3>
+    <h3 id="exercise-title">${t.exercise}<span class="dim">${file}</span></h3>
     <div class="prose">${richText(say(frame, text))}</div>
-    <ol class="passes" aria-label=${t.exerciseScenes}>${scenes.map((scene, i) => sceneState(frame, scene, states[i] ?? 'none'))}${lab.searched ? searchState(frame) : nothing}</ol>
-    ${allHold ? html`<p class="all-hold">${states.includes('untested') ? t.noneFails : t.allHold}${lab.searched && !frame.exercise?.places ? ` ${t.tryPlaces}` : nothing}</p>` : nothing}
+    <ol class="passes" aria-label=${t.exerciseScenes}>${scenes.map((scene) => resultItem(frame, scene.id, say(frame, scene.title), scene))}${lab.searched ? resultItem(frame, searchSceneId, t.everyPlace, search) : nothing}</ol>
+    ${allHold ? html`<p class="all-hold">${scenes.some(({ state }) => state === 'untested') ? t.noneFails : t.allHold}${isSolved ? nothing : ` ${t.tryPlaces}`}</p>` : nothing}
+    ${searchState === 'violated' ? failureNotice(frame, searchSceneId) : nothing}
+    ${[...scenes, search].some(({ stale }) => stale) ? html`<p class="stale-results dim">${say(frame, resultStrings.staleResults)}</p>` : nothing}
     ${codeCoverage(frame)}
     <div class="actions">
       ${isSolved ? html`<vscode-button @click=${ask('next')}>${t.nextLab} ›</vscode-button>` : nothing}
@@ -44,7 +62,7 @@ export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeo
       <vscode-button appearance="secondary" @click=${ask('open')}>${t.openFile}</vscode-button>
       <vscode-button appearance="secondary" ?disabled=${taken === hints.length} @click=${ask('hint')}>${taken === 0 ? t.hint : t.nextHint}</vscode-button>
       <vscode-button appearance="secondary" @click=${ask('solution')}>${t.solution}</vscode-button>
-      <vscode-button appearance="secondary" ?disabled=${done === 'passed'} @click=${ask('done')}>${done === 'marked' ? t.takeMarkBack : t.markDone}</vscode-button>
+      <vscode-button appearance="secondary" ?disabled=${done === 'passed' || isSearchScene(view.scene)} @click=${ask('done')}>${done === 'marked' ? t.takeMarkBack : t.markDone}</vscode-button>
     </div>
     <ol class="hints" aria-live="polite">${hints.slice(0, taken).map((hint, i) => hintLine(frame, hint, i, taken))}</ol>
   </section>`;
@@ -58,22 +76,26 @@ function hintLine(frame: Frame, hint: Text, i: number, taken: number): TemplateR
   </details></li>`;
 }
 
-function sceneState(frame: Frame, scene: SceneInfo, state: State): TemplateResult {
+function resultItem(frame: Frame, scene: string, title: string, { state, stale }: Status): TemplateResult {
   const label = frame.t.sceneStates[state];
-  return html`<li class=${state} aria-current=${scene.id === frame.view.scene ? 'step' : 'false'} title=${label}>
-    <span class="sign" role="img" aria-label=${label}>${signs[state]}</span>${say(frame, scene.title)}</li>`;
+  return html`<li class=${stale ? 'stale' : state} aria-current=${scene === frame.view.scene ? 'step' : 'false'} title=${label}>
+    <span class="sign" role="img" aria-label=${label}>${signs[state]}</span>${title}
+    ${stale ? html`<span class="stale-label">${say(frame, staleLabel)}</span>` : nothing}</li>`;
 }
 
-/** Shows whether the code has passed a complete fault search. */
-function searchState({ t, exercise }: Frame): TemplateResult {
-  const state = exercise?.places ? 'passed' : 'none';
-  return html`<li class=${state} title=${t.sceneStates[state]}>
-    <span class="sign" role="img" aria-label=${t.sceneStates[state]}>${signs[state]}</span>${t.everyPlace}</li>`;
+function savedResult({ exercise }: Frame, scene: string): ShownResult | undefined {
+  const saved = exercise?.results?.[scene];
+  return saved && asShownResult(scene, saved);
 }
 
-function stateOf({ view, exercise }: Frame, scene: SceneInfo): State {
-  const last = view.results.findLast((result) => result.scene === scene.id && result.client === mine);
-  if (last) return last.untested ? 'untested' : last.outcome;
-  const saved = exercise?.scenes[scene.id] ?? 'none';
-  return saved !== 'passed' && exercise?.untested?.includes(scene.id) ? 'untested' : saved;
+function statusOf(result: ShownResult | undefined): Status {
+  return { state: result?.untested ? 'untested' : (result?.outcome ?? 'none'), stale: result?.stale ?? false };
+}
+
+function sceneStatus(frame: Frame, scene: string): Status {
+  const { view, exercise } = frame;
+  const latest = shownResults(view.results, exercise).find((one) => one.scene === scene && one.client === mine);
+  const result = latest ?? savedResult(frame, scene);
+  const isMarked = exercise?.scenes[scene] === 'marked' && (!result || result.stale);
+  return isMarked ? { state: 'marked', stale: false } : statusOf(result);
 }

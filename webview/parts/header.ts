@@ -4,6 +4,7 @@ import { html, type TemplateResult } from 'lit';
 import type { LabInfo, SceneInfo } from '../../src/protocol/catalogue.ts';
 import { codeChoices } from '../../src/protocol/client-choices.ts';
 import { formatDuration } from '../../src/protocol/duration.ts';
+import { type ShownResult, shownResults, staleLabel } from '../../src/protocol/exercise-results.ts';
 import type { LabServerStatus, View } from '../../src/protocol/panel-state.ts';
 import { shownOutcome } from '../../src/protocol/scene-evidence.ts';
 import { serverName } from '../../src/protocol/server-kinds.ts';
@@ -11,8 +12,6 @@ import type { RunModel } from '../model/run-model.ts';
 import { clientTitle, type Frame, say } from '../state/frame.ts';
 import type { Strings } from '../strings/strings.ts';
 import { outcomeIcons } from './icons.ts';
-
-type Result = View['results'][number];
 
 export function panelHeader(frame: Frame, lab: LabInfo): TemplateResult {
   return html`<header class="head">
@@ -41,15 +40,16 @@ function dot(frame: Frame, lab: LabInfo, scene: SceneInfo, index: number): Templ
   const choices = codeChoices(lab).filter(
     ({ id, whose }) => whose === 'lab' || (whose === 'learner' ? shownAtAll(view, id) : id === view.client),
   );
-  const results = choices.map((client) => view.results.find((r) => r.scene === scene.id && r.client === client.id));
-  const shown = view.results.find((r) => r.scene === scene.id && r.client === view.client);
+  const all = shownResults(view.results, frame.exercise);
+  const results = choices.map((client) => all.find((r) => r.scene === scene.id && r.client === client.id));
+  const shown = all.find((r) => r.scene === scene.id && r.client === view.client);
   const summaries = choices.map((client, i) => `${say(frame, client.title)}: ${resultText(frame, results[i])}`);
   const label = `${index + 1} · ${say(frame, scene.title)}\n${summaries.join('\n')}`;
   return html`<li>
-    <button class="dot ${shown ? shownOutcome(shown) : 'none'}" aria-current=${current ? 'step' : 'false'} title=${label}
+    <button class="dot ${resultClass(shown)}" aria-current=${current ? 'step' : 'false'} title=${label}
       aria-label=${`${t.scenes} ${label.replaceAll('\n', '. ')}`} ?disabled=${view.phase === 'running' || view.phase === 'stopping'}
       @click=${() => act.post({ type: 'choose', scene: scene.id })}>${shown ? outcomeIcons[shownOutcome(shown)] : index + 1}</button>
-    <span class="pips" aria-hidden="true">${results.map((r) => html`<i class=${r ? shownOutcome(r) : 'none'}></i>`)}</span>
+    <span class="pips" aria-hidden="true">${results.map((r) => html`<i class=${resultClass(r)}></i>`)}</span>
   </li>`;
 }
 
@@ -61,8 +61,14 @@ function shownAtAll({ client, results }: View, id: string): boolean {
   return client === id || results.some((result) => result.client === id);
 }
 
-function resultText({ t }: Frame, result: Result | undefined): string {
+function resultClass(result: ShownResult | undefined): string {
+  if (!result) return 'none';
+  return result.stale ? 'stale' : shownOutcome(result);
+}
+
+function resultText({ t, language }: Frame, result: ShownResult | undefined): string {
   if (!result) return t.sceneStates.none;
+  if (result.stale) return `${t.sceneStates[shownOutcome(result)]}, ${staleLabel[language]}`;
   if (result.untested) return t.sceneStates.untested;
   return `${t.sceneStates[result.outcome]}, ${result.expected ? t.asExpected : t.notAsExpected}`;
 }

@@ -3,7 +3,7 @@
  * keeps a model of each run.
  */
 import type { HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
-import type { ExerciseProgress, SearchCoverage, ToPanel } from '../../src/protocol/panel-messages.ts';
+import type { ExerciseProgress, Interview, SearchCoverage, ToPanel } from '../../src/protocol/panel-messages.ts';
 import { applyChange, type Change, emptyView, type View, type ViewMessage } from '../../src/protocol/panel-state.ts';
 import type { Language } from '../../src/protocol/text.ts';
 import { withMoney } from '../model/money.ts';
@@ -14,6 +14,7 @@ type Batch = Extract<ViewMessage, { type: 'batch' }>;
 export class Store {
   view: View = emptyView;
   language: Language = 'en';
+  interview: Interview | null = null;
   #exercise: ExerciseProgress | undefined;
   #coverage: SearchCoverage | null = null;
   /** The displayed run: the latest run, or an earlier run of the selected scene and client. */
@@ -35,13 +36,17 @@ export class Store {
   }
 
   /** @param here the value of `performance.now()` when the message arrived */
-  receive(message: Exclude<ToPanel, { type: 'reveal' }>, here: number): void {
+  receive(message: Exclude<ToPanel, { type: 'reveal' | 'scroll' }>, here: number): void {
     if (message.type === 'hello') {
       this.language = message.language;
       return;
     }
     if (message.type === 'exercise') {
       this.#exercise = message;
+      return;
+    }
+    if (message.type === 'interview') {
+      this.interview = message.interview;
       return;
     }
     if (message.type === 'coverage') {
@@ -125,6 +130,7 @@ export class Store {
     return new RunModel(
       header,
       events.map((event) => this.#formatted(event)),
+      this.view.lab?.meanings,
     );
   }
 

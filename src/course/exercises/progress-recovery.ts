@@ -4,6 +4,7 @@ import { jsonrepair } from 'jsonrepair';
 import * as v from 'valibot';
 import { type Text, text } from '../../protocol/text.ts';
 import { type LabProgress, type Progress, progressSchema, untouched } from './progress.ts';
+import { mergeResults } from './revision-results.ts';
 
 export interface Recovered {
   readonly progress: Progress;
@@ -59,6 +60,7 @@ function merge(ours: LabProgress, theirs: LabProgress): LabProgress {
   return {
     ...theirs,
     ...ours,
+    ...mergeResults(ours, theirs),
     scenes: { ...theirs.scenes, ...ours.scenes, ...Object.fromEntries(passed) },
     hints: Math.max(ours.hints, theirs.hints),
     solutionSeen: ours.solutionSeen || theirs.solutionSeen,
@@ -111,7 +113,8 @@ function validEntries(value: unknown): Recovered {
   const name = v.getDotPath(parsed.issues[0]);
   if (name === null) return { progress: { labs: {} }, damage: text('it is not a JSON object', '内容不是 JSON 对象') };
   for (const { path } of parsed.issues) {
-    const entry = path?.at(-1);
+    // Deleting an array element would leave an invalid hole, so delete the whole array.
+    const entry = path?.findLast(({ type }) => type !== 'array');
     if (entry) Reflect.deleteProperty(entry.input as object, String(entry.key));
   }
   const { received } = parsed.issues[0];

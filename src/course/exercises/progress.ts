@@ -6,6 +6,7 @@
  *         "redis-lock": {
  *           "scenes": { "wrong-release": "2026-11-24T12:00:00.000Z", "crash": "marked by hand" },
  *           "places": "2026-11-24T12:05:00.000Z",
+ *           "results": { "redis-lock.ts@3fa9c1d2e4b5": { "wrong-release": "passed", "break": "failed" } },
  *           "hints": 2,
  *           "solutionSeen": true
  *         }
@@ -15,6 +16,7 @@
  * Learners can commit this file and edit it by hand. Unknown fields are preserved.
  */
 import * as v from 'valibot';
+import { exerciseResult } from '../../protocol/panel-messages.ts';
 
 export const byHand = 'marked by hand';
 
@@ -35,6 +37,7 @@ const unquoted = v.pipe(
   ),
 );
 const notArray = v.custom<object>((json) => !Array.isArray(json));
+const outcomes = v.pipe(notArray, v.record(v.string(), exerciseResult.entries.outcome));
 
 const labProgress = v.looseObject({
   /** For each scene ID, the time when the learner's code first passed (ISO 8601), or {@link byHand}. */
@@ -43,6 +46,8 @@ const labProgress = v.looseObject({
   untested: v.optional(v.array(v.string())),
   /** The time when the learner's code first passed a complete fault search. */
   places: v.optional(date),
+  /** The outcome of each scene, by revision of the code. Only these results count toward solving the exercise. */
+  results: v.optional(v.pipe(notArray, v.record(v.string(), outcomes))),
   /** Number of hints revealed. */
   hints: v.optional(v.pipe(unquoted, v.number(), v.integer(), v.minValue(0)), 0),
   solutionSeen: v.optional(v.pipe(unquoted, v.boolean()), false),

@@ -8,9 +8,9 @@ import { namesOf } from '../../engine/processes/process-spec.ts';
 import type { PlanRunner } from '../../engine/run/plan-runner.ts';
 import type { InjectionCoverage } from '../../engine/search/injection-coverage.ts';
 import { coverageFor, type RunSearchOptions, runSearch, type SearchReport } from '../../engine/search/run-search.ts';
-import { isFailure } from '../../engine/search/schedule-runner.ts';
 import type { SceneInfo } from '../../protocol/catalogue.ts';
 import { HumanError } from '../../protocol/errors.ts';
+import { isFailure } from '../../protocol/scene-evidence.ts';
 import { failureSceneInfo, type SearchResult, searchSceneId } from '../../protocol/search-result.ts';
 import { text } from '../../protocol/text.ts';
 import { explainVerdict } from '../explain-verdict.ts';
@@ -30,6 +30,7 @@ interface Options extends SearchLimits, Pick<RunSearchOptions, 'signal' | 'progr
   readonly lab: Lab;
   readonly search: LabSearch;
   readonly code: Code;
+  readonly revision: string | undefined;
   /** Called with the empty coverage map before the search starts. */
   onStart(map: InjectionCoverage): void;
   /** Called just before a failure is replayed. Receives the scene that reproduces the failure. */
@@ -73,7 +74,7 @@ async function replay(
   times: number,
 ): Promise<SearchResult> {
   if (!report.found) return report;
-  const { lab, search, code, signal, progress } = options;
+  const { lab, search, code, revision, signal, progress } = options;
   const { minimized, run, passing, replays, ...result } = report;
   const scene = scheduledScene(search, minimized);
   options.onFound(scene, failureSceneInfo(namesOf(scene.processes), result.shrunk));
@@ -93,6 +94,7 @@ async function replay(
     const { verdict, file } = await presenter.runLive({
       ...runRequestOf(lab, scene, code),
       signal,
+      revision,
       explain: (shown) => explain(shown, of, 1),
     });
     if (!isFailure(verdict)) await rm(file, { force: true });
@@ -107,6 +109,6 @@ async function replay(
     events: run.events.map((event) => (event.type === 'verdict' ? verdict : event)),
   };
   presenter.show(explained);
-  const { file } = await presenter.save(explained);
+  const { file } = await presenter.save(explained, revision);
   return { ...result, playbacks: { of: times, failed: 0 }, verdict, file };
 }

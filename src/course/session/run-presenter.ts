@@ -9,7 +9,7 @@ import { HistoryWriter } from '../../history/write.ts';
 import type { FaultKind } from '../../protocol/faults.ts';
 import type { HistoryEvent, LogLine, Verdict } from '../../protocol/history.ts';
 import type { View } from '../../protocol/panel-state.ts';
-import { isUntested } from '../../protocol/scene-evidence.ts';
+import { isFailure, isUntested } from '../../protocol/scene-evidence.ts';
 import type { ViewPublisher } from './view-publisher.ts';
 
 export interface SavedRun {
@@ -21,6 +21,9 @@ export interface SavedRun {
   /** The clients' log output. */
   readonly output: readonly LogLine[];
 }
+
+/** `revision` identifies the learner's code in the published result. */
+type LiveRequest = RunRequest & { readonly revision?: string | undefined };
 
 export interface PresenterOptions extends Pick<RunOptions, 'services' | 'log'> {
   /** Returns the configured history folder. */
@@ -62,7 +65,7 @@ export class RunPresenter {
    * Runs a plan and displays its events as they happen. Retries if the machine was too overloaded to produce a reliable
    * verdict.
    */
-  async runLive(request: RunRequest): Promise<SavedRun> {
+  async runLive(request: LiveRequest): Promise<SavedRun> {
     const began = performance.now();
     for (let attempt = 1; ; attempt++) {
       const { starved, ...running } = await this.#runLive(request, attempt > 1);
@@ -73,7 +76,7 @@ export class RunPresenter {
     }
   }
 
-  async #runLive(request: RunRequest, alone: boolean): Promise<Omit<SavedRun, 'duration'> & RunTiming> {
+  async #runLive(request: LiveRequest, alone: boolean): Promise<Omit<SavedRun, 'duration'> & RunTiming> {
     const { services, log, historyFolder } = this.#options;
     let writer: HistoryWriter | undefined;
     const output: LogLine[] = [];
@@ -100,7 +103,7 @@ export class RunPresenter {
       this.#run = undefined;
       this.#publisher.update({
         phase: services.has(request.plan.servers) ? 'ready' : 'closed',
-        results: this.#results(request.label, verdict, file),
+        results: this.#results(request.label, verdict, file, request.revision),
       });
       return { verdict: writer?.budget.annotate(verdict) ?? verdict, file, output, ...run.timing };
     } finally {
@@ -111,12 +114,12 @@ export class RunPresenter {
   }
 
   /** Saves a background run and publishes its result. Returns the path to the history file and the saved verdict. */
-  async save({ header, events, verdict }: RunResult): Promise<Pick<SavedRun, 'file' | 'verdict'>> {
+  async save({ header, events, verdict }: RunResult, revision?: string): Promise<Pick<SavedRun, 'file' | 'verdict'>> {
     const file = await newHistoryFile(this.#options.historyFolder(), header.run);
     const writer = await HistoryWriter.create(file, header);
     for (const event of events) writer.append(event);
     await writer.close();
-    this.#publisher.update({ results: this.#results(header, verdict, file) });
+    this.#publisher.update({ results: this.#results(header, verdict, file, revision) });
     return { file, verdict: writer.budget.annotate(verdict) };
   }
 
@@ -132,13 +135,16 @@ export class RunPresenter {
     { scene, client }: RunRequest['label'],
     { outcome, reason, expected, figures, incomplete }: Verdict,
     file: string,
+    revision: string | undefined,
   ): View['results'] {
     const { results } = this.#publisher.view;
     const last = results.find((known) => known.scene === scene && known.client === client);
     const before = last?.file === undefined ? {} : { before: last.file };
     const untested = isUntested({ incomplete }) ? { untested: true } : {};
     const more = { ...untested, ...(reason ? { reason } : {}), ...(figures ? { figures } : {}), ...before };
-    return [...results.filter((known) => known !== last), { scene, client, outcome, expected, ...more, file }];
+    const earlierFailure = last?.revision === revision ? last?.failure : undefined;
+    const code = revision ? { revision, failure: isFailure({ outcome, reason }) ? file : earlierFailure } : {};
+    return [...results.filter((known) => known !== last), { scene, client, outcome, expected, ...more, ...code, file }];
   }
 }
 

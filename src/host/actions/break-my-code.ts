@@ -1,18 +1,18 @@
 /** Break My Code: runs a fault search in the lab process and reports the result. */
 import * as v from 'valibot';
 import * as vscode from 'vscode';
-import { withSearchPass } from '../../course/exercises/progress.ts';
 import { mine } from '../../protocol/catalogue.ts';
 import { coverageToShow } from '../../protocol/code-coverage.ts';
+import { failureRemains, isCurrentFailure } from '../../protocol/exercise-results.ts';
 import type { SourceLine } from '../../protocol/history.ts';
 import { publishedCaseNames } from '../../protocol/published-faults.ts';
 import type { SearchResult } from '../../protocol/search-result.ts';
 import {
+  faultCaseSceneId,
   isComplete,
   searchSceneId,
   searchSeconds,
   searchSummary,
-  solvesExercise,
 } from '../../protocol/search-result.ts';
 import { commands, section } from '../manifest-ids.ts';
 import { withEditorPaths } from '../search/coverage-paths.ts';
@@ -20,11 +20,11 @@ import { localize, showingErrors } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';
 import type { Host, Target } from './host.ts';
 import { resolveLab, selectExercise } from './lab-actions.ts';
+import { beginAttempt } from './record-attempt.ts';
 import { prepareExercise, runScene, setLatestHistory } from './run-scene.ts';
 
 /**
- * Runs a fault search on the learner's code. If the code passes a complete search, the learner's progress is
- * updated.
+ * Runs a fault search on the learner's code, and records the result.
  * @param ask whether to prompt for a time limit. If false, the search uses the configured limit but may run longer to
  * finish testing every injection point and interleaving.
  */
@@ -38,7 +38,8 @@ export async function breakMyCode(host: Host, target: Target, ask: boolean): Pro
   if (seconds === undefined) return;
   await selectExercise(host, lab);
   await host.starter.open(lab);
-  const exercise = await prepareExercise(host, lab);
+  using attempt = await beginAttempt(host, lab);
+  const exercise = await prepareExercise(host, attempt);
   host.coverage.beginSearch();
   const title = vscode.l10n.t('Searching for faults');
   const answer = await withProgress(title, vscode.ProgressLocation.Notification, (options) =>
@@ -48,13 +49,21 @@ export async function breakMyCode(host: Host, target: Target, ask: boolean): Pro
     ),
   );
   const result = (await import('../processes/message-validation.ts')).readSearchResult(answer);
-  const { places } = result;
-  host.faultMap.show(exercise.mine, places ?? [], blamedBy(result));
+  await attempt.recordSearch(result);
+  const progress = host.session.progressOf(lab.id);
+  // After an edit, the line numbers may no longer match.
+  const isCurrent = progress?.revision === attempt.revision;
+  host.faultMap.show(exercise.mine, (isCurrent && result.places) || [], blamedBy(result));
   await showCoverage(host, result, exercise.mine);
   if (result.found) await setLatestHistory(host, result.file);
-  showResult(result, host);
-  if (solvesExercise(result)) {
-    await host.progress.change(lab, (before) => withSearchPass(before, new Date()));
+  if (!result.found && isCurrentFailure(progress?.results?.[searchSceneId])) {
+    void vscode.window.showWarningMessage(vscode.l10n.t('This search found no failure. {0}', localize(failureRemains)));
+  } else if (!result.found && !isCurrent) {
+    void vscode.window.showWarningMessage(
+      vscode.l10n.t('The search found no failure, but your code changed while it ran. Run it again.'),
+    );
+  } else {
+    showResult(result, host);
   }
 }
 
@@ -67,7 +76,7 @@ const caseArgument = v.object({ place: v.number(), trial: v.picklist(publishedCa
 export async function runFaultCase(host: Host, argument: unknown): Promise<void> {
   const faultCase = v.parse(caseArgument, argument);
   await host.process.request({ method: 'take', ...faultCase });
-  await runScene(host, { scene: searchSceneId, client: mine });
+  await runScene(host, { scene: faultCaseSceneId, client: mine });
 }
 
 /** Prompts for the search's time limit. Returns undefined if the user cancels. */
@@ -97,7 +106,11 @@ async function showCoverage({ coverage }: Host, result: SearchResult, file: stri
 }
 
 function showResult(result: SearchResult, { viewer, session, log }: Host): void {
-  const summary = localize(searchSummary(result));
+  // Lead with the same headline as the panel.
+  const headline = result.found && result.verdict.summary?.consequence;
+  const summary = localize(
+    searchSummary(headline ? { ...result, verdict: { ...result.verdict, sentence: headline } } : result),
+  );
   if (!result.found) {
     void vscode.window.showInformationMessage(summary);
     return;

@@ -5,11 +5,11 @@ import * as vscode from 'vscode';
 import { mine } from '../../protocol/catalogue.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
-import type { RunResponse } from '../processes/message-validation.ts';
 import { localize } from '../ui/notifications.ts';
 import type { Host, Target } from './host.ts';
 import { resolveScene } from './lab-actions.ts';
 import { pickProcess } from './quick-picks.ts';
+import type { SceneRun } from './run-scene.ts';
 import { runScene, type SceneOptions } from './run-scene.ts';
 
 export interface DebugTarget extends Target {
@@ -34,7 +34,7 @@ export async function debugScene(
   host: Host,
   target: DebugTarget,
   options: Pick<SceneOptions, 'quiet' | 'signal'> = {},
-): Promise<RunResponse | undefined> {
+): Promise<SceneRun | undefined> {
   const resolved = await resolveScene(host, target);
   if (!resolved) return undefined;
   const { lab, scene } = resolved;
@@ -48,7 +48,7 @@ export async function debugScene(
   const attached = new Attached(name, (error) => ended.abort(error));
   const onReady = (_: string, port: number): void => attached.attach(vscode.Uri.file(folder), port, host.dist);
   activeRuns++;
-  let result: RunResponse | undefined;
+  let result: SceneRun | undefined;
   try {
     const debug = { process, onReady };
     result = await runScene(host, { lab: lab.id, scene: scene.id, client: mine }, { ...options, signal, debug });

@@ -40,6 +40,7 @@ export async function showHint(host: Host, target: Target = {}): Promise<void> {
     none = before.hints >= length;
     return none ? before : { ...before, hints: before.hints + 1 };
   });
+  host.panel.scrollTo('hint');
   if (!none) return;
   const all = vscode.l10n.t(
     'All hints are already shown in the panel. If you are still stuck, compare your code with the solution.',

@@ -1,64 +1,55 @@
 /** Commands for browsing and practicing interview questions. */
-import * as vscode from 'vscode';
-import type { LabInfo } from '../../protocol/catalogue.ts';
-import { cardText, questionsPage, sceneOf } from '../../protocol/interview-questions.ts';
-import { text } from '../../protocol/text.ts';
+import { nextQuestion, questionsPage } from '../../protocol/interview-questions.ts';
+import type { FromPanel } from '../../protocol/panel-messages.ts';
 import { displayLanguage } from '../ui/display-language.ts';
-import { localize } from '../ui/notifications.ts';
 import type { Host, Target } from './host.ts';
+import { openPanel, startLab } from './lab-actions.ts';
 import { runScene } from './run-scene.ts';
-
-const userAnswerHeading = text('Your answer', '你的回答');
-const modelAnswerHeading = text('30-second answer', '半分钟怎么答');
 
 export async function showQuestions({ catalogue, viewer }: Host): Promise<void> {
   await viewer.showMarkdown('Interview.md', questionsPage(await catalogue(), displayLanguage()));
 }
 
-/**
- * Asks a lab's interview question, choosing a random lab if none is specified. Shows the user's answer alongside the
- * model answer, then offers to run a related scene.
- */
+/** Shows a lab's interview question in the panel. If no lab is specified, chooses one that the user has visited. */
 export async function askQuestion(host: Host, { lab: id }: Target): Promise<void> {
-  const labs = await host.catalogue();
-  const all = labs.filter(({ card }) => card);
-  const lab = all.find((one) => one.id === id) ?? all[Math.floor(Math.random() * all.length)];
-  if (!lab?.card) return;
-  const answer = await vscode.window.showInputBox({
-    title: localize(lab.card.question),
-    prompt: vscode.l10n.t('Answer as you would in an interview, then press Enter to compare.'),
-    ignoreFocusOut: true,
+  const { panel, session } = host;
+  const question = nextQuestion(await host.catalogue(), session.visitedLabs, {
+    wanted: id,
+    previous: panel.interview?.question?.lab,
   });
-  if (answer === undefined) return;
-  const page = [
-    `# ${localize(lab.card.question)}`,
-    ...userAnswerSection(answer),
-    `## ${localize(modelAnswerHeading)}`,
-    cardText(lab, labs, displayLanguage()),
-  ];
-  await host.viewer.showMarkdown('Answer.md', page.join('\n\n'));
-  // Show a notification first, because a quick pick would cover the page before the user has read it.
-  const see = vscode.l10n.t('Watch a Demo');
-  const asked = await vscode.window.showInformationMessage(
-    vscode.l10n.t('There are three follow-up questions, each demonstrated by a scene.'),
-    see,
-  );
-  const next = asked && (await pickNext(lab.card, labs));
-  if (next) await runScene(host, next);
+  const draft = question && panel.interview?.question?.lab === question.lab ? panel.interview.draft : '';
+  panel.setInterview({ question, draft, revealed: false, collapsed: false });
+  await openPanel(host);
+  panel.scrollTo('interview');
 }
 
-/** Formats the user's answer, escaping any Markdown syntax. */
-function userAnswerSection(answer: string): string[] {
-  const escaped = answer.trim().replace(/[\\`*_{}[\]()#+!|<>&~-]/g, '\\$&');
-  return escaped === '' ? [] : [`## ${localize(userAnswerHeading)}`, escaped];
-}
-
-async function pickNext(card: NonNullable<LabInfo['card']>, labs: readonly LabInfo[]): Promise<Target | undefined> {
-  const items = card.next.map(({ question, ...one }) => ({
-    label: localize(question),
-    detail: sceneOf({ question, ...one }, labs, displayLanguage()),
-    target: { lab: one.lab, scene: one.scene, client: one.client },
-  }));
-  const placeHolder = vscode.l10n.t('Choose a follow-up question to run its scene');
-  return (await vscode.window.showQuickPick(items, { placeHolder, ignoreFocusOut: true }))?.target;
+export async function handleInterviewMessage(
+  host: Host,
+  { request }: Extract<FromPanel, { type: 'interview' }>,
+): Promise<unknown> {
+  const { panel } = host;
+  const { interview } = panel;
+  if (!interview) return;
+  switch (request.action) {
+    case 'draft':
+      return panel.setInterview({ ...interview, draft: request.text });
+    case 'reveal':
+      return panel.setInterview({ ...interview, revealed: !interview.revealed });
+    case 'toggle':
+      return panel.setInterview({ ...interview, collapsed: !interview.collapsed });
+    case 'next':
+      return askQuestion(host, {});
+    case 'close':
+      return panel.setInterview(null);
+    case 'start':
+      panel.setInterview(null);
+      return startLab(host);
+    case 'demonstrate': {
+      const followUp = interview.question?.card.next[request.followUp];
+      // Collapse the card so that the run is visible.
+      panel.setInterview({ ...interview, collapsed: true });
+      panel.scrollTo('interview');
+      return followUp && runScene(host, followUp);
+    }
+  }
 }

@@ -76,13 +76,14 @@ function debugTarget(node: unknown): DebugTarget {
 }
 
 /**
- * Extracts the lab and scene from a tree node or a keybinding's `{lab, scene}` argument. Returns an empty target for
+ * Extracts the target from a tree node or a keybinding's `{lab, scene, client}` argument. Returns an empty target for
  * any other value.
  */
 function target(node: unknown): Target {
   if (typeof node !== 'object' || node === null) return {};
-  const { lab, scene } = node as Partial<Extract<LabNode, { type: 'scene' }>>;
+  const { lab, scene, client } = node as Partial<Extract<LabNode, { type: 'scene' }>> & { client?: unknown };
   return {
+    ...(typeof client === 'string' ? { client } : {}),
     ...(lab ? { lab: typeof lab === 'string' ? lab : lab.id } : {}),
     ...(scene ? { scene: typeof scene === 'string' ? scene : scene.id } : {}),
   };

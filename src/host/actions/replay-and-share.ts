@@ -8,7 +8,7 @@ import type { LabInfo } from '../../protocol/catalogue.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import type { RunHeader } from '../../protocol/history.ts';
 import { emptyView } from '../../protocol/panel-state.ts';
-import { failureSceneInfo, searchSceneId } from '../../protocol/search-result.ts';
+import { failureSceneInfo, faultCaseSceneInfo } from '../../protocol/search-result.ts';
 import { text } from '../../protocol/text.ts';
 import { registerPasswordsIn } from '../../redaction/process-secrets.ts';
 import { readShared } from '../../sharing/read-run-page.ts';
@@ -18,6 +18,7 @@ import { currentSettings } from '../settings/current-settings.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { announcePage, askWhereToSave } from '../ui/save-page-dialogs.ts';
 import type { Host } from './host.ts';
+import { leaveReplay, setSelection } from './lab-actions.ts';
 
 /** Shows the latest history as text. */
 export async function openHistory({ session }: Host): Promise<void> {
@@ -49,6 +50,26 @@ export async function replayHistory({ catalogue, panel, viewer }: Host): Promise
   await viewer.showClient(lab, client);
   panel.replay(file, { ...emptyView, lab, scene, client, run: { header, events: [...events] } });
   panel.page.show();
+}
+
+/**
+ * Shows the run in which the learner's code failed a scene, even if a later run passed.
+ * @throws HumanError 'no-history' or 'damaged-history' if the run cannot be loaded.
+ */
+export async function replayFailure(host: Host, scene: string): Promise<void> {
+  const { state } = host.session;
+  const result = state.results.find((one) => one.scene === scene && one.failure);
+  if (!result?.failure) throw noHistory();
+  const { client, failure } = result;
+  // Generated scenes do not outlast the lab process, but their histories do.
+  const listed = state.lab?.scenes.some(({ id }) => id === scene) ? state.lab : undefined;
+  if (listed && failure === result.file) {
+    await leaveReplay(host);
+    return setSelection(host, { scene, client });
+  }
+  const { header, events } = (await readHistory(failure)).history;
+  const lab = listed ?? labOf(header, await host.catalogue());
+  host.panel.replay(failure, { ...state, lab, scene, client, run: { header, events: [...events] } });
 }
 
 /**
@@ -108,7 +129,7 @@ async function chooseHistory(): Promise<string | undefined> {
  */
 function labOf({ lab, scene, processes }: RunHeader, labs: readonly LabInfo[]): LabInfo {
   const known = findLab(labs, lab);
-  const found = scene === searchSceneId ? [failureSceneInfo(processes)] : [];
+  const found = [failureSceneInfo(processes), faultCaseSceneInfo(processes)].filter(({ id }) => id === scene);
   return { ...known, scenes: [...known.scenes, ...found] };
 }
 

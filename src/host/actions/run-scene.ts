@@ -12,6 +12,7 @@ import { withProgress } from '../ui/progress-indicator.ts';
 import type { Host, Target } from './host.ts';
 import { lastLabKey, leaveReplay, resolveLab, setSelection, showLab, startServers } from './lab-actions.ts';
 import { pickScene } from './quick-picks.ts';
+import type { Attempt } from './record-attempt.ts';
 
 export interface SceneOptions {
   /** Whether to prompt for the scene if none is specified. */
@@ -25,21 +26,22 @@ export interface SceneOptions {
   readonly debug?: { readonly process: string; readonly onReady: NonNullable<LabRequestOptions['debugger']> };
 }
 
+/** A finished run. `revision` is set if it ran the learner's code. */
+export type SceneRun = RunResponse & { readonly revision: string | undefined };
+
 /** Starts the lab if necessary, and runs a scene. Resolves with undefined if the user cancels a prompt. */
-export async function runScene(
-  host: Host,
-  target: Target,
-  options: SceneOptions = {},
-): Promise<RunResponse | undefined> {
+export async function runScene(host: Host, target: Target, options: SceneOptions = {}): Promise<SceneRun | undefined> {
   const { session, process, panel } = host;
   const { ask, quiet, aside, signal, debug } = options;
   const lab = await resolveLab(host, target.lab);
   if (!lab) return undefined;
   const chosen = session.chosenIn(lab);
-  const scene = target.scene ?? (ask ? await pickScene(lab, session.resultsOf(lab.id), chosen.scene) : chosen.scene);
+  const scene =
+    target.scene ?? (ask ? await pickScene(lab, session.shownResultsOf(lab.id), chosen.scene) : chosen.scene);
   if (scene === undefined) return undefined;
   const client = target.client ?? chosen.client;
-  const code = await (client === mine ? prepareExercise(host, lab) : prepareLibrary(host, lab, client));
+  using attempt = client === mine ? await (await import('./record-attempt.ts')).beginAttempt(host, lab) : undefined;
+  const code = await (attempt ? prepareExercise(host, attempt) : prepareLibrary(host, lab, client));
   await leaveReplay(host);
   await host.workspaceState.update(lastLabKey, lab.id);
   if (!quiet && (!panel.page.visible || session.state.lab?.id !== lab.id)) await showLab(host, lab, client);
@@ -50,11 +52,12 @@ export async function runScene(
   const request = { method: 'run', scene, client, ...code, debug: debug?.process, ...(aside && { aside }) } as const;
   const response = await process.request(request, { signal, debugger: debug?.onReady });
   const result = (await import('../processes/message-validation.ts')).readRunResponse(response);
+  await attempt?.recordRun(scene, result.verdict, debug !== undefined);
   await setLatestHistory(host, result.file);
   if (!panel.page.visible && !quiet && session.verdict) {
     offerCommand(localize(session.verdict.sentence), vscode.l10n.t('Open Panel'), commands.openPanel);
   }
-  return result;
+  return { ...result, revision: attempt?.revision };
 }
 
 export async function abortScene({ session, process }: Host): Promise<void> {
@@ -67,19 +70,19 @@ export async function setLatestHistory({ session }: Host, file: string): Promise
 }
 
 /**
- * Saves the learner's file and compiles it if necessary.
- * @throws HumanError if the exercise is unavailable (for example, 'untrusted-workspace' or 'no-folder').
+ * Compiles the learner's file if necessary.
  * @throws HumanError if compilation fails.
  */
-export async function prepareExercise(host: Host, lab: LabInfo): Promise<{ mine: string; program?: string }> {
-  const file = await host.exercises.ensure(lab);
-  await host.exercises.saveForRun(file);
-  if (isModule(file.fsPath)) return { mine: file.fsPath };
+export async function prepareExercise(
+  host: Host,
+  { file, revision }: Attempt,
+): Promise<{ mine: string; revision: string; program?: string }> {
+  if (isModule(file)) return { mine: file, revision };
   const program = await build(host, vscode.l10n.t('Preparing your code'), async () => {
-    const python = extensionOf(file.fsPath) === '.py' ? await editorPython(file) : undefined;
-    return { method: 'compile', mine: file.fsPath, python };
+    const python = extensionOf(file) === '.py' ? await editorPython(vscode.Uri.file(file)) : undefined;
+    return { method: 'compile', mine: file, python };
   });
-  return { mine: file.fsPath, program };
+  return { mine: file, revision, program };
 }
 
 /** Builds a client that uses a third-party library. Does nothing for other clients. */

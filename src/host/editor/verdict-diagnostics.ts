@@ -1,5 +1,6 @@
 /** Highlights and annotates the line that caused a failure in the learner's file, and lists it in the Problems view. */
 import * as vscode from 'vscode';
+import { isCurrentFailure, isStale, resultOfRun } from '../../protocol/exercise-results.ts';
 import type { WindowSession } from '../labs/window-session.ts';
 import { localize } from '../ui/notifications.ts';
 import type { BlamedLine } from './blamed-line.ts';
@@ -24,6 +25,8 @@ export class Diagnostics implements vscode.Disposable {
   readonly #disposables: vscode.Disposable;
   /** The ID of the run whose verdict was last processed. */
   #run: string | undefined;
+  /** The revision of the code that the diagnostic was reported for. */
+  #revision: string | undefined;
   #shown: Shown | undefined;
   /** A generation counter that prevents a slow file open from applying an outdated diagnostic. */
   #generation = 0;
@@ -45,11 +48,22 @@ export class Diagnostics implements vscode.Disposable {
 
   async #follow(): Promise<void> {
     const { header, verdict } = this.#session;
-    const run = header && verdict ? header.run : undefined;
-    if (run === this.#run) return;
-    this.#run = run;
+    if (!header) {
+      this.#run = undefined;
+      return this.#put(undefined);
+    }
+    const progress = this.#session.progressOf(header.lab);
+    const result = resultOfRun(this.#session.state.results, header.run);
+    if (!verdict || !result || header.run === this.#run) return;
+    // A run of edited code is not marked unless the edit is undone, because its line numbers may no longer match.
+    if (isStale(result, progress)) return;
+    this.#run = header.run;
+    const mark = blamedLineOf(header, verdict);
+    // A run that passes does not clear a failure of the same code.
+    const hasFailure = Object.values(progress?.results ?? {}).some(isCurrentFailure);
+    if (!mark && hasFailure && this.#revision === progress?.revision) return;
+    this.#revision = result.revision;
     this.#put(undefined);
-    const mark = header && verdict && blamedLineOf(header, verdict);
     if (!mark) return;
     const generation = this.#generation;
     const uri = vscode.Uri.file(mark.line.file);

@@ -58,7 +58,7 @@ export class ExerciseFiles {
    * Returns the first workspace folder that contains the lab's exercise, or the first folder if none does.
    * @throws HumanError 'no-folder' or 'untrusted-workspace' if no trusted folder is open.
    */
-  async workspace(lab: LabInfo): Promise<string> {
+  async workspace(lab: Pick<LabInfo, 'id'>): Promise<string> {
     const folders = localFolders();
     const [first] = folders;
     if (!first) throw noFolder();
@@ -66,9 +66,9 @@ export class ExerciseFiles {
     return folders.find((folder) => existsSync(exerciseFile(folder, lab.id))) ?? first;
   }
 
-  async saveForRun(file: vscode.Uri): Promise<void> {
+  async saveForRun(paths: Iterable<string>): Promise<void> {
     this.saving = true;
-    await saveIfDirty(file).finally(() => {
+    await Promise.all(Array.from(paths, (path) => saveIfDirty(vscode.Uri.file(path)))).finally(() => {
       this.saving = false;
     });
   }

@@ -1,16 +1,22 @@
-/** Updates the learner's progress from verdicts, stores it in the workspace and shows it in the panel. */
-import type * as vscode from 'vscode';
+/** Stores the learner's progress in the workspace, and publishes the part that applies to the current code. */
+import { parse } from 'node:path';
+import * as vscode from 'vscode';
 import type { LabProgress } from '../../course/exercises/progress.ts';
 import type { ProgressFile } from '../../course/exercises/progress-file.ts';
+import { exerciseFile } from '../../platform/files/exercise-paths.ts';
+import { serialQueue } from '../../platform/serial-queue.ts';
 import { type LabInfo, mine } from '../../protocol/catalogue.ts';
-import type { Verdict } from '../../protocol/history.ts';
-import { isUntested } from '../../protocol/scene-evidence.ts';
 import type { WindowSession } from '../labs/window-session.ts';
 import type { LabPanel } from '../panel/lab-panel.ts';
 import { showError, showingErrors } from '../ui/notifications.ts';
 import type { ExerciseFiles } from './exercise-files.ts';
+import { onSourceChange, unsavedText } from './source-changes.ts';
 
 type Change = (before: LabProgress) => LabProgress;
+type Lab = Pick<LabInfo, 'id'>;
+
+/** How long edits are collected before the revision is computed again. */
+const editDelayMs = 100;
 
 export class ProgressTracker {
   readonly #exercises: ExerciseFiles;
@@ -18,9 +24,12 @@ export class ProgressTracker {
   readonly #panel: LabPanel;
   readonly #log: vscode.LogOutputChannel;
   readonly #files = new Map<string, ProgressFile>();
-  /** In-memory progress by lab, used when there is no folder to store it in. */
-  readonly #inMemory = new Map<string, LabProgress>();
-  #lastVerdict: Verdict | undefined;
+  /** Each lab's progress as last read or changed. This is the only copy if there is no folder to store it in. */
+  readonly #loaded = new Map<string, LabProgress>();
+  /** The paths of each lab's exercise and its imports. */
+  readonly #sources = new Map<string, ReadonlySet<string>>();
+  readonly #timers = new Map<string, NodeJS.Timeout>();
+  readonly #enqueue = serialQueue();
   #shown: string | undefined;
 
   constructor(exercises: ExerciseFiles, session: WindowSession, panel: LabPanel, log: vscode.LogOutputChannel) {
@@ -30,9 +39,18 @@ export class ProgressTracker {
     this.#log = log;
   }
 
-  /** Starts recording passed scenes, and sends the progress to the panel whenever the current lab changes. */
+  /** Publishes the progress whenever the current lab or the learner's code changes. */
   follow(): vscode.Disposable {
-    return { dispose: this.#session.onChange(() => void showingErrors(this.#log, () => this.#sync())) };
+    // The Labs view also shows results from earlier windows, and the code may have changed since then.
+    for (const id of this.#session.visitedLabs) {
+      if (!this.#session.resultsOf(id).some(({ client }) => client === mine)) continue;
+      this.change({ id }, (before) => before).catch((error) => this.#log.error(error));
+    }
+    return vscode.Disposable.from(
+      { dispose: this.#session.onChange(() => void showingErrors(this.#log, () => this.#sync())) },
+      onSourceChange((path) => this.#sourceChanged(path)),
+      { dispose: () => this.#timers.forEach(clearTimeout) },
+    );
   }
 
   /** Sends the current lab's progress to the panel. */
@@ -45,12 +63,16 @@ export class ProgressTracker {
    * Updates and displays a lab's progress.
    * @throws HumanError 'no-progress' or 'outside-workspace' if the progress file cannot be accessed.
    */
-  async change(lab: LabInfo, by: Change): Promise<void> {
+  async change(lab: Lab, by: Change): Promise<void> {
     const file = await this.#file(lab);
     const { untouched } = await import('../../course/exercises/progress.ts');
-    const after = file ? await file.change(lab.id, by) : by(this.#inMemory.get(lab.id) ?? untouched);
-    if (!file) this.#inMemory.set(lab.id, after);
-    this.#show(lab, after);
+    const known = this.#loaded.get(lab.id) ?? untouched;
+    try {
+      this.#loaded.set(lab.id, file ? await file.change(lab.id, by) : by(known));
+    } finally {
+      // Results must become stale even if the progress file is unusable.
+      await this.#publish(lab.id);
+    }
   }
 
   /**
@@ -59,27 +81,12 @@ export class ProgressTracker {
    */
   async forget(lab: LabInfo): Promise<void> {
     await (await this.#file(lab))?.forget(lab.id);
-    this.#inMemory.delete(lab.id);
-    await this.refresh();
+    this.#loaded.delete(lab.id);
+    await this.#publish(lab.id);
   }
 
   async #sync(): Promise<void> {
-    const { state, header, verdict } = this.#session;
-    const { lab } = state;
-    if (lab && verdict && verdict !== this.#lastVerdict) {
-      this.#lastVerdict = verdict;
-      if (header?.client === mine && header.lab === lab.id && verdict.outcome === 'holds' && verdict.expected) {
-        const [{ withPass, withUntested }, { searchSceneId }] = await Promise.all([
-          import('../../course/exercises/progress.ts'),
-          import('../../protocol/search-result.ts'),
-        ]);
-        // Search replays and runs without faults do not count toward progress.
-        if (header.scene !== searchSceneId && !header.faultless)
-          await this.change(lab, (before) =>
-            isUntested(verdict) ? withUntested(before, header.scene) : withPass(before, header.scene, new Date()),
-          );
-      }
-    }
+    const { lab } = this.#session.state;
     if (lab && lab.id !== this.#shown) {
       this.#shown = lab.id;
       await this.refresh();
@@ -87,7 +94,7 @@ export class ProgressTracker {
   }
 
   /** Returns the progress file, or undefined if no trusted folder is open. In that case, progress is kept in memory. */
-  async #file(lab: LabInfo): Promise<ProgressFile | undefined> {
+  async #file(lab: Lab): Promise<ProgressFile | undefined> {
     const workspace = await this.#exercises.workspace(lab).catch(() => undefined);
     if (workspace === undefined) return undefined;
     const { ProgressFile } = await import('../../course/exercises/progress-file.ts');
@@ -96,10 +103,31 @@ export class ProgressTracker {
     return file;
   }
 
-  #show(lab: LabInfo, { scenes, untested, places, hints, solutionSeen }: LabProgress): void {
-    if (this.#session.state.lab?.id !== lab.id) return;
-    const marks = Object.entries(scenes).map(([id, how]) => [id, /^\d/.test(how) ? 'passed' : 'marked'] as const);
-    const done = { scenes: Object.fromEntries(marks), places: places !== undefined, hints, solutionSeen };
-    this.#panel.send({ type: 'exercise', lab: lab.id, ...done, ...(untested ? { untested } : {}) });
+  #sourceChanged(path: string): void {
+    for (const [lab, sources] of this.#sources) {
+      // A new file in another language can take the place of the exercise.
+      if (this.#timers.has(lab) || !(sources.has(path) || parse(path).name === lab)) continue;
+      const publish = (): void => {
+        this.#timers.delete(lab);
+        void showingErrors(this.#log, () => this.#publish(lab));
+      };
+      this.#timers.set(lab, setTimeout(publish, editDelayMs));
+    }
+  }
+
+  #publish(lab: string): Promise<void> {
+    return this.#enqueue(async () => {
+      const [{ untouched }, { readRevision }, { progressAt }, workspace] = await Promise.all([
+        import('../../course/exercises/progress.ts'),
+        import('../../course/exercises/revision.ts'),
+        import('../../course/exercises/revision-results.ts'),
+        this.#exercises.workspace({ id: lab }).catch(() => undefined),
+      ]);
+      const revision = workspace ? await readRevision(exerciseFile(workspace, lab), unsavedText) : undefined;
+      this.#sources.set(lab, revision?.files ?? new Set());
+      const progress = { lab, ...progressAt(this.#loaded.get(lab) ?? untouched, revision?.id) };
+      this.#session.setProgress(progress);
+      if (this.#session.state.lab?.id === lab) this.#panel.setProgress(progress);
+    });
   }
 }

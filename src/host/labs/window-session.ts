@@ -5,8 +5,11 @@
 
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import { codeChoices } from '../../protocol/client-choices.ts';
+import { type ShownResult, shownResults } from '../../protocol/exercise-results.ts';
 import type { HistoryEvent, RunHeader, Verdict } from '../../protocol/history.ts';
+import type { ExerciseProgress } from '../../protocol/panel-messages.ts';
 import type { LabState, RunSelection, ViewMessage } from '../../protocol/panel-state.ts';
+import { initialScene } from './walkthrough.ts';
 
 export type SceneResult = LabState['results'][number];
 
@@ -38,6 +41,7 @@ export class WindowSession {
   #verdict: Verdict | undefined;
   #live = false;
   readonly #results: Map<string, readonly SceneResult[]>;
+  readonly #progress = new Map<string, ExerciseProgress>();
   readonly #save: (results: Results) => void;
   readonly #listeners = new Set<() => void>();
 
@@ -79,6 +83,25 @@ export class WindowSession {
     return this.#results.get(lab) ?? [];
   }
 
+  /** Returns a lab's results as they apply to the learner's current code. */
+  shownResultsOf(lab: string): ShownResult[] {
+    return shownResults(this.resultsOf(lab), this.progressOf(lab));
+  }
+
+  /** The IDs of the labs that have been started in this workspace. */
+  get visitedLabs(): string[] {
+    return [...this.#results.keys()];
+  }
+
+  progressOf(lab: string): ExerciseProgress | undefined {
+    return this.#progress.get(lab);
+  }
+
+  setProgress(progress: ExerciseProgress): void {
+    this.#progress.set(progress.lab, progress);
+    this.#changed();
+  }
+
   /** Calls `listener` when the lab state changes, but not for every run event. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
@@ -97,7 +120,11 @@ export class WindowSession {
    */
   chosenIn(lab: LabInfo): RunSelection {
     const { scene, client, mine } = this.#state.lab?.id === lab.id ? this.#state : emptyState;
-    return { scene: idOrFirst(lab.scenes, scene), client: idOrFirst(codeChoices(lab), client), mine };
+    return {
+      scene: idOrFirst(lab.scenes, scene || initialScene(lab.id, this.resultsOf(lab.id))),
+      client: idOrFirst(codeChoices(lab), client),
+      mine,
+    };
   }
 
   /**
@@ -181,7 +208,9 @@ export class WindowSession {
 
   #changed(): void {
     const { lab, results } = this.#state;
-    if (lab && this.resultsOf(lab.id) !== results) {
+    // The panel displays a default lab before any is started. That does not count as a visit.
+    const isVisited = lab && (this.open || results.length > 0 || this.#results.has(lab.id));
+    if (isVisited && this.resultsOf(lab.id) !== results) {
       this.#results.set(lab.id, results);
       this.#save(Object.fromEntries(this.#results));
     }

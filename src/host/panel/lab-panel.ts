@@ -1,7 +1,7 @@
 /** The lab panel, a single webview per window that opens beside the code. It receives updates only while visible. */
 import * as vscode from 'vscode';
 import type { SourceLine } from '../../protocol/history.ts';
-import type { FromPanel, ToPanel } from '../../protocol/panel-messages.ts';
+import type { ExerciseProgress, FromPanel, Interview, ScrollTarget, ToPanel } from '../../protocol/panel-messages.ts';
 import type { RunSelection, View, ViewMessage } from '../../protocol/panel-state.ts';
 import { panelType } from '../manifest-ids.ts';
 import { displayLanguage } from '../ui/display-language.ts';
@@ -20,6 +20,10 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
   #hasSnapshot = false;
   /** A saved run that is displayed instead of the current lab. */
   #replay: Replay | undefined;
+  #progress: ExerciseProgress | undefined;
+  #interview: Interview | null = null;
+  /** A scroll request that is waiting for the page to load. */
+  #pendingScroll: ScrollTarget | undefined;
 
   constructor(extension: vscode.Uri) {
     this.page = new WebviewPage({
@@ -85,11 +89,33 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
     if (this.#inSync) this.#post({ type: 'reveal', line });
   }
 
+  /** Shows the learner's progress, now and whenever the page loads again. */
+  setProgress(progress: ExerciseProgress): void {
+    this.#progress = progress;
+    if (this.page.listening) this.#post({ type: 'exercise', ...progress });
+  }
+
+  get interview(): Interview | null {
+    return this.#interview;
+  }
+
+  /** Shows the interview card, now and whenever the page loads again. Null closes the card. */
+  setInterview(interview: Interview | null): void {
+    this.#interview = interview;
+    if (this.page.listening) this.#post({ type: 'interview', interview });
+  }
+
+  /** Scrolls a part of the page into view, as soon as the page has loaded. */
+  scrollTo(target: ScrollTarget): void {
+    this.#pendingScroll = this.page.listening ? undefined : target;
+    if (this.page.listening) this.#post({ type: 'scroll', target });
+  }
+
   /**
-   * Sends the learner's progress, code coverage or earlier runs to the page. If the page is still loading, the message
-   * is dropped and the page requests the data later.
+   * Sends code coverage or earlier runs to the page. If the page is still loading, the message is dropped and the page
+   * requests the data later.
    */
-  send(message: Extract<ToPanel, { type: 'exercise' | 'coverage' | 'past' }>): void {
+  send(message: Extract<ToPanel, { type: 'coverage' | 'past' }>): void {
     if (this.page.listening) this.#post(message);
   }
 
@@ -102,6 +128,9 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
       this.#hasSnapshot = false;
       this.page.markReady();
       this.sendLanguage();
+      if (this.#progress) this.setProgress(this.#progress);
+      this.setInterview(this.#interview);
+      if (this.#pendingScroll) this.scrollTo(this.#pendingScroll);
       if (this.#replay) return this.#postReplay(this.#replay.view);
     }
     this.#messages.fire(read);

@@ -4,6 +4,7 @@ import { exerciseFile } from '../../platform/files/exercise-paths.ts';
 import { serialQueue } from '../../platform/serial-queue.ts';
 import { type LabInfo, mine } from '../../protocol/catalogue.ts';
 import { cancelledError } from '../../protocol/errors.ts';
+import { isCurrentFailure } from '../../protocol/exercise-results.ts';
 import { redactedReport } from '../../redaction/error-reports.ts';
 import { debugScene } from '../actions/debug-scene.ts';
 import type { Host } from '../actions/host.ts';
@@ -11,6 +12,7 @@ import { onExerciseSaved } from '../actions/run-on-save.ts';
 import { runScene } from '../actions/run-scene.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { localize } from '../ui/notifications.ts';
+import { ReportedResults } from './reported-results.ts';
 import { outputOf, testOutcome } from './test-outcome.ts';
 
 type Kind = 'run' | 'debug';
@@ -18,12 +20,15 @@ type Kind = 'run' | 'debug';
 export class SceneTests {
   readonly #controller: vscode.TestController;
   readonly #host: Host;
+  readonly #reported: ReportedResults;
   /** A queue that runs test requests one at a time. */
   readonly #enqueue = serialQueue();
 
   constructor(controller: vscode.TestController, host: Host) {
     this.#controller = controller;
     this.#host = host;
+    this.#reported = new ReportedResults(controller, (lab) => host.session.progressOf(lab)?.revision);
+    host.session.onChange(() => this.#reported.update());
   }
 
   /** Lists the labs and their scenes. */
@@ -82,6 +87,7 @@ export class SceneTests {
         }
       } finally {
         run.end();
+        this.#reported.update();
       }
     });
   }
@@ -114,6 +120,7 @@ export class SceneTests {
       cancellation.onCancellationRequested(() => abort.abort(cancelledError())),
     );
     const began = performance.now();
+    this.#reported.forget(item);
     run.started(item);
     try {
       const [lab, scene] = item.id.split('/') as [string, string];
@@ -123,7 +130,8 @@ export class SceneTests {
         ? debugScene(this.#host, target, options)
         : runScene(this.#host, target, options));
       if (!result) return run.skipped(item);
-      const outcome = testOutcome(result.verdict);
+      const saved = this.#host.session.progressOf(lab)?.results?.[scene];
+      const outcome = testOutcome(result.verdict, isCurrentFailure(saved));
       const language = displayLanguage();
       run.appendOutput(outputOf(item.label, result.output, outcome, language), undefined, item);
       const message = new vscode.TestMessage(localize(outcome.message));
@@ -131,9 +139,12 @@ export class SceneTests {
         const position = new vscode.Position(outcome.line.line - 1, 0);
         message.location = new vscode.Location(vscode.Uri.file(outcome.line.file), position);
       }
-      if (outcome.state === 'passed') run.passed(item, result.duration);
-      else if (outcome.state === 'skipped') run.skipped(item);
-      else run[outcome.state](item, message, result.duration);
+      const { state } = outcome;
+      const { duration, revision } = result;
+      if (state === 'skipped') return run.skipped(item);
+      const report = (into: vscode.TestRun, test: vscode.TestItem): void =>
+        state === 'passed' ? into.passed(test, duration) : into[state](test, message, duration);
+      this.#reported.add(run, item, { lab, revision, report });
     } catch (error) {
       const report = redactedReport(error);
       if (report.code === 'cancelled') return run.skipped(item);

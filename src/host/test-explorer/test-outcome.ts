@@ -1,5 +1,6 @@
 /** Converts verdicts to Test Explorer outcomes, which `scene-tests.ts` reports to VS Code. */
 import { isAbsolute } from 'node:path';
+import { failureRemains } from '../../protocol/exercise-results.ts';
 import type { LogLine, SourceLine, Verdict } from '../../protocol/history.ts';
 import { isUntested } from '../../protocol/scene-evidence.ts';
 import type { Language, Text } from '../../protocol/text.ts';
@@ -18,7 +19,10 @@ export interface TestOutcome {
 
 const states = { holds: 'passed', violated: 'failed', unknown: 'errored', aborted: 'errored' } as const;
 
-export function testOutcome({ outcome, reason, sentence, cause, line, expected, incomplete }: Verdict): TestOutcome {
+/** @param failedBefore whether the same code has already failed the scene */
+export function testOutcome(verdict: Verdict, failedBefore = false): TestOutcome {
+  const { outcome, reason, sentence, cause, line, expected, incomplete } = verdict;
+  if (failedBefore && outcome === 'holds') return { state: 'failed', message: failureRemains };
   // Report an expected failure as a passing test, because some scenes demonstrate failures that no code can prevent.
   const expectedFailure = outcome === 'violated' && expected;
   const isSkipped = (outcome === 'aborted' && reason === 'cancelled') || isUntested({ incomplete });

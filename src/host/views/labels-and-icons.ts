@@ -1,6 +1,8 @@
 /** Builds labels and icons as plain data for the tree views, quick picks and status bar. */
+
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import { codeChoices } from '../../protocol/client-choices.ts';
+import { type ShownResult, staleLabel } from '../../protocol/exercise-results.ts';
 import type { LabServerStatus, LabState } from '../../protocol/panel-state.ts';
 import { shownOutcome } from '../../protocol/scene-evidence.ts';
 import type { Language, Text } from '../../protocol/text.ts';
@@ -41,6 +43,15 @@ export function outcomeIcon(outcome: SceneResult['outcome'] | undefined): Icon {
   return outcome ? outcomes[outcome].icon : { id: 'circle-outline' };
 }
 
+function resultIcon(result: ShownResult | undefined): Icon {
+  return result?.stale ? { id: 'history' } : outcomeIcon(result && shownOutcome(result));
+}
+
+/** Appends "(stale)" to a label if the code has changed since the result. */
+function qualified(label: Text, { stale }: ShownResult): Text {
+  return stale ? text(`${label.en} (${staleLabel.en})`, `${label['zh-cn']}（${staleLabel['zh-cn']}）`) : label;
+}
+
 export interface SceneLine {
   /** The icon for the latest result. */
   readonly icon: Icon;
@@ -51,18 +62,18 @@ export interface SceneLine {
 }
 
 /** Returns the content of a scene's row in the tree. */
-export function sceneLine(lab: LabInfo, scene: string, results: readonly SceneResult[]): SceneLine {
+export function sceneLine(lab: LabInfo, scene: string, results: readonly ShownResult[]): SceneLine {
   const own = results.filter((result) => result.scene === scene);
   const parts = codeChoices(lab).flatMap(({ id, title }) => {
     const result = own.find((candidate) => candidate.client === id);
-    return result ? [{ outcome: shownOutcome(result), title }] : [];
+    return result ? [{ outcome: shownOutcome(result), title: qualified(title, result) }] : [];
   });
   const short = (language: Language): string =>
     parts.map(({ outcome, title }) => `${outcomes[outcome].sign} ${title[language]}`).join(' · ');
   const spoken = (language: Language): string =>
     parts.map(({ outcome, title }) => `${title[language]}: ${outcomes[outcome].label[language]}`).join(', ');
   return {
-    icon: outcomeIcon(own.map(shownOutcome).at(-1)),
+    icon: resultIcon(own.at(-1)),
     description: text(short('en'), short('zh-cn')),
     spoken: text(spoken('en'), spoken('zh-cn')),
   };
@@ -122,8 +133,8 @@ export function statusLine(labState: LabState, language: Language): { icon: stri
   const scene = lab.scenes.find(({ id }) => id === labState.scene);
   const result = labState.results.findLast((r) => r.scene === labState.scene && r.client === labState.client);
   const settled = phase === 'ready' && result;
-  const state = settled ? outcomes[shownOutcome(result)].label : phaseLabels[phase];
-  const icon = settled ? outcomeIcon(shownOutcome(result)).id : phase === 'ready' ? 'beaker' : 'sync~spin';
+  const state = settled ? qualified(outcomes[shownOutcome(result)].label, result) : phaseLabels[phase];
+  const icon = settled ? resultIcon(result).id : phase === 'ready' ? 'beaker' : 'sync~spin';
   const words = [lab.title, scene?.title, state].filter((part) => part !== undefined).map((part) => part[language]);
   return { icon, text: words.join(' · ') };
 }

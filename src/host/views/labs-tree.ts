@@ -39,16 +39,13 @@ export class LabsTree implements vscode.TreeDataProvider<LabNode> {
     this.#catalogue = catalogue;
     this.#session = session;
     this.#workspace = workspace;
-    let current = session.state.lab?.id;
-    onSessionChange(
-      session,
-      ({ open, state }) => [open, state.lab?.id, session.resultsOf(state.lab?.id ?? '')],
-      () => {
-        const labs = new Set([current, session.state.lab?.id]);
-        current = session.state.lab?.id;
-        this.#changed.fire(Array.from(labs, (lab) => this.#drawn.get(lab ?? '')).filter((node) => node !== undefined));
-      },
-    );
+    let before = labStates(session);
+    session.onChange(() => {
+      const now = labStates(session);
+      const changed = [...this.#drawn].filter(([lab]) => now.get(lab) !== before.get(lab));
+      before = now;
+      if (changed.length > 0) this.#changed.fire(changed.map(([, node]) => node));
+    });
     workspace.onDidChange(() => void this.#refreshIfChanged());
     onLanguageChange(() => this.#changed.fire(undefined));
   }
@@ -108,7 +105,7 @@ export class LabsTree implements vscode.TreeDataProvider<LabNode> {
       item.iconPath = iconOf({ id: 'beaker', ...(current ? { color: 'testing.iconPassed' } : {}) });
       return item;
     }
-    const { icon, description, spoken } = sceneLine(lab, node.scene.id, this.#session.resultsOf(lab.id));
+    const { icon, description, spoken } = sceneLine(lab, node.scene.id, this.#session.shownResultsOf(lab.id));
     const item = new vscode.TreeItem(`${node.number} ${localize(node.scene.title)}`, None);
     item.id = `${lab.id}/${node.scene.id}`;
     item.contextValue = 'scene';
@@ -118,6 +115,12 @@ export class LabsTree implements vscode.TreeDataProvider<LabNode> {
     item.iconPath = iconOf(icon);
     return item;
   }
+}
+
+/** Serializes the displayed state of each lab, so that only the rows that changed are refreshed. */
+function labStates(session: WindowSession): Map<string, string> {
+  const open = session.open ? session.state.lab?.id : undefined;
+  return new Map(session.visitedLabs.map((lab) => [lab, JSON.stringify([lab === open, session.shownResultsOf(lab)])]));
 }
 
 /**
@@ -138,7 +141,7 @@ export function onSessionChange(
   });
 }
 
-/** Creates the item for a lab's interview question. Clicking it prompts for an answer. */
+/** Creates the item for a lab's interview question. Clicking it opens the question in the panel. */
 function questionItem({ id, title, card }: LabInfo): vscode.TreeItem {
   const label = card ? localize(card.question) : id;
   const item = new vscode.TreeItem(label, vscode.TreeItemCollapsibleState.None);

@@ -1,5 +1,6 @@
 /** Keeps the status bar item and the context keys for `when` clauses in sync with the session. */
 import * as vscode from 'vscode';
+import { referencePassed } from '../labs/walkthrough.ts';
 import type { WindowSession } from '../labs/window-session.ts';
 import { commands, contexts } from '../manifest-ids.ts';
 import { displayLanguage } from '../ui/display-language.ts';
@@ -12,7 +13,8 @@ export function registerStatusBar(session: WindowSession): vscode.Disposable {
   item.command = commands.openPanel;
   item.tooltip = vscode.l10n.t('Open the Distributed Lab panel');
   const end = session.onChange(() => {
-    const line = statusLine(session.state, displayLanguage());
+    const results = session.shownResultsOf(session.state.lab?.id ?? '');
+    const line = statusLine({ ...session.state, results }, displayLanguage());
     if (!line) return item.hide();
     item.text = `$(${line.icon}) ${line.text}`;
     item.show();
@@ -38,7 +40,7 @@ export function syncContextKeys(session: WindowSession): vscode.Disposable {
     );
     // These keys are never cleared, so completed walkthrough steps stay completed.
     if (results.some(({ outcome }) => outcome === 'violated')) set(contexts.sawViolation, true);
-    if (results.some(({ outcome }) => outcome === 'holds')) set(contexts.sawHold, true);
+    if (referencePassed(session.state)) set(contexts.sawHold, true);
   });
   return { dispose: end };
 }

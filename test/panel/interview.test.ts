@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import type { Interview } from '../../src/protocol/panel-messages.ts';
+import { text } from '../../src/protocol/text.ts';
+import { findingsOf } from '../support/axe.ts';
+import type { PanelUnderTest } from '../support/panel-browser.ts';
+import { redisLockInfo } from '../support/panel-views.ts';
+import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
+
+const followUp = {
+  question: text('What if the holder crashes?', '持有者宕机了怎么办？'),
+  answer: text('The lease expires.', '租约会到期。'),
+};
+const card = {
+  question: text('How do you implement a lock with Redis?', '如何用 Redis 实现锁？'),
+  answer: text('Use `SET NX PX` with a token.', '使用 `SET NX PX` 和令牌。'),
+  next: [{ ...followUp, lab: 'redis-lock', scene: 'crash', client: 'reference' }],
+};
+const question = { lab: 'redis-lock', title: redisLockInfo.title, card, hasNext: true };
+
+describe('the interview card', () => {
+  const open = onePanel();
+  let shown: PanelUnderTest;
+  const show = (more: Partial<Interview>): Promise<void> =>
+    shown.send({ type: 'interview', interview: { question, draft: '', revealed: false, collapsed: false, ...more } });
+  const actions = async (): Promise<string[]> =>
+    (await shown.posted()).flatMap((one) => (one.type === 'interview' ? one.request.action : []));
+
+  beforeEach(async () => {
+    shown = await open();
+  });
+  afterEach(async () => shown.page.isClosed() || shown.send({ type: 'interview', interview: null }));
+
+  it('keeps the typed answer until the question changes', async () => {
+    const answer = shown.page.getByRole('textbox', { name: 'Your answer' });
+    await show({ draft: '<b>SET</b>' });
+    assert.equal(await answer.inputValue(), '<b>SET</b>');
+    assert.equal(await shown.page.getByText('SET NX PX').count(), 0);
+    await answer.fill('one\ntwo');
+    await show({ draft: 'one', revealed: true });
+    assert.equal(await answer.inputValue(), 'one\ntwo');
+    await show({ question: { ...question, lab: 'redlock' } });
+    assert.equal(await answer.inputValue(), '');
+  });
+
+  it('works with the keyboard, fits the panel and is readable in every theme', async () => {
+    await show({ revealed: true });
+    await shown.page.locator('.interview .fold').focus();
+    for (let control = 0; control < 7; control++)
+      for (const key of ['Enter', 'Tab']) await shown.page.keyboard.press(key);
+    assert.deepEqual(await actions(), ['toggle', 'close', 'draft', 'reveal', 'next', 'demonstrate']);
+    assert.deepEqual(await findingsOf(shown.page), []);
+    await assertFits(shown, 'interview');
+    await assertReadable(shown);
+  });
+
+  it('offers to start a lab if none has been visited', async () => {
+    await show({ question: null });
+    await shown.page.locator('.interview').getByRole('button', { name: 'Start a Lab' }).click();
+    assert.deepEqual(await actions(), ['start']);
+  });
+});

@@ -1,0 +1,41 @@
+/** Notices for a verdict that does not reflect the state of the learner's current code. */
+import { html, nothing, type TemplateResult } from 'lit';
+import { mine } from '../../src/protocol/catalogue.ts';
+import {
+  failureRemains,
+  isCurrentFailure,
+  isStale,
+  otherFileOf,
+  resultOfRun,
+} from '../../src/protocol/exercise-results.ts';
+import { faultCaseSceneId, searchSceneId } from '../../src/protocol/search-result.ts';
+import { type Frame, say } from '../state/frame.ts';
+import { resultStrings as strings } from '../strings/exercise.ts';
+import { link } from './links.ts';
+
+/** Says that the displayed run is stale, or that it passed although the same code has a known failure. */
+export function resultNotice(frame: Frame): TemplateResult | typeof nothing {
+  const { model, view, exercise } = frame;
+  const result = model && resultOfRun(view.results, model.header.run);
+  if (result?.client !== mine) return nothing;
+  if (isStale(result, exercise)) {
+    const file = otherFileOf(result, exercise);
+    const reason = result.revision ? strings.staleRun : strings.unknownCode;
+    return html`<div class="result-notice stale">${say(frame, file ? strings.otherFile(file) : reason)}</div>`;
+  }
+  if (model?.verdict?.outcome !== 'holds') return nothing;
+  const failed = [result.scene, searchSceneId].find((scene) => isCurrentFailure(exercise?.results?.[scene]));
+  return failed === undefined ? nothing : failureNotice(frame, failed);
+}
+
+/** Reports the current code's failure in a scene or the fault search, with a link to the run if it is available. */
+export function failureNotice(frame: Frame, failed: string): TemplateResult {
+  const { view, exercise, act } = frame;
+  const isSearch = failed === searchSceneId;
+  const scene = (isSearch ? [failed, faultCaseSceneId] : [failed]).find((id) =>
+    view.results.some((result) => result.scene === id && result.failure && !isStale(result, exercise)),
+  );
+  const label = say(frame, strings.showFailure);
+  return html`<div class="result-notice failure">${say(frame, isSearch ? strings.searchFailed : failureRemains)}
+    ${scene && view.phase !== 'running' ? link(label, label, () => act.post({ type: 'failure', scene })) : nothing}</div>`;
+}

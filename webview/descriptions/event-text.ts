@@ -1,9 +1,12 @@
 /** One-line event descriptions for the readout below the timeline and for screen readers. */
 import { formatDuration } from '../../src/protocol/duration.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
+import { type Text, text } from '../../src/protocol/text.ts';
 import { describeTimeSkip } from '../../src/protocol/time-skips.ts';
 import { replyText, rowText, shorten } from '../model/format.ts';
+import { isLockRun, lockEffect } from '../model/lock-effects.ts';
 import type { RunModel } from '../model/run-model.ts';
+import type { Operation } from '../model/run-types.ts';
 import { pauseLabel, type Strings, stopLabel, withErrorCode } from '../strings/strings.ts';
 import { operationTitle } from './tooltip-content.ts';
 
@@ -35,6 +38,8 @@ export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): 
       const operation = model.operations.get(event.op);
       if (!operation) return event.operation;
       const { name } = operation;
+      const result = event.type === 'ok' ? lockResult(model, operation) : undefined;
+      if (result) return t.story.say(result);
       if (
         (name === 'acquire' || name === 'release' || name === 'work') &&
         (event.type === 'invoke' || event.type === 'ok')
@@ -68,6 +73,27 @@ export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): 
       return event.text;
     case 'verdict':
       return t.outcomes[event.outcome];
+  }
+}
+
+/** Describes the effect of a lock client's call, if the call's name alone would be misleading. */
+function lockResult(model: RunModel, operation: Operation): Text | undefined {
+  const effect = lockEffect(model, operation);
+  switch (effect?.kind) {
+    case 'deleted-other':
+      return text(`release deleted ${effect.owner}’s lock`, `释放时删掉了 ${effect.owner} 的锁`);
+    case 'deleted-nothing':
+      return text('release deleted nothing', '释放时什么也没删');
+    case 'write-rejected':
+      return text('write was rejected by the store', '写入被存储拒绝');
+    case 'write-skipped':
+      return text('skipped its write', '放弃了写入');
+    default:
+      if (!isLockRun(model)) return undefined;
+      if (operation.name === 'write') return text('write reported success', '写入返回成功');
+      return operation.name === 'work' && operation.reply === false
+        ? text('stopped its work early', '提前停止了工作')
+        : undefined;
   }
 }
 

@@ -1,8 +1,12 @@
 /** Builds the steps that describe lock acquisitions, releases, expirations and work in the critical section. */
-import { isDatabase } from '../../src/protocol/server-kinds.ts';
+
 import { commandName } from '../model/format.ts';
+import { setsWatch } from '../model/lock-effects.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { ClientLane, Hold, Operation, Span } from '../model/run-types.ts';
+import { releaseBeat, writeBeat } from './lock-calls.ts';
+import { withCitedEvents } from './lock-evidence.ts';
+import { lockStrings } from './lock-strings.ts';
 import { issuedBy, type StoryEvent, weights } from './story-event.ts';
 
 /** Time window for attributing server reports and watch notifications to the same change, in nanoseconds. */
@@ -11,7 +15,7 @@ const mergeWindow = 300e6;
 export function lockEvents(model: RunModel): StoryEvent[] {
   const beats = [...model.clients.flatMap((lane) => clientBeats(model, lane)), ...endBeats(model), ...wakeBeats(model)];
   const crowd = crowdBeat(model);
-  return crowd ? [crowd, ...beats.filter(({ time }) => time > crowd.time)] : beats;
+  return withCitedEvents(model, crowd ? [crowd, ...beats.filter(({ time }) => time > crowd.time)] : beats);
 }
 
 /**
@@ -30,8 +34,6 @@ function crowdBeat({ clients, faults, verdict }: RunModel): StoryEvent | undefin
   return { time, weight: weights.follows + 0.5, who, ops, describe: (t) => t.watch(watches.length, nodes) };
 }
 
-const setsWatch = ({ args }: Operation): boolean => Array.isArray(args) && args.includes('watch');
-
 function clientBeats(model: RunModel, lane: ClientLane): StoryEvent[] {
   const who = [lane.process];
   const [name] = who as [string];
@@ -40,7 +42,10 @@ function clientBeats(model: RunModel, lane: ClientLane): StoryEvent[] {
   }));
   for (const { op, to, outcome } of lane.acquires) {
     if (outcome === 'fail' && to !== undefined) {
-      beats.push({ time: to, weight: weights.next, who, ops: [op], describe: (t) => t.isRefused(name) });
+      const leavesKey = model.verdict?.name === 'votes-left-by-refusal' && model.verdict.operations.includes(op);
+      const describe: StoryEvent['describe'] = (t) =>
+        leavesKey ? t.say(lockStrings.abandonsKey(name)) : t.isRefused(name);
+      beats.push({ time: to, weight: weights.next, who, ops: [op], describe });
     }
   }
   for (const acquire of lane.acquires) {
@@ -54,6 +59,7 @@ function clientBeats(model: RunModel, lane: ClientLane): StoryEvent[] {
         time: again.to ?? again.from,
         weight: weights.follows + 0.5,
         who,
+        ops: [again.op],
         describe: (t) => t.looksAgain(name),
       });
   }
@@ -61,13 +67,8 @@ function clientBeats(model: RunModel, lane: ClientLane): StoryEvent[] {
   // If a late write was rejected or never sent, describe that write and omit how the client discovered that it had lost
   // the lock.
   const isLate = lane.commands.some((command) => command.name === 'write' && command.reply === false);
-  for (const { op, from, to, reply, outcome } of lane.releases) {
-    if (outcome !== 'ok' || to === undefined) continue;
-    if (reply === false && isLate) continue;
-    if (reply === false)
-      beats.push({ time: to, weight: weights.follows + 0.5, who, ops: [op], describe: (t) => t.findsItLost(name) });
-    else beats.push({ time: from, weight: weights.fills + 1, who, ops: [op], describe: (t) => t.givesBack(name) });
-  }
+  for (const release of lane.releases)
+    if (!isLate || release.reply !== false) beats.push(...releaseBeat(model, release));
   for (const { op, to, reply } of lane.works) {
     if (reply === false && to !== undefined && !isLate) {
       beats.push({ time: to, weight: weights.proof, who, ops: [op], describe: (t) => t.stopsWork(name) });
@@ -96,9 +97,15 @@ function holdBeat(model: RunModel, hold: Hold): StoryEvent {
   // If the verdict cites only this `acquire` call and blames one of its commands, the client was wrong to assume that
   // it held the lock.
   const isBelief = isProof && operations.length === 1 && model.operations.get(guilty ?? -1)?.parent === op;
+  const isUnfair = model.verdict?.name === 'overtaken' && operations[1] === op;
+  const overtaken = isUnfair ? model.operations.get(operations[0] ?? -1)?.process : undefined;
+  // Both clients must still hold the lock when the step is shown.
+  const reported = grantReportedAt(model, hold);
+  const seen = beside && reported >= (model.verdict?.interval?.to ?? 0) ? from : reported;
   return {
-    ...{ time: from, seen: grantReportedAt(model, hold), weight: weights.follows, who: [process], ops: [op] },
+    ...{ time: from, seen, weight: weights.follows, who: [process], ops: [op] },
     describe: (t) => {
+      if (overtaken) return t.say(lockStrings.overtakes(process, overtaken));
       if (isBelief) return t.believes(process);
       return isProof && beside ? t.getsBeside(process, beside) : t.gets(process, tries);
     },
@@ -120,35 +127,6 @@ function triesOf(model: RunModel, op: number): number {
   const sent = issuedBy(model, op);
   const alike = Map.groupBy(sent, ({ name, service, args }) => `${service} ${name} ${JSON.stringify(args)}`);
   return Math.max(1, ...[...alike.values()].map(({ length }) => length));
-}
-
-/**
- * Returns the step for a write in the critical section. The step distinguishes three outcomes: the store accepted the
- * write, the store rejected it, or the client never sent it.
- */
-function writeBeat(model: RunModel, { op, process, to, outcome, reply }: Operation): StoryEvent[] {
-  if (to === undefined || outcome !== 'ok') return [];
-  const weight = reply === false ? weights.proof : weights.next;
-  const common = { time: takenAt(model, op) ?? to, who: [process], ops: [op], weight };
-  if (reply !== false) {
-    const { outcome: runOutcome, operations = [] } = model.verdict ?? {};
-    const [before, ...rest] = operations.filter((other) => other !== op).map((other) => model.operations.get(other));
-    const isOver =
-      runOutcome === 'violated' && operations.at(-1) === op && before?.name === 'write' && rest.length === 0;
-    return [{ ...common, describe: (t) => (isOver ? t.writesOver(process, before.process) : t.writes(process)) }];
-  }
-  const sent = issuedBy(model, op).some(({ service = '' }) => isDatabase(model.service(service)?.kind));
-  return [{ ...common, describe: (t) => (sent ? t.storeRefuses(process) : t.isWithheld(process)) }];
-}
-
-/**
- * Returns the time when the write `op` was observed in the store, in nanoseconds. This time is known only for the two
- * writes cited by a `stale-write` verdict. Returns undefined for any other write.
- */
-function takenAt({ verdict }: RunModel, op: number): number | undefined {
-  if (verdict?.name !== 'stale-write' || !verdict.interval) return undefined;
-  const { operations, interval } = verdict;
-  return [interval.from, interval.to][operations.indexOf(op)];
 }
 
 /**
@@ -192,18 +170,25 @@ function endBeat(model: RunModel, { owner, to, end }: Span): StoryEvent[] {
 
 /** Returns a step for each znode change that wakes up more than one waiting client. */
 function wakeBeats(model: RunModel): StoryEvent[] {
-  const beats: { from: number; key: string; who: Set<string> }[] = [];
+  const beats: { from: number; to: number; key: string; who: Set<string> }[] = [];
+  let released = 0;
   for (const event of model.events) {
+    if (event.type === 'invoke' && event.operation === 'release') released = event.time;
     if (event.type !== 'watch') continue;
     const { time, key, process } = event;
+    // A watch can outlive the `acquire` call that set it, but that client is no longer a waiter.
+    if ((model.operations.get(event.parent)?.to ?? time) < time) continue;
     const same = beats.findLast((beat) => beat.key === key && time - beat.from < mergeWindow);
-    if (same) same.who.add(process);
-    else beats.push({ from: time, key, who: new Set([process]) });
+    if (same && same.from > released) {
+      same.who.add(process);
+      same.to = time;
+    } else beats.push({ from: time, to: time, key, who: new Set([process]) });
   }
   return beats
     .filter(({ who }) => who.size > 1)
-    .map(({ from, who }) => ({
+    .map(({ from, to, who }) => ({
       time: from,
+      seen: to,
       weight: weights.follows,
       who: [...who],
       describe: (t) => t.wakes(who.size),

@@ -66,24 +66,30 @@ export function rowsAt(model: RunModel, t: number): RowState[] {
 
 function momentOf(model: RunModel, { service, key, words, writes }: Row, t: number): RowState {
   const version = words.findLast(({ time }) => time <= t);
-  const stale = model.verdict?.outcome === 'violated' ? model.verdict.operations.at(-1) : undefined;
+  // Verdicts in older histories have no name.
+  const { outcome: result, name = 'stale-write', operations } = model.verdict ?? {};
+  const cited = result === 'violated' ? operations?.at(-1) : undefined;
   const shown = writes.filter(({ operation }) => operation.from <= t);
   const moments = shown.map((write): WriteState => {
     const { operation, token } = write;
     const value = String(operation.args);
-    const [outcome, at] = outcomeOf(write, t);
+    const [outcome, at] = outcomeOf(write, t, name === 'false-success' && operation.op === cited);
     const isLast = outcome === 'taken' && version !== undefined && version.values.includes(value);
-    const isStale = outcome === 'taken' && operation.op === stale;
+    const isStale = outcome === 'taken' && name === 'stale-write' && operation.op === cited;
     return { process: operation.process, value, token, outcome, at, isLast, isStale };
   });
   return { service, key, fence: version?.fence ?? 0, writes: moments.sort((a, b) => a.at - b.at) };
 }
 
-function outcomeOf({ operation, taken, sent }: Write, t: number): readonly [WriteOutcome, number] {
+function outcomeOf(
+  { operation, taken, sent }: Write,
+  t: number,
+  isFalseSuccess: boolean,
+): readonly [WriteOutcome, number] {
   if (taken !== undefined && taken <= t) return ['taken', taken];
   const { to, outcome, reply, from } = operation;
   if (to === undefined || to > t || taken !== undefined) return ['way', from];
-  if (outcome !== 'ok' || reply !== false) return ['unknown', to];
+  if (outcome !== 'ok' || (reply !== false && !isFalseSuccess)) return ['unknown', to];
   return [sent ? 'refused' : 'unsent', to];
 }
 

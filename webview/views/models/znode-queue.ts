@@ -27,8 +27,8 @@ interface Queue {
   readonly key: string;
   readonly nodes: Node[];
   readonly watches: Watch[];
-  /** The time when each znode deletion was observed. */
-  readonly ends: number[];
+  /** Each znode deletion. `earliest` is the earliest time at which it can have notified a watcher. */
+  readonly ends: { readonly time: number; readonly earliest: number }[];
 }
 
 export interface QueueState {
@@ -52,10 +52,10 @@ export function queuesAt(model: RunModel, t: number): QueueState[] {
   return modelOf(model).map(({ service, key, nodes, watches, ends }) => {
     const set = new Map<string, Watch>();
     for (const watch of watches) if (covers(watch, t)) set.set(watch.process, watch);
-    const last = ends.findLast((end) => end <= t);
+    const last = ends.findLast(({ time }) => time <= t);
     const woken = watches.filter(
       ({ told, to }) =>
-        told && last !== undefined && to !== undefined && to <= t && to > last - wave / 4 && to < last + wave,
+        told && last !== undefined && to !== undefined && to <= t && to >= last.earliest && to < last.time + wave,
     );
     return {
       service,
@@ -82,7 +82,10 @@ function queuesOf(model: RunModel): Queue[] {
     else if (typeof event.session === 'string' && !event.value?.startsWith(`${event.key}/`))
       place(queueOf(event.service, event.key), event);
   }
-  for (const queue of queues.values()) addWatches(model, queue);
+  for (const queue of queues.values()) {
+    addWatches(model, queue);
+    addDeletions(model, queue);
+  }
   return [...queues.values()];
 }
 
@@ -90,7 +93,6 @@ function place(queue: Queue, { key: path, value, owner, time }: Extract<HistoryE
   const existing = queue.nodes.findLast((node) => node.path === path && node.to === undefined);
   if (value === null && existing) {
     existing.to = time;
-    queue.ends.push(time);
   } else if (value !== null && !existing) {
     queue.nodes.push({ path, owner, from: time, to: undefined });
   }
@@ -114,6 +116,35 @@ function addWatches(model: RunModel, queue: Queue): void {
     }
   }
   queue.watches.sort((a, b) => a.from - b.from);
+}
+
+/**
+ * Records when each znode was deleted. The observer reports a deletion late, often after its effects, so the owner's
+ * delete command or a watcher's notification takes precedence.
+ */
+function addDeletions(model: RunModel, { key, nodes, watches, ends }: Queue): void {
+  const notified = Map.groupBy(
+    watches.filter(({ told, path }) => told && path !== key),
+    ({ path }) => path,
+  );
+  for (const node of nodes) {
+    const reported = node.to;
+    if (reported === undefined) continue;
+    const command = model
+      .client(node.owner ?? '')
+      ?.commands.findLast(
+        ({ name, key: path, outcome, from }) =>
+          name === 'zookeeper.delete' &&
+          path === node.path &&
+          outcome === 'ok' &&
+          from <= reported &&
+          from > reported - wave,
+      );
+    const notifications = (notified.get(node.path) ?? []).flatMap(({ to = 0 }) => (to > reported - wave ? to : []));
+    node.to = Math.max(node.from, command?.from ?? Math.min(reported, ...notifications));
+    ends.push({ time: node.to, earliest: command?.from ?? node.to - wave / 4 });
+  }
+  ends.sort((a, b) => a.time - b.time);
 }
 
 export interface SessionState {

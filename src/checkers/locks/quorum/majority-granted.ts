@@ -162,7 +162,9 @@ function votesAt(
     const reported = states.filter(({ service }) => service === server);
     const before = reported.findLast(({ time }) => time <= moment);
     const after = reported.find(({ time }) => time > moment && time <= until);
-    return before?.owner === process || after?.owner === process;
+    // Redis can report an expiration well after the lease has ended.
+    const isLive = before?.owner === process && (before.left === null || before.time + before.left > moment);
+    return isLive || after?.owner === process;
   });
 }
 

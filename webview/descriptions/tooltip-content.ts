@@ -30,6 +30,9 @@ export const refs = {
   violation: 'violation',
 } as const;
 
+/** Precedes a reference to an element of the run selected for comparison. */
+export const comparedPrefix = 'compared|';
+
 /** Returns the tooltip for the timeline element identified by `ref`, or undefined if the run has no such element. */
 export function tooltipContent(model: RunModel, t: Strings, ref: string): TooltipContent | undefined {
   const [kind, first = '', second = '', third = ''] = ref.split('|');
@@ -119,7 +122,7 @@ function spanFacts(
   const { by } = span.end ?? {};
   const isRow = model.holdsRows(service);
   const rows: [string, string][] = [
-    [t.facts.value, isRow ? rowText(lane.key, span.value) : shorten(span.value)],
+    [t.facts.value, isRow ? rowText(lane.key, span.value) || span.value : shorten(span.value)],
     ...ownerRow(t, span.owner, isRow),
     [t.facts.from, formatTime(span.from)],
     [t.facts.heldFor, formatDuration((span.to ?? model.end) - span.from)],
@@ -130,8 +133,9 @@ function spanFacts(
     const cause = t.ends[span.end.cause] ?? span.end.cause.toUpperCase();
     rows.push([t.facts.cause, by ? t.speaksOf(by.process, commandText(by)) : cause]);
   }
-  if (by?.line) rows.push([t.facts.line, sourceLineText(by.line)]);
-  return { title: t.speaksOf(service, lane.key), process: span.owner ?? undefined, rows, line: by?.line };
+  const line = isRow ? span.begin.by?.line : (by ?? span.begin.by)?.line;
+  if (line) rows.push([t.facts.line, sourceLineText(line)]);
+  return { title: t.speaksOf(service, lane.key), process: span.owner ?? undefined, rows, line };
 }
 
 /** Returns the tooltip row that names a value's owner or a database row's writer. */

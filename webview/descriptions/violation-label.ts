@@ -9,11 +9,17 @@ export function isInViolation({ operations, verdict }: RunModel, process: string
   return verdict.operations.some((op) => operations.get(op)?.process === process);
 }
 
+/** Returns whether the violation was still in effect when the run ended. */
+export function isUnresolved({ verdict, events }: RunModel): boolean {
+  return verdict?.interval !== undefined && verdict.interval.to >= (events.at(-1)?.time ?? 0);
+}
+
 /**
  * Returns the violation's label. Overlapping lock holders and stale writes are recognized from the cited operations.
  * Other violations are labeled by the verdict's name.
  */
-export function violationText({ operations, verdict }: RunModel, t: Strings): string {
+export function violationText(model: RunModel, t: Strings): string {
+  const { operations, verdict } = model;
   const { from, to } = verdict?.interval ?? { from: 0, to: 0 };
   const found = t.findings[verdict?.name ?? ''] ?? t.violation;
   // Omit the duration if it is zero.
@@ -25,5 +31,6 @@ export function violationText({ operations, verdict }: RunModel, t: Strings): st
   const isPair = new Set(proof.map(({ process }) => process)).size === 2 && all('acquire');
   // Check that both clients acquired the lock. If one client jumped the queue, the other client may still be waiting.
   const bothHad = isPair && proof.every((acquire) => acquire.to !== undefined && acquire.to <= to);
-  return bothHad ? t.bothHold(length) : `${found} · ${length}`;
+  if (bothHad) return t.bothHold(length);
+  return isUnresolved(model) ? found : `${found} · ${length}`;
 }

@@ -1,8 +1,10 @@
 /**
  * Language-independent formatting of operations, values and source lines. For durations, see `protocol/duration.ts`.
  */
-import { isStatement } from '../../src/protocol/command-classification.ts';
+import { isStatement, verbOf } from '../../src/protocol/command-classification.ts';
 import type { SourceLine } from '../../src/protocol/history.ts';
+import { dialectOf } from '../../src/protocol/sql-statements.ts';
+import { parseRow } from './json-rows.ts';
 import type { Operation } from './run-types.ts';
 
 /** Formats a time as seconds with three decimals, so that the readout keeps a constant width. */
@@ -22,25 +24,42 @@ export function initials(process: string): string {
  * necessary.
  */
 export function rowText(key: string, value: string): string {
+  const fields = rowFields(key, value);
+  if (fields) return fields.map(({ text }) => text).join(' · ');
   try {
-    const row: unknown = JSON.parse(value);
-    if (Array.isArray(row)) return row.map((one) => (one as { readonly for?: string })?.for ?? '').join(', ');
-    if (typeof row !== 'object' || row === null) return shorten(value, longestField);
-    const id = key.slice(key.indexOf('/') + 1).split(',');
-    const shown = Object.entries(row).filter(([, field]) => isShown(field) && !id.includes(String(field)));
-    // Status fields come first.
-    const states = shown.filter(([name]) => stateNames.includes(name));
-    const others = shown.filter(([name]) => !stateNames.includes(name));
-    // Omit the column name for a status to save space. A value such as 'paid' is self-explanatory.
-    const isWord = (name: string, field: unknown): boolean => stateNames.includes(name) && typeof field === 'string';
-    return [...states, ...others]
-      .map(([name, field]) =>
-        isWord(name, field) ? fieldText(field) : `${name} ${groupsText(field) ?? fieldText(field)}`,
-      )
-      .join(' · ');
+    const waits: unknown = JSON.parse(value);
+    if (!Array.isArray(waits)) return shorten(value, longestField);
+    return waits.map((one) => (one as { readonly for?: string })?.for ?? '').join(', ');
   } catch {
     return shorten(value, longestField);
   }
+}
+
+export interface RowField {
+  readonly name: string;
+  readonly text: string;
+}
+
+/** Formats each column that {@link rowText} shows. Returns undefined if the value is not a row. */
+export function rowFields(key: string, value: string): RowField[] | undefined {
+  const row = parseRow(value);
+  if (!row) return undefined;
+  const id = key.slice(key.indexOf('/') + 1).split(',');
+  // Each part of the key hides only one column, because a quantity or a counter can equal a numeric ID.
+  const keyColumns = id.map((part) =>
+    ['id', 'number', 'version', ...Object.keys(row)].find((name) => String(row[name]) === part),
+  );
+  const isKey = (name: string, field: unknown): boolean =>
+    typeof field === 'string' ? id.includes(field) : keyColumns.includes(name);
+  const shown = Object.entries(row).filter(([name, field]) => isShown(field) && !isKey(name, field));
+  // Status fields come first.
+  const states = shown.filter(([name]) => stateNames.includes(name));
+  const others = shown.filter(([name]) => !stateNames.includes(name));
+  return [...states, ...others].map(([name, field]) => {
+    // Omit the column name for a status to save space. A value such as 'paid' is self-explanatory.
+    const isWord = stateNames.includes(name) && typeof field === 'string';
+    return { name, text: isWord ? fieldText(field) : `${name} ${groupsText(field) ?? fieldText(field)}` };
+  });
 }
 
 const stateNames: readonly string[] = ['state', 'status', 'groups', 'checks', 'order_id'];
@@ -63,9 +82,11 @@ function isShown(field: unknown): boolean {
  */
 function groupsText(field: unknown): string | undefined {
   if (!Array.isArray(field)) return undefined;
-  const groups = field.flatMap(({ name, pending }: { readonly name?: unknown; readonly pending?: unknown }) =>
-    typeof name === 'string' && Array.isArray(pending) ? [`${name}: ${pending.length} pending`] : [],
-  );
+  const groups = field
+    .filter(Boolean)
+    .flatMap(({ name, pending }: { readonly name?: unknown; readonly pending?: unknown }) =>
+      typeof name === 'string' && Array.isArray(pending) ? [`${name}: ${pending.length} pending`] : [],
+    );
   return groups.length === field.length ? groups.join(', ') : undefined;
 }
 
@@ -144,7 +165,9 @@ export function replyState({ outcome, reply }: Operation): string | undefined {
 
 /** Returns a command's timeline label. A result of 0 is included ('EVAL → 0'), because it indicates a rejection. */
 export function markText(operation: Operation): string {
-  const name = statementOf(operation)?.split(' ')[0]?.toUpperCase() ?? commandName(operation.name);
+  const [sql] = isStatement(operation.name) && Array.isArray(operation.args) ? operation.args : [];
+  const verb = typeof sql === 'string' ? verbOf(sql, dialectOf(operation.name)) : '';
+  const name = verb.replace(' TRANSACTION', '') || commandName(operation.name);
   return operation.outcome === 'ok' && operation.reply === 0 ? `${name} → 0` : name;
 }
 

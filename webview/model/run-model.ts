@@ -14,19 +14,19 @@ import type {
   ServerState,
   Verdict,
 } from '../../src/protocol/history.ts';
+import type { DataAnnotations } from '../../src/protocol/lab-data-annotations.ts';
 import { isDatabase } from '../../src/protocol/server-kinds.ts';
 import { ChangeAttribution } from './change-attribution.ts';
-import type { Change, ClientLane, FaultSpan, Operation, ServiceLane, Span } from './run-types.ts';
+import { DatabaseLanes } from './database-lanes.ts';
+import { applyState } from './key-spans.ts';
+import { skipLeases, updateHolds } from './leases.ts';
+import type { ClientLane, FaultSpan, KeyLane, Operation, ServiceLane } from './run-types.ts';
 import { insertSorted } from './sorted-lists.ts';
-
-/**
- * Tolerance for detecting a lease renewal, in nanoseconds. A lease is considered renewed if its reported remaining time
- * differs from the expected time by more than this amount.
- */
-const leaseSlack = 5e6;
 
 export class RunModel {
   readonly header: RunHeader;
+  /** The lab's description of its tables and streams. */
+  readonly annotations: DataAnnotations;
   readonly clients: readonly ClientLane[];
   readonly services: readonly ServiceLane[];
   readonly operations = new Map<number, Operation>();
@@ -41,8 +41,12 @@ export class RunModel {
   /** Number of events added. */
   size = 0;
   readonly #effects = new ChangeAttribution();
+  readonly #databases = new Map<string | undefined, DatabaseLanes>();
+  /** The servers that are not databases, and can therefore hold leases. */
+  readonly #lockServers: readonly ServiceLane[];
 
-  constructor(header: RunHeader, events: readonly HistoryEvent[] = []) {
+  constructor(header: RunHeader, events: readonly HistoryEvent[] = [], annotations: DataAnnotations = {}) {
+    this.annotations = annotations;
     this.header = header;
     this.clients = header.processes.map((process, ordinal) => ({
       process,
@@ -59,8 +63,20 @@ export class RunModel {
       links: [],
     }));
     this.services = header.services.map(({ id, kind, group }) => {
-      return { service: id, kind, grouped: group !== undefined, keys: [], down: [] };
+      const database = isDatabase(kind) ? new DatabaseLanes(id) : undefined;
+      if (database) this.#databases.set(id, database);
+      const keys: KeyLane[] = [];
+      return {
+        service: id,
+        kind,
+        grouped: group !== undefined,
+        down: [],
+        get keys() {
+          return database?.lanes ?? keys;
+        },
+      };
     });
+    this.#lockServers = this.services.filter(({ kind }) => !isDatabase(kind));
     for (const event of events) this.add(event);
   }
 
@@ -127,6 +143,7 @@ export class RunModel {
       error: undefined,
     };
     this.operations.set(event.op, operation);
+    this.#databases.get(operation.service)?.sent(operation);
     const lane = this.client(event.process);
     if (!lane) return;
     lane.ready ??= event.time;
@@ -147,6 +164,7 @@ export class RunModel {
     operation.token = event.token;
     operation.fence = event.fence;
     operation.error = event.error;
+    this.#databases.get(operation.service)?.invalidate();
     const lane = this.client(event.process);
     if (lane && event.operation === 'acquire' && event.type === 'ok') {
       lane.holds.push({
@@ -154,12 +172,15 @@ export class RunModel {
         key: event.key ?? operation.key,
         token: event.token,
         from: event.time,
-        leaseEnd: event.lease ? event.lease.from + event.lease.length : undefined,
+        leaseEnd: undefined,
+        leases: [],
+        expectedEnd: event.lease ? event.lease.from + event.lease.length : undefined,
         sessionEnded: false,
         acquire: operation,
         until: lane.exit?.time,
         release: undefined,
       });
+      this.#updateHolds(lane);
     }
     if (operation.parent !== undefined) this.#effects.completed(operation);
   }
@@ -172,7 +193,7 @@ export class RunModel {
       for (const list of [this.faults, client?.frozen, client?.links, service?.down]) {
         const stretch = list?.findLast((s) => s.id === event.id && s.kind === event.fault);
         if (stretch && stretch.to === undefined) stretch.to = event.time;
-        if (stretch && event.length !== undefined) stretch.length = event.length;
+        if (stretch && event.length !== undefined) this.#skipped(stretch, event.length);
       }
       return;
     }
@@ -182,6 +203,16 @@ export class RunModel {
     if (service && faults[kind].server?.silences) service.down.push(stretch);
     else if (client && event.target.includes('>')) client.links.push(stretch);
     else if (client && faults[kind].client?.silences) client.frozen.push(stretch);
+  }
+
+  #skipped(skip: FaultSpan, length: number): void {
+    skip.length = length;
+    skipLeases(skip, this.clients, this.#lockServers);
+    for (const client of this.clients) this.#updateHolds(client);
+  }
+
+  #updateHolds(client: ClientLane | undefined): void {
+    if (client) updateHolds(client, this.#lockServers);
   }
 
   #life(event: Life): void {
@@ -224,42 +255,22 @@ export class RunModel {
     // Skip the individual znodes in a queue. The timeline draws the whole queue as a single key, with the first client
     // as its owner. Also skip cluster roles, which are shown in a separate diagram.
     if (!lane || event.queue !== undefined || event.key === 'replication' || event.key === 'standing') return;
+    const database = this.#databases.get(event.service);
+    if (database) {
+      database.observed(event);
+      return;
+    }
     let row = lane.keys.find((k) => k.key === event.key);
     if (!row) {
       row = { service: event.service, key: event.key, spans: [] };
       lane.keys.push(row);
     }
-    const last = row.spans.at(-1);
-    const open = last?.to === undefined ? last : undefined;
-    if (open?.value === event.value) {
-      open.owner ??= ownerOf(event);
-      addLease(open, event);
-      return;
-    }
-    if (!open && event.value === null) return;
-    const { time, service, key, value, cause } = event;
-    const before = open?.value ?? null;
-    const left = before?.startsWith(`${key}/`) ? before : undefined;
-    const change: Change = { time, service, key, value, before, cause, left, by: undefined };
-    if (open) {
-      open.to = time;
-      open.end = change;
-      if (cause === 'closeSession') this.#sessionEnded(open.owner, key, time);
-    }
-    if (value !== null) {
-      const span: Span = {
-        value,
-        owner: ownerOf(event),
-        from: time,
-        to: undefined,
-        begin: change,
-        end: undefined,
-        leases: [],
-      };
-      addLease(span, event);
-      row.spans.push(span);
-    }
-    this.#effects.changed(change);
+    const previous = row.spans.at(-1);
+    const change = applyState(row, { state: event, time: event.time });
+    if (change) this.#effects.changed(change);
+    if (change?.cause === 'closeSession' && previous?.end === change)
+      this.#sessionEnded(previous.owner, event.key, event.time);
+    this.#updateHolds(this.client(row.spans.at(-1)?.owner ?? ''));
   }
 }
 
@@ -268,16 +279,4 @@ function listFor(lane: ClientLane, name: string): Operation[] {
   if (name === 'release') return lane.releases;
   if (name === 'work') return lane.works;
   return lane.commands;
-}
-
-/** Returns a value's owner or, for a row, the process that wrote it. */
-function ownerOf({ owner, by }: ServerState): string | null {
-  return owner ?? by ?? null;
-}
-
-function addLease(span: Span, event: ServerState): void {
-  if (event.left === null) return;
-  const last = span.leases.at(-1);
-  const predicted = last ? last.from + last.left - event.time : Number.NEGATIVE_INFINITY;
-  if (Math.abs(event.left - predicted) > leaseSlack) span.leases.push({ from: event.time, left: event.left });
 }

@@ -34,6 +34,10 @@ export interface Hold {
   readonly from: number;
   /** When the lock's lease or session expires, if known. */
   leaseEnd: number | undefined;
+  /** When the client expects its lease to expire. It applies if the servers report no lease. */
+  expectedEnd: number | undefined;
+  /** The lease and its renewals, as reported by a server. */
+  leases: readonly Lease[];
   /** Whether the lock was lost because the session ended. */
   sessionEnded: boolean;
   readonly acquire: Operation;
@@ -62,7 +66,10 @@ export interface FaultSpan {
 
 /** A change that a server reported, and the command that caused it, if known. */
 export interface Change {
+  /** When the change took effect. For a database row, this is the time of the commit, if known. */
   readonly time: number;
+  /** When the observer reported the change. */
+  readonly observed: number;
   readonly service: string;
   readonly key: string;
   /** The new value, or null if the key was removed. */
@@ -83,11 +90,17 @@ export interface Span {
   to: number | undefined;
   readonly begin: Change;
   end: Change | undefined;
-  /**
-   * The initial lease and its renewals. `from` is the time when the lease was set, and `left` is its remaining duration
-   * at that time, in nanoseconds.
-   */
-  readonly leases: { readonly from: number; readonly left: number }[];
+  /** The initial lease and every later change to it. */
+  readonly leases: Lease[];
+}
+
+export interface Lease {
+  readonly from: number;
+  /** The time remaining at `from`, in nanoseconds. */
+  readonly left: number;
+  /** The lease's full duration. */
+  readonly length: number;
+  readonly isRenewal: boolean;
 }
 
 export interface ClientLane {

@@ -80,7 +80,7 @@ export function keyAt(lane: KeyLane, t: number): KeyState | undefined {
     value: span.value,
     owner: span.owner,
     since: span.from,
-    lease: lease && { left: Math.max(0, lease.from + lease.left - t), length: lease.left },
+    lease: lease && { left: Math.max(0, lease.from + lease.left - t), length: lease.length },
   };
 }
 

@@ -4,6 +4,7 @@ import { subjectOf, whatHappened } from '../descriptions/event-text.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Frame } from '../state/frame.ts';
 import { eventAt } from '../state/playback.ts';
+import { timelineControls } from '../timeline/controls.ts';
 import { colourClass } from '../timeline/drawing-context.ts';
 import { icons } from './icons.ts';
 import { sourceLink } from './links.ts';
@@ -28,5 +29,6 @@ export function playbackBar(frame: Frame, model: RunModel): TemplateResult {
     }</span>
     ${line ? sourceLink(frame, line, 'place') : nothing}
     ${live ? nothing : html`<button class="speed" title=${t.speed(`${speed}×`)} aria-label=${t.speed(`${speed}×`)} @click=${() => act.nextSpeed()}>${speed}×</button>`}
-  </div>`;
+  </div>
+  ${live ? nothing : timelineControls(frame, model)}`;
 }

@@ -1,5 +1,6 @@
 /** Selects the lanes and rows that are relevant to a run's steps. */
 
+import { isPreparedKey } from '../model/database-lanes.ts';
 import { memoizeByRun } from '../model/memoize.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { ClientLane, KeyLane, ServiceLane } from '../model/run-types.ts';
@@ -54,7 +55,7 @@ export function sceneLanes(model: RunModel, look: readonly string[]): LaneSelect
 /**
  * Selects the database rows to show, in this order of priority:
  * 1. Rows that show the violation.
- * 2. Rows related to a request mentioned in the steps.
+ * 2. Prepared transactions, and rows related to a request mentioned in the steps.
  * 3. Rows that changed between the first and last steps.
  */
 function rowsOf(model: RunModel): KeyLane[] {
@@ -65,9 +66,9 @@ function rowsOf(model: RunModel): KeyLane[] {
   const weigh = ({ key, spans }: KeyLane): number => {
     const isNamed = topics.some((topic) => key.includes(topic) || spans.some(({ value }) => value.includes(topic)));
     const changes = spans.flatMap(({ begin, end }) => (end ? [begin, end] : [begin]));
-    const isChanged = changes.some(({ time, cause }) => cause !== 'seen' && time >= from && time <= to);
-    const isProof = changes.some(({ time }) => time === interval?.from || time === interval?.to);
-    return (isProof ? 4 : 0) + (isNamed ? 2 : 0) + (isChanged ? 1 : 0);
+    const isChanged = changes.some(({ time, observed, cause }) => cause !== 'seen' && observed >= from && time <= to);
+    const isProof = changes.some(({ observed }) => observed === interval?.from || observed === interval?.to);
+    return (isPreparedKey(key) ? 2 : 0) + (isProof ? 4 : 0) + (isNamed ? 2 : 0) + (isChanged ? 1 : 0);
   };
   const chosen = model.services.flatMap(({ keys }) =>
     keys

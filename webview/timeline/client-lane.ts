@@ -13,7 +13,7 @@ import { fitText, textWidth } from './text-width.ts';
 const minGap = 3;
 
 export function clientLane(picture: Picture, row: ClientRow): SVGTemplateResult {
-  return svg`<g class="lane ${colourClass(picture.model, row.lane.process)}">
+  return svg`<g class="lane ${colourClass(picture.model, row.lane.process)}" data-lane=${row.lane.process}>
     ${breakpoints(picture, row)} ${lifeLine(picture, row)} ${waits(picture, row)} ${holdBars(picture, row)}
     ${strips(picture, row)} ${commandMarks(picture, row)} ${deaths(picture, row)} ${end(picture, row)} ${chip(picture, row)}
   </g>`;
@@ -38,7 +38,7 @@ function chip({ layout, font }: Picture, { lane, bar, barHeight }: ClientRow): S
 /** Shades the whole lane while the client is paused at a breakpoint and the other clients keep running. */
 function breakpoints({ scale, frame, model }: Picture, { lane, top, bottom }: ClientRow): SVGTemplateResult[] {
   if (lane.process !== model.header.debugged) return [];
-  const pauses = lane.frozen.filter(({ kind }) => kind === 'pause');
+  const pauses = lane.frozen.filter(({ kind, from, to }) => kind === 'pause' && scale.shows(from, to ?? frame.now));
   return pauses.map((pause) => {
     const from = scale.x(pause.from);
     const width = Math.max(2, scale.x(pause.to ?? frame.now) - from);
@@ -63,7 +63,9 @@ function lifeLine({ scale, frame, layout }: Picture, { lane, bar, barHeight }: C
 /** Marks each crash that was followed by a restart. */
 function deaths({ scale }: Picture, { lane, bar, barHeight }: ClientRow): SVGTemplateResult[] {
   const y = bar + barHeight / 2;
-  return lane.deaths.map(({ time }) => svg`<path class="killed" d=${cross(scale.x(time), y, 5)}></path>`);
+  return lane.deaths
+    .filter(({ time }) => scale.shows(time))
+    .map(({ time }) => svg`<path class="killed" d=${cross(scale.x(time), y, 5)}></path>`);
 }
 
 /** Draws a dotted line while the client is waiting, with a tick for each command that had no effect. */
@@ -82,7 +84,7 @@ function waits({ scale, frame }: Picture, { lane, bar, barHeight }: ClientRow): 
   last = Number.NEGATIVE_INFINITY;
   for (const command of lane.commands) {
     const x = scale.x(command.from);
-    if (x - last < minGap || isMajor(command)) continue;
+    if (x - last < minGap || !scale.shows(command.from) || isMajor(command)) continue;
     paths.add('attempts', x, vertical(x, y - half, y + half));
     last = x;
   }
@@ -92,7 +94,7 @@ function waits({ scale, frame }: Picture, { lane, bar, barHeight }: ClientRow): 
 /** Marks where the client exited or was killed. */
 function end(picture: Picture, { lane, bar, barHeight }: ClientRow): SVGTemplateResult | typeof nothing {
   const { scale, frame, layout, font } = picture;
-  if (!lane.exit) return nothing;
+  if (!lane.exit || !scale.shows(lane.exit.time)) return nothing;
   const x = scale.x(lane.exit.time);
   const y = bar + barHeight / 2;
   if (!lane.exit.killed) return svg`<path class="life-end" d=${vertical(x, y - 4, y + 4)}></path>`;

@@ -1,6 +1,7 @@
 /** Draws the command markers and labels in a client's lane. A slow command also gets a line that shows its duration. */
 import { type SVGTemplateResult, svg } from 'lit';
 import { refs } from '../descriptions/tooltip-content.ts';
+import { isPreparedKey } from '../model/database-lanes.ts';
 import { markText } from '../model/format.ts';
 import type { ClientLane, Operation } from '../model/run-types.ts';
 import { latestAt } from '../model/sorted-lists.ts';
@@ -45,27 +46,27 @@ export function commandMarks(picture: Picture, row: ClientRow): SVGTemplateResul
     const beside = x + 5 + width > layout.right ? x - 5 - width : x + 5;
     labels.push({ x: beside, width, priority, item: { text, style, ref: refs.operation(command.op) } });
   };
+  const decisive = twoPhaseCommands(picture);
   let last = Number.NEGATIVE_INFINITY;
   for (const command of lane.commands) {
     const blamed = guilty.has(command.op);
     const x = scale.x(command.from);
-    if (!blamed && (x - last < minGap || !isMajor(command))) continue;
-    paths.add(blamed ? 'command guilty' : 'command', x, vertical(x, bar + barHeight, strip + 7));
-    if (blamed || x - last > legible)
-      put(
-        command,
-        markText(command),
-        x,
-        blamed ? 100 : isRefused(command) ? 65 : 20,
-        blamed ? 'guilty-text' : 'op-text',
-      );
-    last = x;
-    const to = scale.x(command.to ?? lane.exit?.time ?? frame.now);
+    const until = command.to ?? lane.exit?.time ?? frame.now;
+    if (scale.shows(command.from)) {
+      const isCrowded = x - last < minGap && !decisive.has(command);
+      if (!blamed && (isCrowded || !isMajor(command))) continue;
+      paths.add(blamed ? 'command guilty' : 'command', x, vertical(x, bar + barHeight, strip + 7));
+      if (blamed) put(command, markText(command), x, 100, 'guilty-text');
+      else if (decisive.has(command)) put(command, markText(command), x, 40, 'op-text');
+      else if (x - last > legible) put(command, markText(command), x, isRefused(command) ? 65 : 20, 'op-text');
+      last = x;
+    } else if (!scale.shows(command.from, until) || !isMajor(command)) continue;
+    const to = scale.x(until);
     if (to - x < visible) continue;
     const y = isWithinHold(lane, command) ? strip + 2.5 : bar + barHeight / 2;
     const lost = command.outcome === 'info';
     paths.add(lost ? 'under-way lost' : 'under-way', x, horizontal(y, x, to));
-    if (!lost) continue;
+    if (!lost || !scale.shows(until)) continue;
     paths.add('lost-end', to, cross(to, y, 3));
     put(command, frame.t.noReply, to, 70, 'warn-text');
   }
@@ -83,4 +84,12 @@ function texts({ layout }: Picture, row: ClientRow, labels: readonly Candidate<L
 function isWithinHold({ holds }: ClientLane, { from }: Operation): boolean {
   const hold = latestAt(holds, from);
   return hold !== undefined && (hold.until === undefined || from < hold.until);
+}
+
+/** Returns the commands that prepare and end the visible prepared transactions. Their labels take priority. */
+function twoPhaseCommands({ layout }: Picture): Set<Operation | undefined> {
+  const spans = layout.services.flatMap(({ rows }) =>
+    rows.flatMap(({ lane }) => (lane && isPreparedKey(lane.key) ? lane.spans : [])),
+  );
+  return new Set(spans.flatMap(({ begin, end }) => [begin.by, end?.by]));
 }

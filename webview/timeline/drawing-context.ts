@@ -1,6 +1,8 @@
 /** The context shared by all parts of the timeline while a frame is drawn. */
 
+import { isDatabase } from '../../src/protocol/server-kinds.ts';
 import type { RunModel } from '../model/run-model.ts';
+import type { ServiceLane } from '../model/run-types.ts';
 import type { Frame } from '../state/frame.ts';
 import type { Layout } from './layout.ts';
 import type { Scale } from './scale.ts';
@@ -10,6 +12,8 @@ export interface Picture {
   readonly model: RunModel;
   readonly layout: Layout;
   readonly scale: Scale;
+  /** The scale of the scrubber, which covers the whole run at any zoom level. */
+  readonly overview: Scale;
   /** The blamed operation and its commands. */
   readonly guilty: ReadonlySet<number>;
   /** CSS font values for measuring text. */
@@ -33,4 +37,9 @@ export function blamedOps(model: RunModel): Set<number> {
   if (guilty === undefined) return new Set();
   const commands = model.client(model.operations.get(guilty)?.process ?? '')?.commands ?? [];
   return new Set([guilty, ...commands.filter(({ parent }) => parent === guilty).map(({ op }) => op)]);
+}
+
+/** Returns whether a server's rows are colored by status instead of by writer. */
+export function showsStatus({ header }: RunModel, { kind }: ServiceLane): boolean {
+  return header.parts !== undefined && isDatabase(kind);
 }

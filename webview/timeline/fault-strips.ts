@@ -28,19 +28,22 @@ interface Strip {
   readonly ref: string;
 }
 
-export function strips({ scale, frame, model }: Picture, row: ClientRow): SVGTemplateResult[] {
-  return stripsOf(frame.t, model, row).map(({ stretch, kind, ref }) => {
+export function strips(picture: Picture, row: ClientRow): SVGTemplateResult[] {
+  const { scale, frame } = picture;
+  return stripsOf(picture, row).map(({ stretch, kind, ref }) => {
     const from = scale.x(stretch.from);
     const to = Math.max(from + 2, scale.x(stretch.to ?? frame.now));
-    const [top, bottom] = [row.strip - 1.5, row.strip + 6.5];
+    const cap = (time: number, x: number): string =>
+      scale.shows(time) ? vertical(x, row.strip - 1.5, row.strip + 6.5) : '';
     return svg`<rect class="strip ${kind}" x=${from} y=${row.strip} width=${to - from} height="5" data-ref=${ref}></rect>
-      <path class="strip-ends ${kind}" d=${vertical(from, top, bottom) + vertical(to, top, bottom)}></path>`;
+      <path class="strip-ends ${kind}" d=${cap(stretch.from, from) + cap(stretch.to ?? frame.now, to)}></path>`;
   });
 }
 
 /** Returns the strips' labels, each centered below its strip. */
-export function stripLabels({ scale, frame, font, model }: Picture, row: ClientRow): Candidate<Label>[] {
-  const all = stripsOf(frame.t, model, row);
+export function stripLabels(picture: Picture, row: ClientRow): Candidate<Label>[] {
+  const { scale, frame, font } = picture;
+  const all = stripsOf(picture, row);
   // If a client is stopped at a crash point only to be frozen, both faults cover the same interval. Label only the
   // freeze.
   const isPrelude = ({ kind, from, to = frame.now }: FaultSpan): boolean =>
@@ -69,7 +72,9 @@ function labelOf(t: Picture['frame']['t'], { kind, at }: FaultSpan, debugged: bo
 
 const styles = { frozen: 'frozen-text', breakpoint: 'breakpoint-text', link: 'warn-text' } as const;
 
-function stripsOf(t: Picture['frame']['t'], { header }: Picture['model'], { lane }: ClientRow): Strip[] {
+function stripsOf({ frame, model, scale }: Picture, { lane }: ClientRow): Strip[] {
+  const { t } = frame;
+  const { header } = model;
   const frozen = lane.frozen.map(
     (stretch, i): Strip => ({
       stretch,
@@ -86,5 +91,5 @@ function stripsOf(t: Picture['frame']['t'], { header }: Picture['model'], { lane
       ref: refs.link(lane.process, i),
     }),
   );
-  return [...frozen, ...links];
+  return [...frozen, ...links].filter(({ stretch }) => scale.shows(stretch.from, stretch.to ?? frame.now));
 }

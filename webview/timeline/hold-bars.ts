@@ -4,8 +4,10 @@
  */
 import { type SVGTemplateResult, svg } from 'lit';
 import type { Hold, Operation } from '../model/run-types.ts';
+import { covers } from '../model/state-at-time.ts';
 import type { Picture } from './drawing-context.ts';
 import type { ClientRow } from './layout.ts';
+import { addRenewals } from './lease-shape.ts';
 import { bar as barPath, box, horizontal, Paths, vertical } from './svg-paths.ts';
 import { textWidth } from './text-width.ts';
 
@@ -24,6 +26,7 @@ export function holdBars(picture: Picture, row: ClientRow): SVGTemplateResult {
   const labels: Label[] = [];
   let last = Number.NEGATIVE_INFINITY;
   for (const hold of row.lane.holds) {
+    if (!scale.shows(hold.from, hold.until ?? frame.now)) continue;
     const from = Math.max(scale.x(hold.from), last);
     const until = scale.x(hold.until ?? frame.now);
     if (until - last < minGap) continue;
@@ -42,11 +45,14 @@ function drawHold(picture: Picture, row: ClientRow, hold: Hold, from: number, un
   const { bar: y, barHeight: height } = row;
   const right = Math.max(from, hold.leaseEnd === undefined ? until : Math.min(until, scale.x(hold.leaseEnd)));
   const beyond = until - right;
-  paths.add('hold', from, barPath(from, y, Math.max(1.5, right - from), height, beyond > 1));
+  const isExpiredBeforeView = hold.leaseEnd !== undefined && hold.leaseEnd < scale.start;
+  if (!isExpiredBeforeView) paths.add('hold', from, barPath(from, y, Math.max(1.5, right - from), height, beyond > 1));
   if (beyond > 1) {
     paths.add('beyond', right, box(right, y + 0.5, beyond, height - 1));
-    paths.add('lease-end', right, vertical(right, y - 4, y + height + 4));
+    if (!isExpiredBeforeView) paths.add('lease-end', right, vertical(right, y - 4, y + height + 4));
   }
+  const leases = hold.leases.filter((lease) => covers({ from: hold.from, to: hold.until }, lease.from));
+  addRenewals(paths, scale, leases, y + 1);
   const { fence } = hold.acquire;
   const fenced = `${frame.t.holdsBar} · ${frame.t.store.token(fence ?? '')}`;
   const holds = fence && right - from > textWidth(fenced, bold) + 12 ? fenced : frame.t.holdsBar;

@@ -3,7 +3,12 @@
 import { isInViolation } from '../descriptions/violation-label.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { ClientLane, KeyLane, ServiceLane } from '../model/run-types.ts';
+import { type Frame, say } from '../state/frame.ts';
 import type { LaneSelection } from '../story/relevant-lanes.ts';
+import { lineHeight, type RowLabel, wrapText } from './row-labels.ts';
+import { finalText } from './row-values.ts';
+import { strings } from './strings.ts';
+import { pageFonts } from './text-width.ts';
 
 export interface ClientRow {
   readonly lane: ClientLane;
@@ -24,7 +29,11 @@ export interface KeyRow {
   readonly index: number;
   /** The key's lane, or undefined if the server has no data yet. */
   readonly lane: KeyLane | undefined;
-  /** Baseline of the key's name, or undefined if the name is hidden. */
+  /** The row's name, in a run with services. */
+  readonly name?: RowLabel;
+  /** The row's final value. Locks have none. */
+  readonly final?: RowLabel;
+  /** Baseline of the key's name in a lock run, or undefined if the name is hidden. */
   readonly caption: number | undefined;
   /** Whether the key's name appears at the right end of the server's caption. */
   readonly beside: boolean;
@@ -63,6 +72,8 @@ export interface Layout {
 }
 
 export const axisHeight = 22;
+/** Minimum space to the right of the plot. */
+export const margin = 12;
 const captionHeight = 18;
 /** Gap between the violation label and the text of the lane above it. */
 const labelGap = 6;
@@ -79,11 +90,9 @@ const mostKeys = 4;
 const mostServers = 3;
 const flatRow = { height: 17, bar: 12 } as const;
 
-/**
- * @param width the timeline's total width in pixels
- * @param selection the lanes to draw, or undefined for all lanes
- */
-export function layoutOfClients(model: RunModel, width: number, selection: LaneSelection | undefined): Layout {
+/** @param selection the lanes to draw, or undefined for all lanes */
+export function layoutOfClients(frame: Frame, model: RunModel, selection: LaneSelection | undefined): Layout {
+  const { width } = frame;
   const lanes = model.clients.filter((lane) => selection?.clients.has(lane) ?? true);
   const size = heights.find((h) => lanes.length <= h.most) ?? heights[2];
   let y = axisHeight + (lanes.length > 0 ? captionHeight : 0);
@@ -100,7 +109,8 @@ export function layoutOfClients(model: RunModel, width: number, selection: LaneS
   const flat = model.services.length > mostServers;
   const servers = model.services.filter((service) => selection?.servers.has(service) ?? true);
   const services = servers.map((service, i): ServiceGroup => {
-    if (flat) {
+    const holdsRows = model.holdsRows(service.service);
+    if (flat && !holdsRows) {
       const caption = i === 0 ? y + 13 : undefined;
       if (i === 0) y += captionHeight + 4;
       const bar = y + (flatRow.height - flatRow.bar) / 2;
@@ -120,7 +130,12 @@ export function layoutOfClients(model: RunModel, width: number, selection: LaneS
       const below = bar + keyRow.bar;
       y = below + keyRow.labels;
       const where = { caption: beside ? caption : bar - 4, beside, bar, barHeight: keyRow.bar, labels: below + 13 };
-      return { service, index, lane, ...where, shared: false };
+      if (!lane || !holdsRows || frame.live) return { service, index, lane, ...where, shared: false };
+      const value = frame.t.speaksOf(say(frame, strings.finalValue), finalText(lane, frame.language));
+      const lines = wrapText(value, pageFonts().font, width - margin);
+      y += (lines.length - 1) * lineHeight;
+      const final = { lines, x: width - margin, y: where.labels, anchor: 'end' } as const;
+      return { service, index, lane, ...where, final, shared: false };
     });
     return { service, caption, shared: false, rows };
   });
@@ -139,5 +154,5 @@ export function edges(
   y: number,
   left: number,
 ): Pick<Layout, 'width' | 'height' | 'left' | 'right' | 'axis' | 'plotBottom' | 'track'> {
-  return { width, height: y + 22, left, right: width - 12, axis: 13, plotBottom: y + 2, track: y + 10 };
+  return { width, height: y + 22, left, right: width - margin, axis: 13, plotBottom: y + 2, track: y + 10 };
 }

@@ -4,7 +4,7 @@
  */
 import { nothing, type SVGTemplateResult, svg } from 'lit';
 import { refs } from '../descriptions/tooltip-content.ts';
-import { isInViolation, violationText } from '../descriptions/violation-label.ts';
+import { isInViolation, isUnresolved, violationText } from '../descriptions/violation-label.ts';
 import type { Change } from '../model/run-types.ts';
 import { colourClass, type Picture } from './drawing-context.ts';
 import type { ClientRow, KeyRow } from './layout.ts';
@@ -25,7 +25,7 @@ export function commandArrows(picture: Picture): SVGTemplateResult[] {
     const last = new Map<string, number>();
     for (const change of changesOf(row)) {
       const { by } = change;
-      if (!by) continue;
+      if (!by || !scale.shows(by.from) || !scale.shows(change.time)) continue;
       const x = scale.x(by.from);
       const blamed = guilty.has(by.op);
       if (!blamed && x - (last.get(by.process) ?? Number.NEGATIVE_INFINITY) < minGap) continue;
@@ -58,11 +58,15 @@ function* changesOf({ lane }: KeyRow): Generator<Change> {
 export function violationBand({ model, layout, scale }: Picture): SVGTemplateResult | typeof nothing {
   const { verdict } = model;
   if (!verdict?.interval || verdict.outcome !== 'violated') return nothing;
-  const x = scale.x(verdict.interval.from);
-  const width = Math.max(2, scale.x(verdict.interval.to) - x);
+  const { from } = verdict.interval;
+  const to = isUnresolved(model) ? Number.POSITIVE_INFINITY : verdict.interval.to;
+  if (!scale.shows(from, to)) return nothing;
+  const edges = [from, to].filter((time) => scale.shows(time));
+  const x = scale.x(from);
+  const width = Math.max(2, scale.x(to) - x);
   return svg`<g class="violation" data-ref=${refs.violation}>${runs(concerned(model, layout.clients)).map(
     ([top, bottom]) => svg`<rect class="band" x=${x} y=${top} width=${width} height=${bottom - top}></rect>
-      <path class="band-edge" d="M${x} ${top}V${bottom}M${x + width} ${top}V${bottom}"></path>`,
+      <path class="band-edge" d=${edges.map((time) => vertical(scale.x(time), top, bottom)).join('')}></path>`,
   )}</g>`;
 }
 
@@ -73,6 +77,7 @@ export function violationLabel({ model, layout, scale, frame, bold }: Picture): 
   const top = rows[0]?.top;
   if (!verdict?.interval || verdict.outcome !== 'violated' || top === undefined) return nothing;
   const { from, to } = verdict.interval;
+  if (!scale.shows(from, to)) return nothing;
   const text = violationText(model, frame.t);
   const width = textWidth(text, bold) + 16;
   const middle = (scale.x(from) + scale.x(to)) / 2;

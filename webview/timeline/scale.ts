@@ -11,6 +11,8 @@ export interface Scale {
   x(time: number): number;
   /** Returns the time at a position, clamped to the axis. */
   time(x: number): number;
+  /** Returns whether a time, or any part of an interval, is on the axis. */
+  shows(from: number, to?: number): boolean;
 }
 
 /** @param end the end time in nanoseconds, which must be greater than `start` */
@@ -23,6 +25,7 @@ export function scaleOf(end: number, left: number, right: number, start = 0): Sc
     right,
     x: (time) => left + ((Math.min(Math.max(time, start), end) - start) / (end - start)) * width,
     time: (x) => start + Math.min(Math.max((x - left) / width, 0), 1) * (end - start),
+    shows: (from, to = from) => from <= end && to >= start,
   };
 }
 
@@ -60,7 +63,7 @@ export function ticksOf(scale: Scale, gap = 58): Tick[] {
   const unit = scale.end >= 1e9 ? { name: 's', ns: 1e9 } : { name: 'ms', ns: 1e6 };
   const decimals = Math.max(0, -Math.floor(Math.log10(step / unit.ns) + 1e-9));
   const ticks: Tick[] = [];
-  for (let i = 0; i * step <= scale.end; i++) {
+  for (let i = Math.ceil(scale.start / step); i * step <= scale.end; i++) {
     ticks.push({ time: i * step, label: i === 0 ? '0' : `${((i * step) / unit.ns).toFixed(decimals)} ${unit.name}` });
   }
   return ticks;

@@ -34,13 +34,25 @@ export function transportKey({ key, shiftKey }: KeyboardEvent, transport: Transp
  * Tracks a drag gesture. Calls `moveTo` when the drag starts and whenever the pointer moves, passing the x position
  * relative to the timeline.
  */
-export function drag(down: PointerEvent, moveTo: (x: number) => void): void {
+export function drag(down: PointerEvent, moveTo: (x: number) => void, release?: () => void): void {
   const surface = down.currentTarget as SVGSVGElement;
   const move = ({ clientX }: PointerEvent): void => moveTo(clientX - surface.getBoundingClientRect().left);
   const released = new AbortController();
   const { signal } = released;
   surface.setPointerCapture(down.pointerId);
   surface.addEventListener('pointermove', move, { signal });
+  if (release) surface.addEventListener('pointerup', release, { signal });
   for (const type of ['pointerup', 'pointercancel']) surface.addEventListener(type, () => released.abort(), { signal });
   move(down);
+}
+
+/**
+ * Interprets Ctrl+wheel or a pinch as a zoom factor, and a horizontal scroll as a distance to pan in pixels. Vertical
+ * scrolling is left to the page.
+ */
+export function wheelGesture(event: WheelEvent): { readonly zoom: number } | { readonly pan: number } | undefined {
+  const { deltaX, deltaY } = event;
+  if (event.ctrlKey || event.metaKey) return { zoom: 2 ** (deltaY / 120) };
+  if (event.shiftKey) return { pan: deltaX || deltaY };
+  return Math.abs(deltaX) > 2 * Math.abs(deltaY) ? { pan: deltaX } : undefined;
 }

@@ -1,4 +1,4 @@
-/** Measures text in the page's fonts. */
+/** Measures text in the page's fonts. Outside a browser, widths are estimated. */
 
 const widths = new Map<string, number>();
 let context: CanvasRenderingContext2D | null | undefined;
@@ -8,7 +8,7 @@ export function textWidth(text: string, font: string): number {
   const id = `${font}|${text}`;
   const known = widths.get(id);
   if (known !== undefined) return known;
-  context ??= document.createElement('canvas').getContext('2d');
+  context ??= globalThis.document?.createElement('canvas').getContext('2d');
   if (!context) return text.length * 7;
   context.font = font;
   const width = context.measureText(text).width;
@@ -29,9 +29,9 @@ let fonts: Fonts | undefined;
 /** Returns the fonts used in diagrams. They are read from the page once. */
 export function pageFonts(): Fonts {
   if (fonts) return fonts;
-  const style = getComputedStyle(document.documentElement);
-  const family = style.getPropertyValue('--vscode-font-family') || 'sans-serif';
-  const mono = style.getPropertyValue('--vscode-editor-font-family') || 'monospace';
+  const style = globalThis.getComputedStyle?.(document.documentElement);
+  const family = style?.getPropertyValue('--vscode-font-family') || 'sans-serif';
+  const mono = style?.getPropertyValue('--vscode-editor-font-family') || 'monospace';
   fonts = { font: `11px ${family}`, bold: `700 11px ${family}`, mono: `11px ${mono}` };
   return fonts;
 }

@@ -8,7 +8,7 @@ export function timeSkips({ model, layout, scale, frame, font }: Picture): SVGTe
   let labelEnd = Number.NEGATIVE_INFINITY;
   return model.faults.flatMap(({ kind, from, length }) => {
     const x = scale.x(from);
-    if (kind !== 'time-skip' || x < layout.left || x > layout.right) return [];
+    if (kind !== 'time-skip' || !scale.shows(from)) return [];
     const label = describeTimeSkip(length)[frame.language];
     const width = textWidth(label, font);
     const left = x + 4 + width > layout.right ? x - 4 - width : x + 4;

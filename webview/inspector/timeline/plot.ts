@@ -2,7 +2,7 @@
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
 import { playhead, playheadBox, timeAxis } from '../../timeline/axis.ts';
 import { type Scale, scaleOf, type Tick, tickStep } from '../../timeline/scale.ts';
-import { drag, type Transport, track, transportKey } from '../../timeline/scrubber-track.ts';
+import { drag, type Transport, track, transportKey, wheelGesture } from '../../timeline/scrubber-track.ts';
 import { box } from '../../timeline/svg-paths.ts';
 import type { SessionView } from '../context.ts';
 import { clockTime } from '../format.ts';
@@ -101,20 +101,13 @@ function pointerDown(event: PointerEvent, view: SessionView): void {
   );
 }
 
-/**
- * Zooms the timeline on Ctrl+wheel or a pinch gesture, and pans it on a horizontal scroll. Vertical scrolling moves the
- * page as usual.
- */
 function wheel(event: WheelEvent, view: SessionView): void {
   const { playback, change } = view;
-  const sideways = event.shiftKey ? event.deltaX || event.deltaY : event.deltaX;
-  if (event.ctrlKey || event.metaKey) {
-    const around = currentScale(view).time(event.offsetX);
-    change(() => playback.zoom(2 ** (event.deltaY / 120), around));
-  } else if (event.shiftKey || Math.abs(sideways) > 2 * Math.abs(event.deltaY)) {
-    change(() => playback.pan((sideways / view.width) * playback.range.length));
-  } else return;
+  const gesture = wheelGesture(event);
+  if (!gesture) return;
   event.preventDefault();
+  if ('zoom' in gesture) change(() => playback.zoom(gesture.zoom, currentScale(view).time(event.offsetX)));
+  else change(() => playback.pan((gesture.pan / view.width) * playback.range.length));
 }
 
 function keyDown(event: KeyboardEvent, { playback, change, preferences, post }: SessionView): void {

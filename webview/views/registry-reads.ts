@@ -13,16 +13,12 @@ export function registryReadsView(frame: Frame, model: RunModel): Card[] {
   const moment = readsAt(model, frame.at);
   if (!moment) return [];
   const labels = frame.t.answers;
-  // List the lookups from the whole run. Lookups that occur after the playhead time are dimmed.
+  // List the lookups from the whole run, so that the table agrees with the verdict at any playhead position.
   const { answers } = readsAt(model, frame.now) ?? moment;
   const members = moment.members.filter(
     ({ service }) => !isMixed(model) || answers.some((one) => one.service === service),
   );
-  // If the run compares several systems, compact layouts show only each system's last response.
-  const shown =
-    isMixed(model) && frame.lanes !== 'story'
-      ? answers.slice(-new Set(answers.map(({ process }) => process)).size)
-      : listWindow(answers, frame.at, frame.lanes);
+  const shown = shownReads(frame, model, answers);
   const now = members.map(({ service, role }) => `${service} ${labels.roles[role] ?? role}`).join(' · ');
   const body = (): TemplateResult => html`<ul class="ensemble">${members.map((one) => member(frame, one))}</ul>
     ${
@@ -40,21 +36,30 @@ export function registryReadsView(frame: Frame, model: RunModel): Card[] {
  */
 const isMixed = ({ services }: RunModel): boolean => services.some(({ kind }) => kind !== services[0]?.kind);
 
+/** Selects the rows that fit, or one per system if the run compares systems. The first stale response is always shown. */
+function shownReads({ at, lanes }: Frame, model: RunModel, reads: readonly RegistryRead[]): RegistryRead[] {
+  const isStale = ({ outdated }: RegistryRead): boolean => outdated !== undefined;
+  const selected = isMixed(model)
+    ? [...Map.groupBy(reads, ({ process }) => process).values()].map((own) => own.find(isStale) ?? own.at(-1))
+    : [...listWindow(reads, at, lanes), reads.find(isStale)];
+  return reads.filter((one) => selected.includes(one));
+}
+
 function member({ t }: Frame, { service, role, value, faults }: Member): TemplateResult {
   const notes = faults.map((kind) => html`<span class="warn">${t.serverFaults[kind]}</span>`);
   return html`<li class="${role === 'leader' ? 'leads' : ''}"><span class="mono">${service}</span>
     <b>${t.answers.roles[role] ?? role}</b><span class="mono">${value ?? t.free}</span><span class="notes">${notes}</span></li>`;
 }
 
-function row({ t, at }: Frame, model: RunModel, answer: RegistryRead): TemplateResult {
+function row({ t }: Frame, model: RunModel, answer: RegistryRead): TemplateResult {
   const labels = t.answers;
   const { process, service, role = '', time, value, outdated, times } = answer;
   const right =
     value === undefined
-      ? html`<td class="dim">${labels.unknown(times)}</td>`
+      ? html`<td>${labels.unknown(times)}</td>`
       : outdated === undefined
         ? html`<td>${labels.right}</td>`
         : html`<td class="bad-words">${labels.outdated(formatDuration(outdated))}</td>`;
-  return html`<tr class="${colourClass(model, process)} ${time > at ? 'later' : ''}"><td class="dim time">${formatTime(time)}</td><td class="who">${process}</td>
+  return html`<tr class="${colourClass(model, process)}"><td class="dim time">${formatTime(time)}</td><td class="who">${process}</td>
     <td><span class="mono">${service}</span> <span class="dim">${isMixed(model) ? '' : (labels.roles[role] ?? role)}</span></td><td class="mono">${value ?? '–'}</td>${right}</tr>`;
 }

@@ -64,7 +64,10 @@ export const summarize: Summarizer = (run) => {
   const isExplained = verdict.name !== 'needless-refusal' && results.every(({ behavior }) => behavior);
   const rows = results.map(({ name, lookup, behavior, wrong }) => {
     const label = behavior
-      ? text(`${name} lookup (${behavior.choice})`, `${name} 查询（${behavior.choice}）`)
+      ? text(
+          `${name} ${behavior === crossChecked ? 'client ' : ''}(${behavior.choice})`,
+          `${name} 查询（${behavior.choice}）`,
+        )
       : text(`${name} lookup`, `${name} 查询`);
     return lookupRow(label, lookup, wrong);
   });
@@ -72,7 +75,7 @@ export const summarize: Summarizer = (run) => {
   const fallback = isUnpartitioned ? claim(noTradeOff) : checkerClaim(run);
   return summaryOf(
     isExplained ? consequenceOf(results) : verdict.sentence,
-    { claims: isExplained ? explain(results, decisive) : [fallback], decisive: decisive.lookup.operation.completion },
+    { claims: isExplained ? explain(results) : [fallback], decisive: decisive.lookup.operation.completion },
     [addressRow(decisive.lookup), ...rows],
   );
 };
@@ -101,20 +104,20 @@ function consequenceOf(results: readonly Result[]): Text {
   ]);
 }
 
-function explain(results: readonly Result[], decisive: Result): Claim[] {
+function explain(results: readonly Result[]): Claim[] {
   const trigger = claim(
     text(
-      "payments moved, but each client's server was partitioned.",
+      "The payments service moved, but each client's server was partitioned.",
       'payments 已经迁移，但每个客户端连的服务器都被分区隔离了。',
     ),
     ...results.map(({ lookup }) => lookup.partition),
-    decisive.lookup.current,
   );
   const behaviors = [...Map.groupBy(results, ({ behavior }) => behavior)].flatMap(([behavior, group]) => {
     const reads = group.flatMap(({ lookup }) =>
       behavior === refused ? lookup.unanswered.slice(0, 1) : lookup.answered.slice(-2),
     );
-    return behavior ? claim(behavior.describe(namesOf(group)), ...reads.map(({ invoke }) => invoke)) : [];
+    const responses = group.map(({ lookup }) => lookup.operation.completion);
+    return behavior ? claim(behavior.describe(namesOf(group)), ...reads.map(({ invoke }) => invoke), ...responses) : [];
   });
   return [trigger, ...behaviors];
 }

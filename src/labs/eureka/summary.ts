@@ -45,7 +45,7 @@ export const summarize: Summarizer = (run) => {
     if (!payment || !charge) return undefined;
     const { service } = charge.invoke;
     const consequence = text(
-      `${payment.id} was paid through the live instance ${service}.`,
+      `${payment.id} was paid through ${service}, a live instance.`,
       `${payment.id} 通过可用的实例 ${service} 付款成功。`,
     );
     const claims = [...explainFailure(events, payment), explainRecovery(payment, charge)];

@@ -7,15 +7,8 @@ import type { RunSummary } from '../../protocol/run-summary.ts';
 import { text } from '../../protocol/text.ts';
 import { shop } from '../../workloads/orders/shop-databases.ts';
 import { checkerClaim, claim, summaryOf } from '../../workloads/services/run-explanation.ts';
-import {
-  answerOf,
-  type ChargedKey,
-  chargedKeys,
-  describeDuplicate,
-  explainDeduplication,
-  explainSecondCharge,
-  finalDuplicate,
-} from './duplicate-explanations.ts';
+import { answerOf, type ChargedKey, chargedKeys, finalDuplicate } from './charged-keys.ts';
+import { describeDuplicate, explainDeduplication, explainSecondCharge } from './duplicate-explanations.ts';
 import { type CompletedRequest, chargesOf, completedRequests } from './payment-history.ts';
 import { moneyRows, responseRow, totalOf } from './payment-values.ts';
 import { findAbandonedKey } from './violation-causes.ts';

@@ -53,7 +53,10 @@ function partialReport({ events }: CheckedRun, report: ComparedReport): RunSumma
       `The order report kept all ${truth.length} lines, with ${en} values marked unknown.`,
       `订单报表的 ${truth.length} 行都在，只是 ${zh} 的数据标为未知。`,
     ),
-    { claims: [describeOutage(events, report, silent[0] ?? ''), claim(sentence)], decisive: operation.completion },
+    {
+      claims: [describeOutage(events, report, silent[0] ?? ''), claim(sentence, ...callsOf(report).slice(0, 4))],
+      decisive: operation.completion,
+    },
     [
       linesRow(report),
       compared(
@@ -79,9 +82,11 @@ function containedChange({ events, verdict }: CheckedRun, report: ComparedReport
     `共用 schema 时，同样的改动让 ${modules} 个模块的查询失效。`,
   );
   const { length } = after.behind;
+  const parts = formatList([...new Set(after.broken.map(({ process }) => process))].filter((name) => name !== owner));
+  const including = parts.en ? text(` (which includes ${parts.en})`, `（包括 ${parts['zh-cn']}）`) : text('', ' ');
   const contained = text(
-    `After the split, only ${owner} reads that table, and other services use its API. ${formatCount(length, 'dependent operation')} will work again once ${owner} is fixed, with no code changes.`,
-    `拆分后只有 ${owner} 读这张表，其他服务都走它的接口。依赖它的 ${length} 个操作不用改代码，等 ${owner} 修好就能恢复。`,
+    `After the split, only ${owner}${including.en} reads that table, and other services use its API. ${formatCount(length, 'dependent operation')} will work again once ${owner} is fixed, with no code changes.`,
+    `拆分后只有 ${owner}${including['zh-cn']}读这张表，其他服务都走它的接口。依赖它的 ${length} 个操作不用改代码，等 ${owner} 修好就能恢复。`,
   );
   const claims = [
     before && claim(baseline, before.change.invoke, before.errors[0]?.invoke),

@@ -80,7 +80,7 @@ export function readOf({ answered, server }: LookupContext, address: string | nu
 
 export function addressRow({ current, replaced }: LookupContext): ComparedValue {
   const address = current?.value ?? none;
-  return compared(text('Address of payments', 'payments 的地址'), replaced?.value ?? none, address, address);
+  return compared(text('Latest address', '最新地址'), replaced?.value ?? none, address, address);
 }
 
 /** @param isRefusalWrong whether the checker required this lookup to return an address */
@@ -90,6 +90,6 @@ export function lookupRow(label: Text, lookup: LookupContext, isRefusalWrong = f
   // A lookup that overlaps a move may return either address.
   const correct = (wrong ? undefined : address) ?? current?.value;
   const mayRefuse = address === undefined ? !wrong : partition !== undefined;
-  const expected = correct && mayRefuse ? text(`${correct} or unknown`, `${correct} 或未知`) : correct;
+  const expected = mayRefuse ? text('latest or unknown', '最新地址或未知') : correct;
   return compared(label, previous ?? none, address ?? unknown, expected ?? none, wrong);
 }

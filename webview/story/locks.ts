@@ -173,7 +173,12 @@ function wakeBeats(model: RunModel): StoryEvent[] {
   const beats: { from: number; to: number; key: string; who: Set<string> }[] = [];
   let released = 0;
   for (const event of model.events) {
-    if (event.type === 'invoke' && event.operation === 'release') released = event.time;
+    if (event.type === 'invoke' && event.operation === 'release') {
+      // Show the step once the woken clients have set their watches again, just before the next release.
+      const last = beats.at(-1);
+      if (last && last.from > released && event.time - last.to < mergeWindow) last.to = event.time - 1;
+      released = event.time;
+    }
     if (event.type !== 'watch') continue;
     const { time, key, process } = event;
     // A watch can outlive the `acquire` call that set it, but that client is no longer a waiter.

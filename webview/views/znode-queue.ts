@@ -62,10 +62,10 @@ function picture(frame: Frame, model: RunModel, queue: QueueState): TemplateResu
   </svg>`;
 }
 
-/** Positions the znodes in queue order. Clients that have a watch but no znode are placed at the end. */
-function layoutItems({ nodes, watches }: QueueState, perRow: number): Item[] {
+/** Positions the znodes in queue order. Waiters that have no znode are placed at the end. */
+function layoutItems({ nodes, watches, woken }: QueueState, perRow: number): Item[] {
   const owners = new Set(nodes.map(({ owner }) => owner));
-  const others = watches.filter(({ process }) => !owners.has(process)).map(({ process }) => process);
+  const others = [...new Set([...watches.map(({ process }) => process), ...woken])].filter((one) => !owners.has(one));
   const all: Pick<Item, 'process' | 'node'>[] = [
     ...nodes.map((node) => ({ process: node.owner, node })),
     ...others.sort().map((process) => ({ process, node: undefined })),

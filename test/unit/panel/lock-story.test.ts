@@ -7,7 +7,8 @@ import { storyOf } from '../../../webview/story/story.ts';
 import { stringsOf } from '../../../webview/strings/strings.ts';
 import { rowsAt } from '../../../webview/views/models/fenced-writes.ts';
 import { mastersAt } from '../../../webview/views/models/redlock-votes.ts';
-import { queuesAt } from '../../../webview/views/models/znode-queue.ts';
+import { membersAt } from '../../../webview/views/models/replication.ts';
+import { queuesAt, sessionsAt } from '../../../webview/views/models/znode-queue.ts';
 import { rechecked } from '../../support/recheck-recording.ts';
 import { summarizedRuns } from '../../support/summarized-runs.ts';
 
@@ -62,6 +63,13 @@ describe("a lock run's decisive event", () => {
       }
     });
   }
+
+  it('shows changes that the observer has not reported yet', () => {
+    const failover = modelOf('redis-failover/naive/in-step');
+    assert.equal(membersAt(failover, decisiveStep(failover).at).at(-1)?.role, 'primary');
+    const queue = modelOf('zk-sequential-lock/naive/middle-waiter');
+    assert.ok(sessionsAt(queue, 'zookeeper', decisiveStep(queue).at)[0]?.ended);
+  });
 
   it('is described by its effect', () => {
     for (const [name, words] of [

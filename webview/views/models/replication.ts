@@ -46,6 +46,8 @@ export function membersAt(model: RunModel, t: number): MemberState[] {
       {
         service,
         ...report,
+        // The server reports its new role only at the next sample.
+        role: promoted === undefined ? report.role : 'primary',
         isDown: under(service, 'kill', 'restart', 'restart-empty') !== undefined,
         isCut: under(service, 'cut') !== undefined,
         promoted,

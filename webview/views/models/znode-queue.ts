@@ -183,8 +183,12 @@ export function sessionsAt(model: RunModel, service: string, t: number): Session
 function sessionEnds(model: RunModel, t: number): ReadonlySet<string> {
   const processes = new Map<string, string>();
   const ended = new Set<string>();
+  const queued = modelOf(model).flatMap(({ key, nodes }) => nodes.filter(({ path }) => path !== key));
+  const deletions = new Map(queued.map(({ path, to }) => [path, to]));
   for (const event of model.events) {
-    if (event.type !== 'state' || event.time > t || typeof event.session !== 'string') continue;
+    if (event.type !== 'state' || typeof event.session !== 'string') continue;
+    const deleted = event.value === null ? deletions.get(event.key) : undefined;
+    if (Math.min(event.time, deleted ?? event.time) > t) continue;
     if (event.owner !== null) {
       processes.set(event.session, event.owner);
       ended.delete(event.owner);

@@ -102,7 +102,7 @@ function containedChange({ events, verdict }: CheckedRun, report: ComparedReport
       `Changing the price table broke queries only in its owner, the ${owner} service.`,
       `修改价格表后，只有拥有这张表的 ${owner} 服务需要改查询。`,
     ),
-    { claims, decisive: after.errors[0]?.completion },
+    { claims, decisive: report.operation.completion },
     [
       compared(text('Modules to fix', '需要修改的模块数'), modules, 1, 1),
       compared(

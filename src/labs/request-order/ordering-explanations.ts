@@ -29,8 +29,11 @@ export function explainOverwrite(pair: ChangePair): Explanation | undefined {
 }
 
 function explainFailedGuard({ events, older, newer }: ChangePair, late: ServerState): Claim | undefined {
-  const attempt = newer.commands.findLast(usesCart)?.invoke;
-  if (!newer.write && attempt && commandPhrase(attempt) !== 'DELETE')
+  const attempt = newer.commands.findLast(usesCart);
+  const { rowCount } = (attempt?.completion?.value ?? {}) as { readonly rowCount?: number };
+  // An empty placeholder row looks like a removal, but does not have the removal's version.
+  const isStored = newer.write && (rowCount !== 0 || versionIn(newer.write) === newer.version);
+  if (!isStored && attempt && commandPhrase(attempt.invoke) !== 'DELETE')
     return claim(
       text(
         `Change ${newer.version} had been acknowledged without being stored.`,

@@ -4,16 +4,22 @@ import type { SourceLine, Verdict } from '../src/protocol/history.ts';
 import type { FromPanel, ToPanel } from '../src/protocol/panel-messages.ts';
 import type { RunModel } from './model/run-model.ts';
 import { comparedRun } from './parts/run-comparison.ts';
+import { lineAt } from './source/line-at-time.ts';
 import type { Folds } from './state/collapsed-cards.ts';
 import { Fit } from './state/fit-to-window.ts';
-import type { Actions, Frame, Hover } from './state/frame.ts';
+import type { Actions, Frame, Hover, TimeRange } from './state/frame.ts';
+import { openingSelection } from './state/opening-selection.ts';
 import { Playback, stepFrom } from './state/playback.ts';
+import { RequestedScroll } from './state/requested-scroll.ts';
+import { Scrolling } from './state/scrolling.ts';
+import { SourceSelection } from './state/source-selection.ts';
 import { Store } from './state/store.ts';
-import { storyOf } from './story/story.ts';
+import { availableTabs, defaultTab, type Tab } from './state/tabs.ts';
 import { stringsOf } from './strings/strings.ts';
 import { fold as lanesFold } from './timeline/hidden-lanes.ts';
 import { fittingEnd } from './timeline/scale.ts';
 import { timeOfSourceLine } from './timeline/seek-to-source-line.ts';
+import { followingPlayhead } from './timeline/zoom.ts';
 
 /** Time constant for the axis animation, in milliseconds. Most of the movement happens within this time. */
 const easing = 90;
@@ -41,16 +47,20 @@ export class App {
   readonly #actions: Actions;
   readonly #folds: Folds;
   readonly #fit = new Fit();
+  readonly #scrolling = new Scrolling();
+  readonly #requestedScroll = new RequestedScroll();
+  readonly #source: SourceSelection;
   readonly #still = matchMedia('(prefers-reduced-motion: reduce)');
   #width = 0;
   #hover: Hover | undefined;
+  #zoom: TimeRange | undefined;
+  #lastPlayhead = 0;
   #axisEnd = 0;
   #drawnAt: number | undefined;
   #mover: number | undefined;
   #receivedAt = Number.NEGATIVE_INFINITY;
   #generation = 0;
   #parkedFor: Verdict | undefined;
-  #scrolledFor: Verdict | undefined;
   /** Whether anything has changed since the last draw. */
   #due = false;
   #awaitsFrame = false;
@@ -65,6 +75,7 @@ export class App {
     this.#root = root;
     this.#page = page;
     this.#folds = folds;
+    this.#source = new SourceSelection(post);
     this.#store = new Store(() => post({ type: 'ready' }));
     const act = (change: () => void): void => {
       change();
@@ -73,11 +84,18 @@ export class App {
     const now = (): number => this.#store.now(performance.now());
     this.#actions = {
       post,
-      seek: (time) => act(() => this.#playback.seek(time)),
+      seek: (time, line) => act(() => this.#seek(time, line)),
+      follow: (line) => act(() => this.#source.select(line, 'user')),
+      selectTab: (tab) => act(() => this.#folds.selectTab(this.#store.view.lab?.id ?? '', tab)),
+      zoom: (range) =>
+        act(() => {
+          this.#zoom = range;
+        }),
+      redraw: () => this.schedule(),
       step: (direction, far = false) =>
         act(() => {
           const { model } = this.#store;
-          if (model) this.#playback.seek(stepFrom(model, this.#playback.at(now()), direction, far));
+          if (model) this.#seek(stepFrom(model, this.#playback.at(now()), direction, far));
         }),
       togglePlay: () => act(() => this.#playback.toggle(now())),
       nextSpeed: () => act(() => this.#playback.nextSpeed()),
@@ -101,8 +119,9 @@ export class App {
   }
 
   receive(message: ToPanel): void {
+    this.#requestedScroll.receive(message);
     if (message.type === 'reveal') this.#reveal(message.line);
-    else this.#store.receive(message, performance.now());
+    else if (message.type !== 'scroll') this.#store.receive(message, performance.now());
     this.#receivedAt = performance.now();
     // Draw live events as soon as they arrive. Postponing the work until the next frame would make that frame late.
     if (this.#store.live && !this.#awaitsFrame) this.#draw(performance.now());
@@ -115,7 +134,16 @@ export class App {
     const { model, live } = this.#store;
     const now = this.#store.now(performance.now());
     const moment = model && !live ? timeOfSourceLine(model, line, this.#playback.at(now)) : undefined;
-    if (moment !== undefined) this.#playback.seek(moment);
+    if (moment === undefined) return;
+    this.#playback.seek(moment);
+    this.#source.line = line;
+  }
+
+  #seek(time: number, line?: SourceLine): void {
+    const { model } = this.#store;
+    this.#playback.seek(time);
+    if (line) this.#source.select(line, 'user');
+    else this.#source.track(model && lineAt(model, time));
   }
 
   /** Schedules a redraw for the next frame. */
@@ -148,29 +176,23 @@ export class App {
     const elapsed = this.#drawnAt === undefined ? 0 : Math.max(0, time - this.#drawnAt);
     const frame = this.#frame(elapsed);
     render(this.#page(frame), this.#root);
-    while (this.#isTooTall(frame)) render(this.#page({ ...frame, lanes: this.#fit.lanes }), this.#root);
-    this.#bringIntoSight(frame);
+    const fit = this.#fit;
+    while (!frame.live && frame.model && fit.adjust(this.#root))
+      render(this.#page({ ...frame, lanes: fit.lanes, diagramHeight: fit.diagramHeight }), this.#root);
+    this.#scrolling.update(this.#root, frame, fit.needsScroll);
+    this.#requestedScroll.update(this.#root);
     const moving = frame.live || this.#playback.playing || this.#axisEnd !== goalOf(frame);
     this.#drawnAt = moving ? time : undefined;
     if (frame.live) this.#moveOn();
     else if (moving) this.schedule();
   }
 
-  /** Switches to fewer lanes if a finished run does not fit in the window. Returns whether a redraw is needed. */
-  #isTooTall({ live, model }: Frame): boolean {
-    if (live || !model?.verdict) return false;
-    const picture = this.#root.querySelector('.picture')?.getBoundingClientRect();
-    return picture !== undefined && this.#fit.tighten(picture.bottom + scrollY, innerHeight);
-  }
-
-  /**
-   * Scrolls the timeline into view if it does not fit below the scene description even in the most compact layout.
-   * Scrolls at most once per verdict.
-   */
-  #bringIntoSight({ model }: Frame): void {
-    if (this.#fit.lanes !== 'cramped' || model?.verdict === this.#scrolledFor) return;
-    this.#scrolledFor = model?.verdict;
-    for (const part of ['.picture', '.verdict']) this.#root.querySelector(part)?.scrollIntoView({ block: 'nearest' });
+  #selectedTab(canCompare: boolean): Tab {
+    const { lab } = this.#store.view;
+    const saved = this.#folds.tab(lab?.id ?? '');
+    // A new run opens on its own result, not on a comparison.
+    if (lab && saved === 'compare' && this.#store.live) this.#folds.selectTab(lab.id, defaultTab(lab));
+    return availableTabs(lab, canCompare).find((tab) => tab === saved) ?? defaultTab(lab);
   }
 
   #frame(elapsed: number): Frame {
@@ -182,36 +204,54 @@ export class App {
       this.#playback.follow();
       this.#axisEnd = fittingEnd(now, live);
       this.#parkedFor = undefined;
+      this.#zoom = undefined;
+      if (!model?.verdict) this.#source.select(undefined, 'run');
     }
-    this.#fit.begin(
-      live ? undefined : model,
-      `${this.#width} ${innerHeight} ${language} ${this.#folds.isOpen(view.lab?.id ?? '', lanesFold)}`,
-    );
     this.#park(model);
     this.#playback.advance(elapsed * 1e6, now);
+    if (model && this.#playback.playing) this.#source.track(lineAt(model, this.#playback.at(now)));
     const folds = { isOpen: (card: string) => this.#folds.isOpen(view.lab?.id ?? '', card) };
     const others = live ? [] : store.others;
-    const beside = comparedRun(others, folds);
+    const tab = this.#selectedTab(others.length > 0);
+    const beside = tab === 'compare' ? comparedRun(others, folds) : undefined;
+    const layout = [
+      this.#width,
+      innerHeight,
+      language,
+      folds.isOpen(lanesFold),
+      tab,
+      others.length,
+      beside?.header.run,
+    ];
+    this.#fit.begin(live ? undefined : model, [...layout, view.scene, view.client, store.interview?.collapsed].join());
     this.#easeAxis(elapsed, goalOf({ now, live, beside }));
+    const at = live ? now : this.#playback.at(now);
+    if (at !== this.#lastPlayhead) this.#zoom = followingPlayhead({ zoom: this.#zoom, at, axisEnd: this.#axisEnd });
+    this.#lastPlayhead = at;
     return {
       t: stringsOf(language),
       language,
       view,
       exercise,
+      interview: store.interview,
       coverage,
       model,
       others,
       beside,
       live,
       now,
-      at: live ? now : this.#playback.at(now),
-      clock: live ? Math.floor(now / clockInterval) * clockInterval : this.#playback.at(now),
+      at,
+      clock: live ? Math.floor(now / clockInterval) * clockInterval : at,
       playing: this.#playback.playing,
       speed: this.#playback.speed,
       axisEnd: this.#axisEnd,
+      zoom: this.#zoom,
+      source: this.#source.line,
       width: Math.max(220, this.#width),
       hover: this.#hover,
+      tab,
       lanes: this.#fit.lanes,
+      diagramHeight: this.#fit.diagramHeight,
       folds,
       act: this.#actions,
     };
@@ -224,15 +264,13 @@ export class App {
     this.#axisEnd = Math.abs(goal - next) < goal / 1000 ? goal : next;
   }
 
-  /** Moves the playhead to the first step when a run ends, or to the violation if the run has no steps. */
+  /** Moves the playhead to the run's consequence when the run ends. */
   #park(model: RunModel | undefined): void {
-    const verdict = model?.verdict;
-    if (verdict === undefined || verdict === this.#parkedFor) return;
-    this.#parkedFor = verdict;
-    const [first] = model ? storyOf(model) : [];
-    const { interval, outcome } = verdict;
-    if (first) this.#playback.seek(first.seen);
-    else if (outcome === 'violated' && interval) this.#playback.seek(interval.to);
+    if (!model?.verdict || model.verdict === this.#parkedFor) return;
+    this.#parkedFor = model.verdict;
+    const { time, line } = openingSelection(model, defaultTab(this.#store.view.lab) === 'sequence');
+    this.#playback.seek(time);
+    this.#source.select(line ?? lineAt(model, time), 'run');
   }
 }
 

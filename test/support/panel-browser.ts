@@ -161,6 +161,11 @@ export class PanelUnderTest {
     await this.page.locator('.card:not(.is-folded) .fold', { hasText: title }).waitFor();
   }
 
+  async selectTab(name: string): Promise<void> {
+    await this.page.getByRole('tab', { name }).click();
+    await this.send();
+  }
+
   /** Switches to another theme. */
   async dress(theme: Theme): Promise<void> {
     await this.page.evaluate(`host.dress(${JSON.stringify(themes[theme])})`);

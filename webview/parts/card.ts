@@ -31,3 +31,8 @@ export function drawCard(frame: Frame, { id, title, now, aside, body }: Card, is
     ${isOpen ? body() : nothing}
   </section>`;
 }
+
+/** Returns a copy of the frame for rendering inside a card. The width excludes the card's padding and borders. */
+export function inCard(frame: Frame): Frame {
+  return { ...frame, width: frame.width - 26 };
+}

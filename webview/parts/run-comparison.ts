@@ -1,64 +1,63 @@
-/**
- * Renders the "Side by side" card, which compares two runs of a scene. The runs share a time axis, and their first
- * difference is marked.
- */
+/** The Compare tab, which shows two runs of a scene together and points out their first difference. */
 import { html, nothing, type TemplateResult } from 'lit';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
-import { eventText } from '../descriptions/event-text.ts';
+import { differenceLabel, differenceText } from '../descriptions/difference-text.ts';
 import { formatTime } from '../model/format.ts';
-import { type Difference, firstDifference } from '../model/run-difference.ts';
+import { firstDifference } from '../model/run-difference.ts';
 import type { RunModel } from '../model/run-model.ts';
-import { clientTitle, type Frame } from '../state/frame.ts';
+import { sequenceDiagram } from '../sequence/diagram.ts';
+import { clientTitle, type Frame, say } from '../state/frame.ts';
+import { defaultTab } from '../state/tabs.ts';
 import { timeline } from '../timeline/timeline.ts';
-import type { Card } from './card.ts';
+import { inline } from './markdown.ts';
+import { playbackBar } from './playback-bar.ts';
 
-/**
- * The storage key for the card's expanded state. The keys that record which run is selected use this key as a prefix.
- */
-export const comparisonFold = 'beside';
-const foldOf = ({ header }: RunModel): string => `${comparisonFold} ${header.client}`;
+/** Returns the storage key that records whether a run is the one selected for comparison. */
+const foldOf = ({ header }: RunModel): string => `beside ${header.client}`;
 
-/** Returns the run selected for comparison. Returns undefined if the comparison card is collapsed. */
 export function comparedRun(others: readonly RunModel[], { isOpen }: Frame['folds']): RunModel | undefined {
-  return isOpen(comparisonFold) ? (others.find((other) => isOpen(foldOf(other))) ?? others[0]) : undefined;
+  return others.find((other) => isOpen(foldOf(other))) ?? others[0];
 }
 
-/** @param inCard a copy of `frame` that is narrow enough to fit inside a card */
-export function comparisonCard(frame: Frame, inCard: Frame, model: RunModel): Card[] {
-  const { others, t, act } = frame;
-  if (others.length === 0) return [];
-  const shown = frame.beside;
+export function comparison(frame: Frame, model: RunModel, other: RunModel): TemplateResult {
+  const difference = firstDifference(model, other);
+  const hasSequence = defaultTab(frame.view.lab) === 'sequence';
+  const side = (run: RunModel, event: HistoryEvent | undefined): TemplateResult => {
+    const headline = run.verdict?.summary?.consequence ?? run.verdict?.sentence;
+    return html`<section class="compared ${run.verdict?.outcome}">
+      <h4><b>${nameOf(frame, run)}</b> ${headline ? inline(say(frame, headline)) : nothing}</h4>
+      ${difference ? differenceLine(frame, differenceLabel(frame.t, difference), run, event) : nothing}
+      ${hasSequence ? sequenceDiagram(frame, run) : html`<div class="lanes">${timeline(frame, run, event?.time)}</div>`}
+    </section>`;
+  };
+  return html`<div class="picture compared-runs">${runChoice(frame, other)}
+    ${difference ? nothing : html`<p class="dim">${frame.t.beside.same}</p>`}
+    ${side(model, difference?.here)} ${side(other, difference?.there)}</div>
+    ${hasSequence ? nothing : playbackBar(frame, model)}`;
+}
+
+function runChoice(frame: Frame, shown: RunModel): TemplateResult | typeof nothing {
+  const { others, act, t } = frame;
+  if (others.length < 2) return nothing;
   const choose = (chosen: RunModel): void => {
     for (const other of others) act.fold(foldOf(other), other === chosen);
   };
-  const body = (): TemplateResult | typeof nothing => {
-    if (!shown) return nothing;
-    const difference = firstDifference(model, shown);
-    const choice = html`<div class="choice" role="group">${others.map(
-      (other) =>
-        html`<button aria-pressed=${other === shown} @click=${() => choose(other)}>${nameOf(frame, other)}</button>`,
-    )}</div>`;
-    return html`${others.length > 1 ? choice : nothing} ${divergence(frame, model, shown, difference)}
-      <div class="lanes">${timeline(inCard, shown, difference?.there?.time)}</div>`;
-  };
-  const now = others.map((other) => nameOf(frame, other)).join(' · ');
-  const title = shown && others.length === 1 ? t.speaksOf(t.beside.title, nameOf(frame, shown)) : t.beside.title;
-  return [{ id: comparisonFold, title, now, aside: nothing, body }];
+  return html`<div class="choice" role="group" aria-label=${t.beside.title}>${others.map(
+    (other) =>
+      html`<button aria-pressed=${other === shown} @click=${() => choose(other)}>${nameOf(frame, other)}</button>`,
+  )}</div>`;
 }
 
-function divergence(
-  frame: Frame,
-  model: RunModel,
-  shown: RunModel,
-  difference: Difference | undefined,
+function differenceLine(
+  { t, act }: Frame,
+  label: string,
+  run: RunModel,
+  event: HistoryEvent | undefined,
 ): TemplateResult {
-  const { t, act } = frame;
-  if (!difference) return html`<p class="dim">${t.beside.same}</p>`;
-  const row = (run: RunModel, event: HistoryEvent | undefined): TemplateResult =>
-    html`<li><button ?disabled=${!event} @click=${() => event && act.seek(event.time)}><b>${nameOf(frame, run)}</b>
-      <span>${event ? eventText(run, t, event) : t.beside.nothing}</span><time>${event ? formatTime(event.time) : nothing}</time></button></li>`;
-  return html`<p class="dim">${t.beside.first}</p>
-    <ul class="parting">${row(model, difference.here)}${row(shown, difference.there)}</ul>`;
+  const select = (): void => event && act.seek(event.time, 'line' in event ? event.line : undefined);
+  return html`<button class="difference" ?disabled=${!event} @click=${select}>
+    <span><span class="dim">${label}</span> ${event ? differenceText(run, t, event) : t.beside.nothing}</span>
+    <time>${event ? formatTime(event.time) : nothing}</time></button>`;
 }
 
 /** Returns a run's label, such as '✓ reference', or '✗ mine (previous)' for the same client's previous run. */

@@ -4,33 +4,16 @@ import { formatTime } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Frame } from '../state/frame.ts';
 import { type StoryStep, stepAt, storyOf } from '../story/story.ts';
+import { moveSelection } from './arrow-keys.ts';
 import { sourceLink } from './links.ts';
 import { inline } from './markdown.ts';
 
-const directions = new Map([
-  ['ArrowDown', 1],
-  ['ArrowRight', 1],
-  ['ArrowUp', -1],
-  ['ArrowLeft', -1],
-]);
-
 export function storyCard(frame: Frame, model: RunModel): TemplateResult | typeof nothing {
-  const { t, act, at, live } = frame;
+  const { t, at, live } = frame;
   const steps = live ? [] : storyOf(model);
   if (steps.length === 0) return nothing;
   const now = stepAt(steps, at);
-  const keys = (e: KeyboardEvent): void => {
-    const direction = directions.get(e.key);
-    if (direction === undefined) return;
-    e.preventDefault();
-    // Start from the focused step, because the previous key press may not have been rendered yet.
-    const buttons = [...(e.currentTarget as Element).querySelectorAll('button')];
-    const here = buttons.findIndex((button) => button.parentElement?.contains(e.target as Node));
-    const next = Math.min(Math.max(here + direction, 0), steps.length - 1);
-    act.seek(steps[next]?.seen ?? at);
-    buttons[next]?.focus();
-  };
-  return html`<ol class="story ${frame.lanes === 'cramped' ? 'cramped' : ''}" aria-label=${t.story.title} @keydown=${keys}>
+  return html`<ol class="story ${frame.lanes === 'cramped' ? 'cramped' : ''}" aria-label=${t.story.title} @keydown=${moveSelection}>
     ${steps.map((step, i) => item(frame, model, step, i, now))}
   </ol>
   ${frame.lanes === 'cramped' ? html`<p class="story-now" aria-hidden="true">${inline(steps[Math.max(now, 0)]?.describe(t.story) ?? '')}</p>` : nothing}`;
@@ -45,7 +28,7 @@ function item(frame: Frame, model: RunModel, step: StoryStep, index: number, now
   const place = isNow && line && !(known?.file === line.file && known.line === line.line) ? line : undefined;
   return html`<li class="${isNow ? 'now' : ''} ${isCause ? 'cause' : ''} ${place ? 'has-place' : ''}">
     <button aria-current=${isNow ? 'step' : 'false'} tabindex=${index === Math.max(now, 0) ? 0 : -1}
-      @click=${() => act.seek(seen)}><i aria-hidden="true">${index + 1}</i><span>${inline(describe(t.story))}</span><time>${formatTime(time)}</time></button>
+      @click=${() => act.seek(seen, line ?? step.did)}><i aria-hidden="true">${index + 1}</i><span>${inline(describe(t.story))}</span><time>${formatTime(time)}</time></button>
     ${place ? sourceLink(frame, place) : nothing}
   </li>`;
 }

@@ -11,6 +11,12 @@ import { storyOf } from '../story/story.ts';
 import { outcomeIcons } from './icons.ts';
 import { link, sourceLink } from './links.ts';
 import { inline } from './markdown.ts';
+import { resultNotice } from './result-notice.ts';
+
+type Definition = readonly [label: string, value: string];
+
+/** The storage key for the expanded state of the verdict's details. */
+const detailsFold = 'verdict details';
 
 export function verdictCard(frame: Frame, verdict: Verdict | undefined): TemplateResult | typeof nothing {
   const { t } = frame;
@@ -20,28 +26,50 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
     return html`<section class="verdict pending"><span class="recording" aria-hidden="true"></span><p>${t.judging}</p></section>`;
   }
   const shown = isUntested(verdict) ? 'unknown' : verdict.outcome;
-  const why = shown === 'holds' && frame.model?.header.client === 'reference' ? frame.view.lab?.why : undefined;
-  const cause = verdict.cause ?? why;
-  const remark = why && verdict.expected ? undefined : remarkOn(frame, verdict);
+  const { summary } = verdict;
+  const cause = summary?.explanation ?? verdict.cause;
+  const remark = summary?.lucky ? t.luckyPass : remarkOn(frame, verdict);
+  const details = detailsOf(frame, verdict);
+  const showsDetails = frame.folds.isOpen(detailsFold) === true;
+  const toggle = html`<button class="details-toggle" aria-expanded=${showsDetails}
+    @click=${() => frame.act.fold(detailsFold, !showsDetails)}>${t.details}</button>`;
   const reason = verdict.reason === undefined ? undefined : t.abortReasons[verdict.reason];
-  return html`<section class="verdict ${shown} ${verdict.expected ? 'expected' : 'unexpected'}">
+  return html`<section class="verdict ${shown} ${verdict.expected ? 'expected' : 'unexpected'} ${summary?.lucky ? 'lucky' : ''}">
     <span class="sign" role="img" aria-label=${t.outcomes[shown]}>${outcomeIcons[shown]}</span>
     <div>
-      <h3>${inline(say(frame, verdict.sentence))}</h3>
+      ${resultNotice(frame)}
+      <h3>${inline(say(frame, summary?.consequence ?? verdict.sentence))}</h3>
       ${cause ? html`<p>${inline(say(frame, cause))}</p>` : nothing}
       ${verdict.incomplete ? html`<p class="incomplete">${say(frame, verdict.incomplete.note)}</p>` : nothing}
       ${reason === undefined ? nothing : html`<p class="dim">${reason}</p>`}
-      &ensp;<div class="verdict-links">${links(frame, verdict)}${remark ? html`<span class="remark">${remark}</span>` : nothing}</div>
-      ${diagnosisList(frame, verdict)}
+      &ensp;<div class="verdict-links">${links(frame, verdict)}${remark ? html`<span class="remark">${remark}</span>` : nothing}${details.length > 0 ? toggle : nothing}</div>
+      ${definitionList([...diagnosisOf(frame, verdict), ...(showsDetails ? details : [])])}
     </div>
   </section>`;
 }
 
-function diagnosisList(frame: Frame, { diagnosis }: Verdict): TemplateResult | typeof nothing {
-  if (!diagnosis) return nothing;
-  return html`<dl class="diagnosis">${diagnosisRows(diagnosis).map(
-    ({ label, value }) => html`<div><dt>${say(frame, label)}</dt><dd>${inline(say(frame, value))}</dd></div>`,
-  )}</dl>`;
+function diagnosisOf(frame: Frame, { diagnosis }: Verdict): Definition[] {
+  return (diagnosis ? diagnosisRows(diagnosis) : []).map(({ label, value }) => [say(frame, label), say(frame, value)]);
+}
+
+/** Returns the checker's own report, unless the summary repeats it, and the design of a passing reference client. */
+function detailsOf(frame: Frame, { summary, sentence, cause, outcome }: Verdict): Definition[] {
+  const { t, model, view } = frame;
+  const shown = summary && say(frame, summary.consequence) + say(frame, summary.explanation);
+  const report = [sentence, cause]
+    .flatMap((part) => (part ? say(frame, part) : []))
+    .filter((part) => shown && !shown.includes(part));
+  const design = outcome === 'holds' && model?.header.client === 'reference' ? view.lab?.why : undefined;
+  const all: Definition[] = [
+    [t.checkerReport, report.join(' ')],
+    [t.referenceDesign, design ? say(frame, design) : ''],
+  ];
+  return all.filter(([, value]) => value !== '');
+}
+
+function definitionList(rows: readonly Definition[]): TemplateResult | typeof nothing {
+  if (rows.length === 0) return nothing;
+  return html`<dl class="diagnosis">${rows.map(([label, value]) => html`<div><dt>${label}</dt><dd>${inline(value)}</dd></div>`)}</dl>`;
 }
 
 function links(frame: Frame, { line, interval }: Verdict): TemplateResult[] {
@@ -49,7 +77,8 @@ function links(frame: Frame, { line, interval }: Verdict): TemplateResult[] {
   const made = line ? [sourceLink(frame, line)] : [];
   // Omit the timeline link if the run has a list of steps, because each step already links to the timeline.
   const hasSteps = model !== undefined && storyOf(model).length > 0;
-  if (interval && !hasSteps) made.push(link(t.stepToIt, t.stepToIt, () => act.seek(interval.to)));
+  if (interval && !hasSteps && frame.tab === 'timeline')
+    made.push(link(t.stepToIt, t.stepToIt, () => act.seek(interval.to)));
   return made;
 }
 
@@ -63,6 +92,6 @@ function remarkOn({ t, model, view }: Frame, { outcome, expected, incomplete }: 
   const scene = view.lab?.scenes.find(({ id }) => id === model?.header.scene);
   if (outcome === 'violated' && scene?.beyond) return t.beyondCode;
   if (outcome === 'violated') return expected ? t.expectedViolation : t.unexpectedViolation;
-  if (outcome === 'holds') return expected ? t.expectedHold : t.unexpectedHold;
+  if (outcome === 'holds') return expected ? undefined : t.unexpectedHold;
   return undefined;
 }

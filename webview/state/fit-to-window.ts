@@ -1,8 +1,8 @@
-/** Hides timeline lanes after a run, so that both the list of steps and the timeline fit in the window. */
+/** Shrinks the view of a finished run, so that the verdict and the diagram fit in the window together. */
 import type { RunModel } from '../model/run-model.ts';
 
 /**
- * The lanes drawn in addition to those that the scene lists:
+ * The timeline lanes drawn in addition to those that the scene lists:
  * - story: all lanes involved in the steps
  * - clients: only the client lanes involved in the steps
  * - none: no additional lanes
@@ -12,28 +12,55 @@ export type Lanes = 'story' | 'clients' | 'none' | 'cramped';
 
 const fewer: Partial<Record<Lanes, Lanes>> = { story: 'clients', clients: 'none', none: 'cramped' };
 
+/**
+ * Heights of a sequence diagram in pixels. If less than `comfortable` is available, the page scrolls past the scene's
+ * description to make room.
+ */
+const diagramHeights = { live: 260, comfortable: 220, minimum: 140 } as const;
+const bottomMargin = 4;
+
 export class Fit {
   lanes: Lanes = 'story';
+  /** The height available to each sequence diagram, in pixels. */
+  diagramHeight: number = diagramHeights.live;
+  /** Whether the view fits only after the page has scrolled. */
+  needsScroll = false;
+  #isMeasured = false;
   #fittedFor: string | undefined;
   #model: RunModel | undefined;
 
-  /** Returns to the largest layout if the run or the available space has changed. */
+  /** Returns to the default layout if the run or the available space has changed. */
   begin(model: RunModel | undefined, layoutKey: string): void {
     if (model === this.#model && layoutKey === this.#fittedFor) return;
     this.#model = model;
     this.#fittedFor = layoutKey;
     this.lanes = 'story';
+    this.diagramHeight = diagramHeights.live;
+    this.needsScroll = false;
+    this.#isMeasured = false;
   }
 
-  /**
-   * Switches to a more compact layout if the timeline does not fit in the window.
-   * @param bottom the timeline's bottom edge, in pixels from the top of the page
-   * @returns whether the panel must be redrawn
-   */
-  tighten(bottom: number, height: number): boolean {
-    const next = fewer[this.lanes];
-    if (bottom <= height || next === undefined) return false;
-    this.lanes = next;
+  /** Adjusts the layout to the rendered page. Returns whether the page must be rendered again. */
+  adjust(root: Element): boolean {
+    const picture = root.querySelector('.picture');
+    if (!picture || this.#isMeasured) return false;
+    const topOf = (part: string): number => (root.querySelector(part)?.getBoundingClientRect().top ?? 0) + scrollY;
+    // A comparison repeats the headline of each verdict, so it can use the whole window.
+    const isComparison = picture.matches('.compared-runs');
+    const bottom = picture.getBoundingClientRect().bottom + scrollY;
+    const spare = innerHeight - bottom + (isComparison ? topOf('.tab-bar') : 0);
+    const diagrams = [...picture.querySelectorAll('.sequence')];
+    if (diagrams.length === 0) {
+      const next = spare < 0 ? fewer[this.lanes] : undefined;
+      this.lanes = next ?? this.lanes;
+      this.needsScroll = isComparison || this.lanes === 'cramped';
+      return next !== undefined;
+    }
+    const room = diagrams.reduce((sum, { clientHeight }) => sum + clientHeight, spare - bottomMargin) / diagrams.length;
+    const isCramped = !isComparison && room < diagramHeights.comfortable;
+    this.diagramHeight = Math.max(diagramHeights.minimum, Math.floor(room + (isCramped ? topOf('.verdict') : 0)));
+    this.needsScroll = isComparison || isCramped;
+    this.#isMeasured = true;
     return true;
   }
 }

@@ -1,7 +1,8 @@
 /** The input for one render of the panel. It is rebuilt for each frame and does not change during rendering. */
 
 import { codeChoices } from '../../src/protocol/client-choices.ts';
-import type { ExerciseProgress, FromPanel, SearchCoverage } from '../../src/protocol/panel-messages.ts';
+import type { SourceLine } from '../../src/protocol/history.ts';
+import type { ExerciseProgress, FromPanel, Interview, SearchCoverage } from '../../src/protocol/panel-messages.ts';
 import type { View } from '../../src/protocol/panel-state.ts';
 import type { Language, Text } from '../../src/protocol/text.ts';
 import { fileName } from '../model/format.ts';
@@ -9,6 +10,7 @@ import type { RunModel } from '../model/run-model.ts';
 import type { Strings } from '../strings/strings.ts';
 import type { Lanes } from './fit-to-window.ts';
 import type { Speed } from './playback.ts';
+import type { Tab } from './tabs.ts';
 
 /** The element under the pointer. See `tooltip-content.ts`. */
 export interface Hover {
@@ -18,11 +20,24 @@ export interface Hover {
   readonly y: number;
 }
 
+/** An interval of a run, in nanoseconds. */
+export interface TimeRange {
+  readonly from: number;
+  readonly to: number;
+}
+
 /** User actions. All except `post` are handled within the panel. */
 export interface Actions {
   post(message: FromPanel): void;
-  /** Moves the playhead to `time` nanoseconds. */
-  seek(time: number): void;
+  /** Moves the playhead to `time` nanoseconds, and selects `line` or else the source line that ran at that time. */
+  seek(time: number, line?: SourceLine): void;
+  /** Selects a source line without moving the playhead. */
+  follow(line: SourceLine | undefined): void;
+  selectTab(tab: Tab): void;
+  /** Limits the timeline to an interval. Undefined shows the whole run. */
+  zoom(range: TimeRange | undefined): void;
+  /** Renders the panel again, after a view has changed its own state. */
+  redraw(): void;
   /** Moves the playhead to the previous (-1) or next (1) event. If `far` is true, minor events are skipped. */
   step(direction: -1 | 1, far?: boolean): void;
   togglePlay(): void;
@@ -38,6 +53,8 @@ export interface Frame {
   readonly view: View;
   /** The learner's progress in the current lab, or undefined until the host sends it. */
   readonly exercise: ExerciseProgress | undefined;
+  /** The interview card, or null if it is closed. */
+  readonly interview: Interview | null;
   readonly coverage: SearchCoverage | undefined;
   readonly model: RunModel | undefined;
   /** Other runs of the same scene that are available for comparison. Empty during a live run. */
@@ -59,10 +76,17 @@ export interface Frame {
   readonly speed: Speed;
   /** End of the time axis in nanoseconds. */
   readonly axisEnd: number;
+  /** The interval that the timeline shows, or undefined for the whole run. */
+  readonly zoom: TimeRange | undefined;
+  /** The source line of the selected event. */
+  readonly source: SourceLine | undefined;
   /** Width of the panel's content in pixels. */
   readonly width: number;
   readonly hover: Hover | undefined;
+  readonly tab: Tab;
   readonly lanes: Lanes;
+  /** The height available to a sequence diagram, in pixels. */
+  readonly diagramHeight: number;
   /** Whether the user has expanded or collapsed each card in this lab. Undefined for a card that was never toggled. */
   readonly folds: { isOpen(card: string): boolean | undefined };
   readonly act: Actions;

@@ -43,7 +43,6 @@ export const en = {
     unknown: 'inconclusive',
     aborted: 'aborted',
     untested: 'fault not injected',
-    passed: 'passed earlier',
     marked: 'marked as done',
     none: 'not run yet',
   },
@@ -78,7 +77,7 @@ export const en = {
   thisMoment: 'At this moment',
   /** The comparison with another run of the same scene. */
   beside: {
-    title: 'Side by side',
+    title: 'Run to compare with',
     first: 'First difference:',
     same: 'Each process performed the same operations in both runs.',
     nothing: 'no further operations',
@@ -163,91 +162,6 @@ export const en = {
   processes: 'Processes',
   /** The heading of the server list in a run with services. */
   servers: 'Servers',
-  flow: {
-    title: 'Service calls',
-    picture: (processes: number, servers: number) =>
-      `${counted(processes, 'process', 'processes')} and ${counted(servers, 'server')}, with the latest requests between them`,
-    /** The outcome of the last command on a link. */
-    states: {
-      none: 'no requests yet',
-      way: 'in flight',
-      answered: 'responded',
-      refused: 'rejected',
-      unknown: 'no response: outcome unknown',
-    },
-    stopped: 'stopped',
-    inDoubt: (n: number, age: string) => (n === 1 ? `in doubt for ${age}` : `${n} in doubt for up to ${age}`),
-    waitsFor: (target: string) => `waiting for ${target}`,
-    halves: (n: number) => (n === 1 ? '1 half message' : `${n} half messages`),
-  },
-  branches: {
-    title: 'Transactions',
-    nothing: 'No transactions yet.',
-    /** The column for the state recorded in the coordinator's log. */
-    whole: 'coordinator’s log',
-    states: {
-      running: 'running',
-      trying: 'trying',
-      confirming: 'confirming',
-      cancelling: 'canceling',
-      compensating: 'compensating',
-      committed: 'committed',
-      confirmed: 'confirmed',
-      done: 'done',
-      ended: 'ended',
-      refused: 'rejected',
-      cancelled: 'canceled',
-      compensated: 'compensated',
-    },
-    aside: 'reserved',
-  },
-  doubt: {
-    title: 'Prepared transactions and locks',
-    nothing: 'No in-doubt transactions or lock waits.',
-    /** The label of a timeline bar. */
-    prepared: 'prepared (in doubt)',
-    inDoubt: (age: string) => `in doubt for ${age}`,
-    /** Labels for the outcomes that the server reports. */
-    ends: byName({ committed: 'committed', aborted: 'rolled back' }),
-    waits: (process: string, time: string, target: string) => `${process} has been waiting ${time} for ${target}`,
-    heldBy: {
-      prepared: (gid: string) => `locked by prepared transaction ${gid}`,
-      session: (process: string) => (process ? `locked by ${process}’s transaction` : 'locked by another transaction'),
-    },
-  },
-  messages: {
-    title: 'Messages in flight',
-    rows: (n: number) => (n === 1 ? '1 row' : `${n} rows`),
-    unsent: (n: number) => `${n} not marked as sent`,
-    allSent: 'all sent',
-    entries: (n: number) => (n === 1 ? '1 entry' : `${n} entries`),
-    group: (name: string) => `group ${name}`,
-    waiting: (n: number) => (n === 0 ? 'all delivered' : `${n} not delivered yet`),
-    pending: (consumer: string, n: number) =>
-      `delivered ${n === 1 ? 'once' : `${n} times`}, not acknowledged by ${consumer}`,
-    allAcknowledged: 'none awaiting acknowledgment',
-    parked: (tries: number | undefined) =>
-      tries === undefined ? 'dead-lettered' : `dead-lettered after ${counted(tries, 'attempt')}`,
-    halves: (undecided: number, decided: number) => `half messages: ${undecided} pending, ${decided} resolved`,
-    /** A half message's age and number of transaction status checks. */
-    checked: (checks: number, age: string) =>
-      `half message, pending for ${age}, ${checks === 0 ? 'no status checks yet' : counted(checks, 'status check')}`,
-    parkedHalf: (checks: number) => `half message, parked after ${counted(checks, 'status check')}`,
-    notices: (n: number) => (n === 1 ? '1 notification' : `${n} notifications`),
-    unanswered: (n: number) => `${counted(n, 'notification')} unacknowledged`,
-    allAnswered: 'all acknowledged',
-    tried: (tries: number) =>
-      tries === 0 ? 'not sent yet' : `sent ${tries === 1 ? 'once' : `${tries} times`}, not acknowledged yet`,
-    givenUp: (tries: number) => `abandoned after ${counted(tries, 'attempt')}`,
-  },
-  rows: {
-    title: 'Changed rows',
-    nothing: 'No rows have changed yet.',
-    inserted: 'new',
-    deleted: 'deleted',
-    by: (process: string) => `by ${process}`,
-    same: (n: number) => (n === 1 ? '1 row unchanged' : `${n} rows unchanged`),
-  },
   queue: {
     title: (key: string) => `Queue for ${key}`,
     empty: 'the queue is empty',
@@ -281,20 +195,6 @@ export const en = {
     outdated: (age: string) => `${age} stale`,
     /** Consecutive lookups that returned no address. */
     unknown: (times: number) => (times > 1 ? `unavailable (×${times})` : 'unavailable'),
-  },
-  replies: {
-    title: 'Duplicate requests',
-    alike: 'same response',
-    unlike: 'different responses',
-    /** The request's status at the instance that handled it. */
-    states: {
-      way: 'in progress',
-      answered: '',
-      unheard: 'response lost',
-      refused: 'rejected',
-      failed: 'failed',
-      unknown: 'no response',
-    },
   },
   masters: {
     title: (masters: number) => `Votes from ${masters} masters`,
@@ -353,7 +253,12 @@ export const en = {
   expectedViolation: 'expected failure',
   /** The remark shown when a scene fails regardless of the client implementation. */
   beyondCode: 'no client code can prevent this',
-  expectedHold: 'passed as expected',
+  luckyPass: 'passed by luck',
+  details: 'Details',
+  checkerReport: 'Checker',
+  referenceDesign: 'Design',
+  views: 'Views of the run',
+  tabs: { sequence: 'Sequence', timeline: 'Timeline', commands: 'Commands', compare: 'Compare' },
   unexpectedViolation: 'this client should have passed',
   unexpectedHold: 'this client was expected to fail',
   /** Remarks shown with a verdict on the learner's code. */

@@ -1,0 +1,121 @@
+/** A run's sequence diagram, with a column for each participant and a row for each event. */
+import { html, nothing, type TemplateResult } from 'lit';
+import { guard } from 'lit/directives/guard.js';
+import { repeat } from 'lit/directives/repeat.js';
+import type { RunModel } from '../model/run-model.ts';
+import type { FaultSpan } from '../model/run-types.ts';
+import { lastIndex } from '../model/sorted-lists.ts';
+import { moveSelection } from '../parts/arrow-keys.ts';
+import { type Frame, say } from '../state/frame.ts';
+import { colourClass } from '../timeline/drawing-context.ts';
+import { pageFonts, textWidth } from '../timeline/text-width.ts';
+import { type DiagramLayout, type LayoutOptions, layoutOf } from './layout.ts';
+import { sequenceOf } from './model/sequence.ts';
+import type { SequenceRow } from './model/sequence-types.ts';
+import { drawRow, positionOf } from './row.ts';
+import { strings } from './strings.ts';
+import { decisiveRow, keyRows, latestRows, pageAt } from './visible-rows.ts';
+
+/** The storage key for the user's choice to show every row. */
+const allRowsFold = 'all rows';
+/** The width reserved for the scrollbar, in pixels. */
+const scrollbar = 10;
+const timeOf = ({ time }: SequenceRow): number => time;
+
+function optionsOf({ width, language }: Frame): LayoutOptions {
+  const { font, bold } = pageFonts();
+  // The diagram's text is one pixel larger than the timeline's.
+  const [regular, strong] = [font.replace('11px', '12px'), bold.replace('11px', '12px')];
+  return { width: width - scrollbar, language, measure: (text, isBold) => textWidth(text, isBold ? strong : regular) };
+}
+
+export function sequenceDiagram(frame: Frame, model: RunModel): TemplateResult {
+  const { width, language, diagramHeight, live } = frame;
+  // The playhead belongs to the displayed run, not to the run that it is compared with.
+  const selected = live || model !== frame.model ? -1 : lastIndex(sequenceOf(model).rows, frame.at, timeOf);
+  const inputs = [model, model.size, width, language, diagramHeight, live, selected, frame.folds.isOpen(allRowsFold)];
+  return html`<div class="sequence ${live ? 'is-live' : ''}" data-events=${model.size} .style=${`--room:${diagramHeight}px`}>
+    ${guard(inputs, () => content(frame, model, selected))}</div>`;
+}
+
+/** Renders the button that shows the rows that did not fit. */
+export function allRowsToggle(frame: Frame, model: RunModel): TemplateResult | typeof nothing {
+  if (frame.live) return nothing;
+  const sequence = sequenceOf(model);
+  const showsAll = frame.folds.isOpen(allRowsFold) === true;
+  const { length } = sequence.rows;
+  if (!showsAll && keyRows(sequence, frame.diagramHeight, optionsOf(frame)).length === length) return nothing;
+  return html`<label class="all-rows"><input type="checkbox" .checked=${showsAll}
+    @change=${() => frame.act.fold(allRowsFold, !showsAll)}>${say(frame, strings.showAll(length))}</label>`;
+}
+
+function shownRows(frame: Frame, model: RunModel, selected: number): SequenceRow[] {
+  const sequence = sequenceOf(model);
+  if (frame.live) return latestRows(sequence);
+  if (frame.folds.isOpen(allRowsFold)) return pageAt(sequence, selected);
+  const rows = keyRows(sequence, frame.diagramHeight, optionsOf(frame));
+  const current = sequence.rows[selected];
+  return !current || rows.includes(current) ? rows : [...rows, current].sort((a, b) => a.time - b.time);
+}
+
+function content(frame: Frame, model: RunModel, selected: number): TemplateResult {
+  const sequence = sequenceOf(model);
+  const { rows, participants } = sequence;
+  const shown = shownRows(frame, model, selected);
+  const layout = layoutOf(participants, shown, optionsOf(frame));
+  const indexes = shown.map(({ time }) => lastIndex(rows, time, timeOf));
+  const tabStop = [rows[selected], decisiveRow(sequence), shown[0]].find((row) => row && shown.includes(row));
+  const faults = shownFaults(model, shown).filter(({ target }) => layout.columns.has(target));
+  const select = ({ time, line }: SequenceRow): void => {
+    if (model === frame.model && !frame.live) frame.act.seek(time, line);
+    else frame.act.follow(line);
+  };
+  const isPaged = model === frame.model && !frame.live && frame.folds.isOpen(allRowsFold);
+  const pageButton = (row: SequenceRow | undefined, label: string): TemplateResult | typeof nothing =>
+    isPaged && row ? html`<button class="other-page" @click=${() => select(row)}>${label}</button>` : nothing;
+  const [start, end] = [indexes[0] ?? 0, (indexes.at(-1) ?? 0) + 1];
+  return html`${headings(frame, model, layout)}
+    <div class="sequence-rows"><div>
+      ${[...layout.columns.values()].map((x) => html`<span class="lifeline" .style=${`left:${x}px`}></span>`)}
+      ${pageButton(rows[start - 1], say(frame, strings.earlier(start)))}
+      <ol aria-label=${say(frame, strings.diagram)} @keydown=${moveSelection}>${repeat(
+        layout.rows,
+        ({ row }) => row.id,
+        (one, i) =>
+          drawRow(frame, layout, one, {
+            number: (indexes[i] ?? 0) + 1,
+            followsGap: indexes[i] !== (indexes[i - 1] ?? -1) + 1,
+            isSelected: indexes[i] === selected,
+            isTabStop: one.row === tabStop,
+            impaired: faults
+              .filter(({ from, to = Number.POSITIVE_INFINITY }) => from <= one.row.time && one.row.time < to)
+              .map(({ target }) => target),
+            select: () => select(one.row),
+          }),
+      )}</ol>
+      ${pageButton(rows[end], say(frame, strings.later(rows.length - end)))}
+      ${rows.length === 0 ? html`<p class="dim">${say(frame, strings.empty)}</p>` : nothing}
+    </div></div>`;
+}
+
+/** Returns the faults that have a visible row. A mark on a lifeline would be unexplained without that row. */
+function shownFaults(model: RunModel, shown: readonly SequenceRow[]): FaultSpan[] {
+  const indexes = new Set(shown.flatMap(({ kind, events }) => (kind === 'fault' ? events : [])));
+  if (indexes.size === 0) return [];
+  const ids = new Set(
+    model.events.flatMap((event) => (event.type === 'fault' && indexes.has(event.index) ? event.id : [])),
+  );
+  return model.faults.filter(({ id }) => ids.has(id));
+}
+
+/** Screen readers skip the headings, because each row names its participants. */
+function headings(frame: Frame, model: RunModel, layout: DiagramLayout): TemplateResult {
+  return html`<div class="participants" aria-hidden="true">${layout.headings.map(
+    (line) =>
+      html`<div>${line.map(
+        ({ participant: { id, isServer, stores } }, i) =>
+          html`<span class="participant ${isServer ? 'is-server' : colourClass(model, id)}" .style=${positionOf(line, i)}
+            title=${stores.length > 0 ? say(frame, strings.storage(stores)) : nothing}>${id}</span>`,
+      )}</div>`,
+  )}</div>`;
+}

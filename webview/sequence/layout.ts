@@ -1,0 +1,95 @@
+/** Computes the columns of a sequence diagram and the position of each label. The sizes match sequence.css. */
+import type { Language } from '../../src/protocol/text.ts';
+import { type LabelBox, placeLabels } from './label-placement.ts';
+import type { Participant, SequenceRow } from './model/sequence-types.ts';
+import { statusLabels, strings } from './strings.ts';
+
+export interface LayoutOptions {
+  readonly width: number;
+  readonly language: Language;
+  /** Returns the width of a label's text in pixels. */
+  readonly measure: (text: string, isBold: boolean) => number;
+}
+
+export interface Label extends LabelBox {
+  readonly kind: 'label' | 'change';
+  readonly text: string;
+  /** The response, which follows the text. */
+  readonly reply: string;
+  /** The participant that the label belongs to. */
+  readonly at: string;
+}
+
+export interface RowLayout {
+  readonly row: SequenceRow;
+  readonly lines: readonly (readonly Label[])[];
+}
+
+export interface Heading extends LabelBox {
+  readonly participant: Participant;
+}
+
+export interface DiagramLayout {
+  /** The horizontal position of each participant's lifeline. */
+  readonly columns: ReadonlyMap<string, number>;
+  readonly headings: readonly (readonly Heading[])[];
+  readonly rows: readonly RowLayout[];
+  readonly height: number;
+}
+
+/** The width of the row numbers. */
+const gutter = 22;
+const labelPadding = 10;
+export const heights = { line: 17, arrow: 6, rowPadding: 3, heading: 21 } as const;
+
+/** Lays out the rows. Participants that take no part in them get no column. */
+export function layoutOf(
+  all: readonly Participant[],
+  rows: readonly SequenceRow[],
+  options: LayoutOptions,
+): DiagramLayout {
+  const { width, measure } = options;
+  const used = new Set(rows.flatMap(({ from, to, changes }) => [from, ...to, ...changes.map(({ at }) => at)]));
+  const participants = rows.length === 0 ? all : all.filter(({ id }) => used.has(id));
+  const spacing = (width - gutter) / participants.length;
+  const columns = new Map(participants.map(({ id }, i) => [id, Math.round(gutter + (i + 0.5) * spacing)]));
+  const headings = placeLabels(
+    participants.map((participant): Heading => {
+      const [x, size] = [columns.get(participant.id) ?? 0, Math.ceil(measure(participant.id, false)) + labelPadding];
+      return { participant, width: size, left: x - size / 2, anchor: [x + size / 5, x - size / 5] };
+    }),
+    0,
+    width,
+  );
+  const laidOut = rows.map((row) => ({ row, lines: placeLabels(labelsOf(row, columns, options), gutter, width) }));
+  const height = laidOut.reduce((sum, row) => sum + heightOf(row, width), headings.length * heights.heading);
+  return { columns, headings, rows: laidOut, height };
+}
+
+function labelsOf(
+  row: SequenceRow,
+  columns: ReadonlyMap<string, number>,
+  { language, measure }: LayoutOptions,
+): Label[] {
+  const { kind, label, from, to, count, status, role } = row;
+  const name = kind === 'missing' ? strings.neverSent(label) : kind === 'fault' ? strings.fault(label) : label;
+  const text = `${name[language]}${count > 1 ? ` ×${count}` : ''}`;
+  const outcome = row.reply ?? (kind === 'message' ? statusLabels[status] : undefined);
+  const reply = outcome ? ` → ${outcome[language]}` : '';
+  const width = Math.ceil(measure(text + reply, role !== undefined)) + labelPadding;
+  const ends = [from, ...to].map((id) => columns.get(id) ?? 0);
+  const [start, end] = [Math.min(...ends), Math.max(...ends)];
+  const left = width < end - start ? start + 2 : (start + end - width) / 2;
+  const anchor = to.length === 0 ? ([start - 8, end + 8] as const) : ([start + 24, end - 24] as const);
+  const changes = row.changes.map(({ at, text }): Label => {
+    const [x, size] = [columns.get(at) ?? 0, Math.ceil(measure(text[language], false)) + labelPadding];
+    const left = at === from && to.length > 0 ? x - size / 2 : x + 3;
+    return { kind: 'change', text: text[language], reply: '', at, width: size, left, anchor: [x - 8, x + 8] };
+  });
+  return [{ kind: 'label', text, reply, at: from, width, left, anchor }, ...changes];
+}
+
+function heightOf({ row, lines }: RowLayout, width: number): number {
+  const count = lines.reduce((sum, [first]) => sum + Math.ceil((first?.width ?? 1) / (width - gutter)), 0);
+  return count * heights.line + (row.to.length > 0 ? heights.arrow : 0) + heights.rowPadding;
+}

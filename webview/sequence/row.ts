@@ -1,0 +1,74 @@
+/** Renders one row of a sequence diagram: its labels, its arrow and its part of each lifeline. */
+import { html, nothing, svg, type TemplateResult } from 'lit';
+import { formatTime, sourceLineText } from '../model/format.ts';
+import { type Frame, say } from '../state/frame.ts';
+import type { LabelBox } from './label-placement.ts';
+import { type DiagramLayout, heights, type Label, type RowLayout } from './layout.ts';
+import type { SequenceRow } from './model/sequence-types.ts';
+import { roleLabels, strings } from './strings.ts';
+
+export interface RowState {
+  /** The row's position among all rows, starting at 1. */
+  readonly number: number;
+  /** Whether the preceding row is hidden. */
+  readonly followsGap: boolean;
+  readonly isSelected: boolean;
+  readonly isTabStop: boolean;
+  /** The participants that are paused, down or partitioned during this row. */
+  readonly impaired: readonly string[];
+  readonly select: () => void;
+}
+
+export function drawRow(frame: Frame, { columns }: DiagramLayout, layout: RowLayout, state: RowState): TemplateResult {
+  const { row, lines } = layout;
+  const [first = [], ...others] = lines;
+  const title = [formatTime(row.time), row.line && sourceLineText(row.line)].filter(Boolean).join(' · ');
+  return html`<li class=${state.followsGap ? 'after-gap' : nothing}>
+    <button class="row is-${row.kind} is-${row.status} ${row.role ? `has-role is-${row.role}` : ''}" title=${title}
+      aria-label="${state.number}. ${spokenText(frame, layout)}" aria-current=${state.isSelected ? 'step' : 'false'}
+      tabindex=${state.isTabStop ? 0 : -1} @click=${state.select}
+      @dblclick=${() => row.line && frame.act.post({ type: 'goto', line: row.line })}>
+      ${state.impaired.map((id) => html`<span class="impaired" .style=${`left:${columns.get(id)}px`}></span>`)}
+      <i>${state.number}</i>${labelLine(first)}${arrow(row, columns)}${others.map(labelLine)}
+    </button></li>`;
+}
+
+function spokenText(frame: Frame, { row, lines }: RowLayout): string {
+  const labels = lines.flat().toSorted((a, b) => Number(a.kind === 'change') - Number(b.kind === 'change'));
+  const route = say(frame, strings.route(row.from, row.to));
+  const parts = labels.map(({ kind, at, text, reply }) => `${kind === 'label' ? route : at}: ${text}${reply}`);
+  return [...(row.role ? [say(frame, roleLabels[row.role])] : []), ...parts].join('. ');
+}
+
+/** Returns a label's position as CSS. Assign it to the `style` property, because the content policy blocks the attribute. */
+export function positionOf(line: readonly LabelBox[], index: number): string {
+  const [previous, { left = 0, width = 0 } = {}] = [line[index - 1], line[index]];
+  return `margin-left:${left - (previous ? previous.left + previous.width : 0)}px;width:${width}px`;
+}
+
+function labelLine(line: readonly Label[]): TemplateResult {
+  return html`<span class="labels">${line.map(
+    ({ kind, text, reply }, i) =>
+      html`<span class="sequence-${kind}" .style=${positionOf(line, i)}>${text}<span class="outcome">${reply}</span></span>`,
+  )}</span>`;
+}
+
+function arrow(
+  { kind, status, from, to }: SequenceRow,
+  columns: DiagramLayout['columns'],
+): TemplateResult | typeof nothing {
+  if (to.length === 0) return nothing;
+  const start = columns.get(from) ?? 0;
+  const isLost = status === 'undelivered' || (kind === 'response' && status === 'unanswered');
+  const isLink = kind === 'fault' || kind === 'recovery';
+  const y = heights.arrow / 2 - 0.5;
+  const parts = to.map((id) => {
+    const target = columns.get(id) ?? 0;
+    const direction = Math.sign(target - start);
+    const end = isLost ? target - direction * 16 : target;
+    const head = isLost ? `M${end - 4} ${y - 4}l8 8m0 -8l-8 8` : `M${end} ${y}l${-7 * direction} -3v6z`;
+    return svg`<path class="shaft" d="M${start} ${y}H${end}"></path>
+      <path class="head" d=${isLink ? `M${end} ${y - 3}v6` : head}></path>`;
+  });
+  return html`<svg class="sequence-arrow" height=${heights.arrow} aria-hidden="true">${parts}<circle cx=${start + 0.5} cy=${y} r="2"></circle></svg>`;
+}

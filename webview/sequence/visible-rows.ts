@@ -1,0 +1,36 @@
+/** Chooses the rows of a sequence diagram that are shown. */
+import { type LayoutOptions, layoutOf } from './layout.ts';
+import { essential, type Sequence, type SequenceRow } from './model/sequence-types.ts';
+
+/** The maximum number of rows in the page at once. A live run has fewer, because it is redrawn for each batch of events. */
+const maxRows = { finished: 300, live: 30 } as const;
+
+/** Returns the row that did or prevented the damage, or else the blamed row. */
+export function decisiveRow({ rows }: Sequence): SequenceRow | undefined {
+  return rows.find(({ role }) => role === 'damage' || role === 'protection') ?? rows.find(({ role }) => role);
+}
+
+/** Returns the essential rows, and as many of the next most important rows as fit in `height` pixels. */
+export function keyRows(sequence: Sequence, height: number, options: LayoutOptions): SequenceRow[] {
+  const { rows, participants } = sequence;
+  const center = (decisiveRow(sequence) ?? rows[0])?.time ?? 0;
+  const distance = ({ time }: SequenceRow): number => Math.abs(time - center);
+  const ranked = rows.toSorted((a, b) => b.priority - a.priority || distance(a) - distance(b));
+  const shown: SequenceRow[] = [];
+  for (const row of ranked.slice(0, maxRows.finished)) {
+    const isOptional = row.priority < essential && shown.length > 0;
+    if (isOptional && layoutOf(participants, [...shown, row], options).height > height) break;
+    shown.push(row);
+  }
+  return shown.sort((a, b) => a.time - b.time);
+}
+
+export function latestRows({ rows }: Sequence): SequenceRow[] {
+  return rows.slice(-maxRows.live);
+}
+
+/** Returns the page of consecutive rows that contains the row at `index`. */
+export function pageAt({ rows }: Sequence, index: number): SequenceRow[] {
+  const start = Math.floor(Math.max(0, index) / maxRows.finished) * maxRows.finished;
+  return rows.slice(start, start + maxRows.finished);
+}

@@ -1,0 +1,31 @@
+/** Scrolls the important parts of a finished run into view. It scrolls only after a change, so the user can scroll away. */
+import type { Frame } from './frame.ts';
+
+export class Scrolling {
+  #shown: Pick<Frame, 'model' | 'tab'> | undefined;
+  /** The selected row of each sequence diagram, and that row's position. */
+  readonly #rows = new WeakMap<Element, string>();
+
+  /** @param needsScroll whether the view does not fit below the scene's description */
+  update(root: Element, { model, tab, live }: Frame, needsScroll: boolean): void {
+    if (live) return;
+    for (const list of root.querySelectorAll('.sequence-rows')) this.#revealRow(list);
+    if (model !== this.#shown?.model || tab !== this.#shown?.tab) this.#shown = undefined;
+    if (this.#shown || !needsScroll) return;
+    this.#shown = { model, tab };
+    for (const part of ['.picture', tab === 'compare' ? '.tab-bar' : '.verdict'])
+      root.querySelector(part)?.scrollIntoView({ block: 'nearest' });
+  }
+
+  /** Scrolls only the diagram, whereas `scrollIntoView` would also scroll the page. */
+  #revealRow(list: Element): void {
+    const row = list.querySelector<HTMLElement>('.row[tabindex="0"]');
+    const key = `${row?.ariaLabel} ${row?.offsetTop} ${list.clientHeight}`;
+    if (!row || this.#rows.get(list) === key) return;
+    this.#rows.set(list, key);
+    list.scrollTop = Math.min(
+      row.offsetTop,
+      Math.max(list.scrollTop, row.offsetTop + row.offsetHeight - list.clientHeight),
+    );
+  }
+}

@@ -1,0 +1,23 @@
+/** Tracks the source line of the selected event, and reports it to the editor. */
+import type { SourceLine } from '../../src/protocol/history.ts';
+import type { FromPanel } from '../../src/protocol/panel-messages.ts';
+
+export class SourceSelection {
+  line: SourceLine | undefined;
+  readonly #post: (message: FromPanel) => void;
+
+  constructor(post: (message: FromPanel) => void) {
+    this.#post = post;
+  }
+
+  /** Selects a line. An unchanged line is reported again, because the user may have scrolled away from it. */
+  select(line: SourceLine | undefined, by: 'user' | 'run'): void {
+    if (line || this.line) this.#post({ type: 'follow', line: line ?? null, by });
+    this.line = line;
+  }
+
+  /** Selects the line under a moving playhead. Only changes are reported. */
+  track(line: SourceLine | undefined): void {
+    if (line?.file !== this.line?.file || line?.line !== this.line?.line) this.select(line, 'user');
+  }
+}

@@ -24,7 +24,8 @@ export function withMoney(event: HistoryEvent, fields: readonly string[] = []): 
   }
 }
 
-function formatAmounts(value: unknown, fields: readonly string[], table = ''): unknown {
+/** Formats the money fields in a value, at any depth. */
+export function formatAmounts(value: unknown, fields: readonly string[], table = ''): unknown {
   if (Array.isArray(value)) return value.map((one) => formatAmounts(one, fields));
   if (typeof value !== 'object' || value === null) return value;
   const isMoney = (name: string): boolean => fields.includes(name) || fields.includes(`${table}.${name}`);

@@ -1,6 +1,5 @@
 /** Builds the steps that describe faults injected into processes, links and servers. */
 
-import { verbOf } from '../../src/protocol/command-classification.ts';
 import { faultBehavior } from '../../src/protocol/faults.ts';
 import { serverName } from '../../src/protocol/server-kinds.ts';
 import type { RunModel } from '../model/run-model.ts';
@@ -90,29 +89,6 @@ function isAlike(model: RunModel, a: FaultSpan, b: FaultSpan): boolean {
   return a.kind === b.kind && a.error === b.error && a.target !== b.target && b.from - a.from < mergeWindow && alike;
 }
 
-/** Maximum time that the database observer needs to detect a prepared transaction, in nanoseconds. */
-const pollDelay = 100e6;
-
-/**
- * Returns the observation time of each transaction prepared before `time`. Observations that come `pollDelay` or more
- * after `time` are ignored. The panel does not show a transaction as in doubt until it has been observed.
- */
-export function preparedBefore({ events }: RunModel, time: number): number[] {
-  const isPrepared = (service: string): boolean =>
-    events.some(
-      (sent) =>
-        sent.type === 'invoke' &&
-        sent.service === service &&
-        sent.time < time &&
-        /PREPARE\b/.test(verbOf(String(sent.value))),
-    );
-  return events.flatMap((event) =>
-    event.type === 'state' && event.cause === 'prepared' && event.time < time + pollDelay && isPrepared(event.service)
-      ? event.time
-      : [],
-  );
-}
-
 function beatOf(model: RunModel, group: readonly FaultSpan[]): StoryEvent {
   const [{ kind, target, from, error, length }] = group as readonly [FaultSpan, ...FaultSpan[]];
   const targets = [...new Set(group.map((fault) => fault.target))];
@@ -125,7 +101,7 @@ function beatOf(model: RunModel, group: readonly FaultSpan[]): StoryEvent {
   const weight = mild ? weights.next : targetKind === 'client' ? weights.fault + 0.5 : weights.fault;
   return {
     time: from,
-    seen: Math.max(...group.map((fault) => fault.from), ...preparedBefore(model, from), death?.time ?? 0),
+    seen: Math.max(...group.map((fault) => fault.from), death?.time ?? 0),
     weight,
     who: kind === 'time-skip' ? [] : [...new Set(targets.flatMap((one) => one.split('>')))],
     fault: `${kind} ${targets.join()}`,

@@ -1,6 +1,7 @@
 /**
  * Defines the events that can appear in a run's list of steps. Each event has participants, a description and a weight.
  */
+import type { SourceLine } from '../../src/protocol/history.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Operation } from '../model/run-types.ts';
 import type { StoryStrings } from '../strings/strings.ts';
@@ -23,8 +24,24 @@ export interface StoryEvent {
   readonly isBeginning?: boolean;
   /** For a fault, its kind and targets. */
   readonly fault?: string;
-  /** The ID of the related order or request. */
-  readonly about?: string;
+
+  readonly describe: (t: StoryStrings) => string;
+}
+
+export interface StoryStep {
+  /** When the step happened, in nanoseconds. */
+  readonly time: number;
+  /** The playhead time at which the step is shown, in nanoseconds. */
+  readonly seen: number;
+  /** Whether the verdict blames this step. */
+  readonly isCause: boolean;
+  readonly line: SourceLine | undefined;
+  /** The source line of the step's last command, if known. */
+  readonly did: SourceLine | undefined;
+  /** The processes and servers involved. */
+  readonly who: readonly string[];
+  /** The ID of the related order or request, or '' if there is none. */
+  readonly about: string;
   readonly describe: (t: StoryStrings) => string;
 }
 
@@ -34,24 +51,6 @@ export const weights = { guilty: 10, proof: 9, fault: 8, follows: 7, next: 6, he
 /** Returns the commands and calls that an operation issued directly. */
 export function issuedBy(model: RunModel, op: number): Operation[] {
   return [...model.operations.values()].filter(({ parent }) => parent === op);
-}
-
-/** Returns the order or request ID from the arguments of an operation or its nearest ancestor that has one. */
-export function requestIdOf(model: RunModel, operation: Operation): string {
-  for (let next: Operation | undefined = operation; next; next = model.operations.get(next.parent ?? -1)) {
-    const about = ['order', 'id', 'transaction', 'branch', 'key']
-      .map((name) => fieldOf(next?.args, name))
-      .find(Boolean);
-    if (about !== undefined) return about;
-  }
-  return '';
-}
-
-/** Returns a string or numeric field of a request, response or row, or '' if there is no such field. */
-export function fieldOf(value: unknown, name: string): string {
-  const fields = typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {};
-  const field = fields[name];
-  return typeof field === 'string' || typeof field === 'number' ? String(field) : '';
 }
 
 /** Follows an operation's parents up to the top-level operation that the scene invoked. */

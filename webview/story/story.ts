@@ -10,28 +10,13 @@ import { taskText } from '../model/format.ts';
 import { memoizeByRun } from '../model/memoize.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Operation } from '../model/run-types.ts';
-import type { StoryStrings } from '../strings/strings.ts';
+
 import { faultEvents } from './faults.ts';
 import { lockEvents } from './locks.ts';
-import { serviceEvents } from './services.ts';
-import { issuedBy, requestIdOf, rootOf, type StoryEvent, weights } from './story-event.ts';
+import { sequenceSteps } from './sequence-steps.ts';
+import { issuedBy, rootOf, type StoryEvent, type StoryStep, weights } from './story-event.ts';
 
-export interface StoryStep {
-  /** When the step happened, in nanoseconds. */
-  readonly time: number;
-  /** The playhead time at which the step is shown, in nanoseconds. */
-  readonly seen: number;
-  /** Whether the verdict blames this step. */
-  readonly isCause: boolean;
-  readonly line: SourceLine | undefined;
-  /** The source line of the step's last command, if known. */
-  readonly did: SourceLine | undefined;
-  /** The processes and servers involved. */
-  readonly who: readonly string[];
-  /** The ID of the related order or request, or '' if there is none. */
-  readonly about: string;
-  readonly describe: (t: StoryStrings) => string;
-}
+export type { StoryStep };
 
 /**
  * Returns the limit on the number of steps that applies to an event with this weight. The event is dropped if the list
@@ -57,11 +42,11 @@ const mergeWindow = 300e6;
 export const storyOf = memoizeByRun((model: RunModel): readonly StoryStep[] => {
   const { verdict } = model;
   if (!verdict || verdict.outcome === 'aborted') return [];
-  const isLock = model.clients.some(({ acquires }) => acquires.length > 0);
-  const done = isLock ? lockEvents(model) : serviceEvents(model);
+  if (model.clients.every(({ acquires }) => acquires.length === 0)) return sequenceSteps(model);
+  const done = lockEvents(model);
   const faults = faultEvents(model).filter((fault) => !done.some((beat) => isNoticed(fault, beat)));
   const beats = [...faults, ...done];
-  const candidates = verdict.outcome === 'violated' ? ofViolation(model, verdict, beats) : ofHold(verdict, beats);
+  const candidates = verdict.outcome === 'violated' ? ofViolation(model, verdict, beats) : ofHold(beats);
   const chosen = candidates
     .sort((a, b) => b.weight - a.weight)
     .filter(({ weight }, i) => i < roomFor(weight))
@@ -70,7 +55,7 @@ export const storyOf = memoizeByRun((model: RunModel): readonly StoryStep[] => {
   let last = -1;
   return chosen
     .sort((a, b) => a.time - b.time)
-    .map(({ time, seen: shown = time, ops = [], weight, who, about = '', describe }) => {
+    .map(({ time, seen: shown = time, ops = [], weight, who, describe }) => {
       const isCause = weight === weights.guilty;
       // Give the steps distinct, increasing playhead times.
       const seen = Math.max(shown, last + 1);
@@ -83,7 +68,7 @@ export const storyOf = memoizeByRun((model: RunModel): readonly StoryStep[] => {
         line: isCause ? verdict.line : place,
         did: lineOf(model, ops),
         who,
-        about,
+        about: '',
         describe,
       };
     });
@@ -109,7 +94,7 @@ function isRoutine(model: RunModel, beats: readonly StoryEvent[]): boolean {
   if (outcome !== 'holds' || !figures) return false;
   const tasks = beats.flatMap(({ ops = [] }) => model.operations.get(ops[0] ?? -1) ?? []);
   // Server commands are not treated as repetitions, because commands with the same name can run different statements.
-  const isTask = ({ name, service }: Operation): boolean => service === undefined || name.startsWith('call ');
+  const isTask = ({ service }: Operation): boolean => service === undefined;
   const isSame = tasks.every((task) => isTask(task) && task.name === tasks[0]?.name);
   return isSame && tasks.length === beats.length && new Set(tasks.map(({ process }) => process)).size < tasks.length;
 }
@@ -130,7 +115,7 @@ function ofViolation(model: RunModel, verdict: Verdict, beats: readonly StoryEve
   const involved = [...proof, ...(guilty ? [guilty] : [])];
   const roots = involved.map((operation) => rootOf(model, operation));
   const who = new Set([...involved, ...roots].map(({ process }) => process));
-  const topics = new Set(involved.map((operation) => requestIdOf(model, operation)).filter(Boolean));
+
   const end = endOf(verdict, proof);
   const isProof = ({ ops = [] }: StoryEvent): boolean => ops.some((op) => involved.some((one) => one.op === op));
   const isRoot = ({ ops = [] }: StoryEvent): boolean => roots.some(({ op }) => ops.includes(op));
@@ -142,7 +127,7 @@ function ofViolation(model: RunModel, verdict: Verdict, beats: readonly StoryEve
       beat.fault !== undefined ||
       beat.who.some((one) => who.has(one)) ||
       beat.who.every((one) => model.service(one) !== undefined);
-    return beat.time <= end && isNear && (!beat.about || topics.size === 0 || topics.has(beat.about));
+    return beat.time <= end && isNear;
   };
   const about = once(beats.filter(isRelevant), guilty?.from ?? end).sort((a, b) => b.time - a.time);
   const blamed = guilty && blamedBeat(model, guilty, about);
@@ -153,7 +138,7 @@ function ofViolation(model: RunModel, verdict: Verdict, beats: readonly StoryEve
       beat.isBeginning && about.some((other) => other !== beat && other.ops?.some((op) => beat.ops?.includes(op)));
     return isProof(beat) && !isMore ? { ...beat, weight: Math.max(beat.weight, weights.proof) } : beat;
   });
-  return guilty && !blamed ? [...weighed, commandBeat(model, guilty)] : weighed;
+  return guilty && !blamed ? [...weighed, commandBeat(guilty)] : weighed;
 }
 
 /**
@@ -178,15 +163,12 @@ function endOf({ interval, time }: Verdict, proof: readonly Operation[]): number
   return isPair ? interval.from : interval.to;
 }
 
-/** Maximum time that the observer needs to report a database change, in nanoseconds. */
-const reportDelay = 100e6;
-
 /**
  * Finds the event that describes the command blamed by the verdict. If a successful command has no event, falls back to
  * the command's effect and then to its parent operation.
  */
 function blamedBeat(
-  { verdict, operations }: RunModel,
+  { verdict }: RunModel,
   { op, parent = -1, process, outcome }: Operation,
   beats: readonly StoryEvent[],
 ): StoryEvent | undefined {
@@ -196,18 +178,14 @@ function blamedBeat(
     ({ seen, time, who }) =>
       who[0] === process && seen !== undefined && [time, seen].includes(verdict?.interval?.to ?? -1),
   );
-  // If the effect occurred more than `reportDelay` after the service call returned, blame the call rather than the
-  // effect.
-  const caller = operations.get(parent)?.parent ?? -1;
-  const call = beats.find(({ ops }) => ops?.includes(caller));
-  if (call && effect && effect.time > call.time + reportDelay) return call;
+
   return effect ?? beats.find(({ ops, isBeginning }) => ops?.includes(parent) && !isBeginning);
 }
 
-function commandBeat(model: RunModel, guilty: Operation): StoryEvent {
+function commandBeat(guilty: Operation): StoryEvent {
   const { process, service = '', from, to = from, outcome, op } = guilty;
   const command = `\`${shortOf(taskText(guilty))}\``;
-  const about = requestIdOf(model, guilty);
+
   const template = outcome === 'info' ? 'hearsNothing' : outcome === 'fail' ? 'fails' : 'sends';
   const time = outcome === 'ok' ? from : to;
   return {
@@ -215,7 +193,7 @@ function commandBeat(model: RunModel, guilty: Operation): StoryEvent {
     weight: weights.guilty,
     who: [process],
     ops: [op],
-    describe: (t) => t[template](process, command, serverName(service), about),
+    describe: (t) => t[template](process, command, serverName(service)),
   };
 }
 
@@ -225,25 +203,14 @@ function shortOf(statement: string): string {
 }
 
 /**
- * Returns the candidate steps for a passing run: the faults, and the subsequent events for the affected request. Events
- * such as rejections and lock waits also count as faults here. If the run has no faults, returns all events in
- * chronological order, except those that only mark an operation's start.
+ * Returns the candidate steps for a passing run: the faults and the subsequent events. If the run has no faults,
+ * returns all events in chronological order, except those that only mark an operation's start.
  */
-function ofHold({ sentence }: Verdict, all: readonly StoryEvent[]): StoryEvent[] {
+function ofHold(all: readonly StoryEvent[]): StoryEvent[] {
   const beats = all.filter(({ isBeginning }) => !isBeginning).sort((a, b) => a.time - b.time);
   const first = beats.find(({ weight }) => weight >= weights.fault);
   if (!first) return beats;
-  const begin = first.time - mergeWindow;
-  const affected = beats.findLast(({ about, time }) => about && time <= first.time + mergeWindow);
-  // A passing verdict has no field for request IDs, so search for the IDs in its message. Any translation of the
-  // message will do, because IDs are never translated.
-  const isNamed = (id: string): boolean => /\d/.test(id) && Object.values(sentence).some((one) => one.includes(id));
-  const named = new Set(beats.flatMap(({ about = '', time }) => (time >= begin && isNamed(about) ? about : [])));
-  // If the verdict names exactly one request, the steps follow that request.
-  const [mentioned] = named.size === 1 ? named : [];
-  const topic =
-    first.about || mentioned || affected?.about || beats.find(({ about, time }) => about && time >= begin)?.about;
   return once(beats, 0)
-    .filter(({ time, about }) => time >= begin && (!about || about === topic))
+    .filter(({ time }) => time >= first.time - mergeWindow)
     .reverse();
 }

@@ -4,8 +4,6 @@
  */
 import type { Text } from '../../src/protocol/text.ts';
 
-const about = (what: string): string => (what ? ` for ${what}` : '');
-
 export const storyEn = {
   /** The accessible name of the list of steps. */
   title: 'Steps',
@@ -39,39 +37,6 @@ export const storyEn = {
   atBreakpoint: (who: string) => `${who} pauses at a breakpoint`,
   isBack: (who: string) => `${who} restarts`,
   sends: (who: string, command: string, to: string) => `${who} sends ${command} to ${to}`,
-  hearsNothing: (who: string, command: string, from: string, id: string) =>
-    `${who} gets no response from ${from} to ${command}${about(id)}`,
-  fails: (who: string, command: string, to: string, id: string) =>
-    `The ${command} request${about(id)} from ${who} to ${to} fails`,
-  /** @param id the ID of the related order or request */
-  does: (who: string, task: string, id: string, times: number) =>
-    `${who} handles the ${task} request${about(id)}${times > 1 ? ` (${times} times)` : ''}`,
-  refuses: (who: string, task: string, id: string, reason: string) =>
-    `${who} rejects the ${task} request${about(id)}${reason ? `: ${reason}` : ''}`,
-  /** The receiver already has this version or a newer one. */
-  ignores: (who: string, task: string, id: string) =>
-    `${who} ignores the ${task} request${about(id)} as duplicate or stale`,
-  /** Describes a lookup that returns an address. */
-  isTold: (who: string, answer: string) => `${who}’s lookup returns ${answer}`,
-  /**
-   * Describes a lookup that cannot get a reliable result. The client reports the failure instead of guessing an
-   * address.
-   */
-  knowsNot: (who: string) => `${who} reports that the address is unknown`,
-  /** Describes a transaction step that is never compensated. */
-  isLeft: (who: string, task: string, id: string) => `${who} is never asked to undo the ${task} step${about(id)}`,
-  stopsTrying: (who: string, row: string) => `${who} stops retrying ${row}`,
-  answers: (who: string, answer: string, id: string) => `${who} returns ${answer}${about(id)}`,
-  answersCheck: (who: string, decision: string, id: string) =>
-    `${who} responds to the status check${about(id)} with ${decision}`,
-  delivers: (broker: string, id: string, isAgain: boolean) => `${broker} delivers ${id}${isAgain ? ' again' : ''}`,
-  lists: (registry: string, instances: string) => `${registry} lists ${instances || 'no instances'}`,
-  isAsked: (who: string, task: string, id: string) => `${who} receives the ${task} request${about(id)}`,
-  knows: (server: string, value: string, key: string) => `${key} changes to ${value} on ${server}`,
-  /** @param state the row's new status, or '' if it has none */
-  changes: (who: string, row: string, server: string, state: string) =>
-    state ? `${who} sets ${row} to ${state}` : `${who} writes ${row} to ${server}`,
-  deletes: (who: string, row: string, server: string) => `${who} deletes ${row} from ${server}`,
-  /** Describes a process that is blocked by another transaction's row lock. */
-  waits: (who: string, row: string) => `${who} waits for a lock on ${row}`,
+  hearsNothing: (who: string, command: string, from: string) => `${who} gets no response from ${from} to ${command}`,
+  fails: (who: string, command: string, to: string) => `The ${command} request from ${who} to ${to} fails`,
 };

@@ -1,8 +1,6 @@
 /** Simplified Chinese text for a run's steps. */
 import type { storyEn } from './story-en.ts';
 
-const about = (what: string): string => (what ? `（${what}）` : '');
-
 export const storyZhCn: typeof storyEn = {
   title: '经过',
   join: (names) => names.join('、'),
@@ -29,22 +27,6 @@ export const storyZhCn: typeof storyEn = {
   atBreakpoint: (who) => `${who} 停在断点处`,
   isBack: (who) => `${who} 重新上线`,
   sends: (who, command, to) => `${who} 向 ${to} 发送 ${command}`,
-  hearsNothing: (who, command, from, id) => `${who} 没收到 ${from} 对 ${command} 的响应${about(id)}`,
-  fails: (who, command, to, id) => `${who} 向 ${to} 发出的 ${command} 失败${about(id)}`,
-  does: (who, task, id, times) => `${who} 执行 ${task}${about(id)}${times > 1 ? `，共 ${times} 次` : ''}`,
-  refuses: (who, task, id, reason) => `${who} 拒绝 ${task}${about(id)}${reason ? `：${reason}` : ''}`,
-  ignores: (who, task, id) => `${who} 忽略 ${task}${about(id)}：重复或已过时`,
-  isTold: (who, answer) => `${who} 查到的是 ${answer}`,
-  knowsNot: (who) => `${who} 返回“地址未知”`,
-  isLeft: (who, task, id) => `${who} 始终没收到撤销 ${task} 的请求${about(id)}`,
-  stopsTrying: (who, row) => `${who} 不再重试 ${row}`,
-  answers: (who, answer, id) => `${who} 返回 ${answer}${about(id)}`,
-  answersCheck: (who, decision, id) => `${who} 回查时返回 ${decision}${about(id)}`,
-  delivers: (broker, id, isAgain) => `${broker} ${isAgain ? '再次' : ''}投递 ${id}`,
-  lists: (registry, instances) => `${registry} 给出的列表：${instances || '空'}`,
-  isAsked: (who, task, id) => `${who} 收到请求 ${task}${about(id)}`,
-  knows: (server, value, key) => `${server} 上的 ${key} 变成 ${value}`,
-  changes: (who, row, server, state) => (state ? `${who} 把 ${row} 改为 ${state}` : `${who} 把 ${row} 写入 ${server}`),
-  deletes: (who, row, server) => `${who} 从 ${server} 删除 ${row}`,
-  waits: (who, row) => `${who} 等待被锁住的 ${row}`,
+  hearsNothing: (who, command, from) => `${who} 没收到 ${from} 对 ${command} 的响应`,
+  fails: (who, command, to) => `${who} 向 ${to} 发出的 ${command} 失败`,
 };

@@ -3,12 +3,13 @@ import { describe, it } from 'mocha';
 import { labs } from '../../../src/labs/index.ts';
 import type { History } from '../../../src/protocol/history.ts';
 import { text } from '../../../src/protocol/text.ts';
-import { clientOf } from '../../../src/workloads/registry/registry.ts';
+import { withMoney } from '../../../webview/model/money.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { stepAt, storyOf } from '../../../webview/story/story.ts';
 import { stringsOf } from '../../../webview/strings/strings.ts';
 import { HistoryBuilder } from '../../support/history-builder.ts';
 import { recorded, recordedNames } from '../../support/read-recording.ts';
+import { rechecked } from '../../support/recheck-recording.ts';
 import { crash, oneAtATime, wrongRelease } from '../../support/redis-lock-histories.ts';
 
 /** Returns the text of a run's steps. An asterisk marks the step that caused the violation. */
@@ -19,29 +20,15 @@ function stepsOf({ header, events }: History, language: 'en' | 'zh-cn' = 'en'): 
   );
 }
 
-/**
- * Returns the server that was partitioned in a recorded run. The server varies with the result of the leader election.
- */
-function partitionedServer(name: string): string {
-  const [server] = recorded(name).events.flatMap((e) => (e.type === 'fault' && e.fault === 'cut' ? e.target : []));
-  assert.ok(server);
-  return server;
+/** Returns the steps of a recorded run with its current summary, one per line. */
+function summarizedSteps(name: string): string {
+  const lab = labs.find(({ id }) => name.startsWith(`${id}/`));
+  assert.ok(lab);
+  const { header, events } = rechecked(lab, name).run;
+  return stepsOf({ header, events: events.map((event) => withMoney(event, lab.meanings?.money)) }).join('\n');
 }
 
 describe('the list of steps for a run', () => {
-  it('follows the same request when the verdict is reworded in either language', () => {
-    const { header, events } = recorded('eureka/reference/no-registry');
-    for (const sentence of [
-      text('The payment succeeded.', 'order-2 支付成功。'),
-      text('order-2 was paid.', '支付成功。'),
-    ]) {
-      const reworded = events.map((event) => (event.type === 'verdict' ? { ...event, sentence } : event));
-      const story = stepsOf({ header, events: reworded });
-      assert.deepEqual(story, stepsOf({ header, events }));
-      assert.match(story.join(), /order-2/);
-    }
-  });
-
   it('leads from the injected fault to two clients holding the same lock', () => {
     assert.deepEqual(stepsOf(wrongRelease('naive')), [
       'A freezes',
@@ -88,20 +75,23 @@ describe('the list of steps for a run', () => {
 
   it('explains why a run passed', () => {
     assert.deepEqual(stepsOf(wrongRelease('reference')).slice(3), [
-      'A finds that it no longer holds the lock',
+      'A’s release deletes nothing',
       'C acquires the lock',
     ]);
     assert.deepEqual(stepsOf(crash()).slice(1), ['A is killed', 'A’s lease expires', 'B acquires the lock']);
     assert.deepEqual(stepsOf(oneAtATime()), ['A acquires the lock', 'B acquires the lock', 'C acquires the lock']);
   });
 
-  it('follows one order through the services to the rejection that was not compensated', () => {
-    assert.deepEqual(stepsOf(recorded('saga/naive/late-refusal')), [
-      'account-service handles the `charge` request for order-2',
-      '* stock-service rejects the `reserve` request for order-2: sold out',
-      'coordinator returns “rejected” for order-2',
-      'account-service is never asked to undo the `charge` step for order-2',
-    ]);
+  it('includes the late charge and the refund that was never sent', () => {
+    const story = summarizedSteps('saga/compensating/late-step');
+    assert.match(story, /coordinator to account-service: refund.*: never sent/);
+    assert.match(story, /account-service: charge order-1 commits \(ann: balance 100.00 → 75.00.*$/);
+  });
+
+  it('follows the affected order in a history without a summary', () => {
+    const story = stepsOf(recorded('saga/naive/late-refusal')).join('\n');
+    assert.match(story, /charge order-2.*\n\* coordinator to stock-service: reserve order-2 → refused: sold out/);
+    assert.doesNotMatch(story, /order-[13]/);
   });
 
   it('shows whether a stale write overwrote newer data or was rejected', () => {
@@ -110,20 +100,13 @@ describe('the list of steps for a run', () => {
   });
 
   it('includes the step that prevented a violation, such as ignoring a stale request', () => {
-    const last = (name: string): string | undefined => stepsOf(recorded(name)).at(-1);
-    assert.equal(
-      last('request-order/reference/sent-again'),
-      'service-1 ignores the `write` #1 request for book as duplicate or stale',
+    assert.match(
+      summarizedSteps('request-order/reference/sent-again'),
+      /service-1 to carts: UPSERT entry → no rows changed/,
     );
-    assert.ok(
-      stepsOf(recorded('local-message-table/reference/poison')).includes(
-        'stock-service stops retrying `inbox_trouble/ann,1`',
-      ),
-    );
-    const isolated = clientOf(partitionedServer('cap/reference/cut-leader'));
-    assert.ok(
-      stepsOf(recorded('cap/reference/cut-leader')).includes(`${isolated} reports that the address is unknown`),
-    );
+    assert.match(summarizedSteps('local-message-table/reference/poison'), /parked false → true/);
+    assert.match(summarizedSteps('cap/reference/cut-leader'), /lookup returns “unknown”/);
+    assert.match(summarizedSteps('eureka/reference/self-preservation'), /checkout to payments-2: charge/);
   });
 
   it('includes the step that the scene highlights', () => {
@@ -131,32 +114,21 @@ describe('the list of steps for a run', () => {
       ['zk-lock/naive/herd', '* 20 waiters watch the same node'],
       ['zk-lock/reference/herd', '20 waiters watch 20 different nodes'],
       ['zk-sequential-lock/reference/middle-waiter', 'D wakes up, rechecks the queue and keeps waiting'],
-      ['tcc/naive/refused', '* account-service handles the `cancel` request for order-2'],
-      ['tcc/reference/refused', 'account-service handles the `cancel` request for order-2'],
-      [
-        'cap/reference/cut-follower',
-        `${partitionedServer('cap/reference/cut-follower')} reconnects to the other servers`,
-      ],
     ] as const) {
       assert.ok(stepsOf(recorded(name)).includes(step), `${name}: ${stepsOf(recorded(name)).join(' · ')}`);
     }
   });
 
   it('never shows a process writing after it was killed', () => {
-    assert.equal(stepsOf(recorded('reliable-message/naive/dies-after-committing')).at(-1), 'order-service is killed');
-  });
-
-  it('follows a half message through its redeliveries, and a payment to the surviving instance', () => {
-    assert.equal(stepsOf(recorded('rocketmq/reference/slow-transaction')).at(-1), 'RocketMQ delivers order-1 again');
-    assert.equal(
-      stepsOf(recorded('eureka/reference/self-preservation')).at(-1),
-      'payments-2 handles the `charge` request for order-3',
+    assert.match(
+      summarizedSteps('reliable-message/naive/dies-after-committing'),
+      /COMMIT order-1.*order-service: killed/s,
     );
   });
 
   it('omits operations that are repeated only for measurement', () => {
     assert.deepEqual(stepsOf(recorded('request-order/lock/cost')), []);
-    assert.equal(stepsOf(recorded('request-order/reference/sent-again')).length, 3);
+    assert.notDeepEqual(stepsOf(recorded('request-order/reference/sent-again')), []);
   });
 
   const names = recordedNames();

@@ -1,11 +1,14 @@
 /** Builds the rows for the workload's requests and for calls between services. */
+import { formatMoney } from '../../../src/protocol/money.ts';
 import { type Text, text } from '../../../src/protocol/text.ts';
 import { asRow, fieldOf } from '../../model/json-rows.ts';
+import { formatAmounts } from '../../model/money.ts';
 import type { Operation } from '../../model/run-types.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
-import { errorText, exitAfter, responseRows, statusOf } from './outcomes.ts';
+import { errorText, responseRows, statusOf, wasInterrupted } from './outcomes.ts';
 import { phrase, responseText, scalarText } from './phrases.ts';
 import { isCall, type RunIndex } from './run-index.ts';
+import { isWrite, sqlOf } from './sql-transactions.ts';
 
 /** Returns whether an operation is a service's main loop rather than a request. */
 export const isBackground = (operation: Operation | undefined): boolean => operation?.name === 'run';
@@ -13,7 +16,17 @@ export const isBackground = (operation: Operation | undefined): boolean => opera
 /** Describes which update a request or message carries, such as '#2 paid'. */
 export function versionText(request: unknown): Text {
   const version = scalarText(fieldOf(request, 'version'));
-  return phrase(version && `#${version}`, version && scalarText(fieldOf(request, 'body')));
+  if (!version) return phrase();
+  const [name, value] =
+    Object.entries(asRow(request) ?? {}).find(([field]) => field !== 'key' && field !== 'version') ?? [];
+  return phrase(
+    `#${version}`,
+    value === null
+      ? text('(delete)', '（删除）')
+      : typeof value === 'number'
+        ? `(${scalarText(name)} ${value})`
+        : scalarText(value),
+  );
 }
 
 /** Names a request or call, such as 'charge order-1'. */
@@ -83,8 +96,18 @@ function requestRows(run: RunIndex, request: Operation): DraftRow[] {
 /** Returns the row in which a process finishes a request, unless the process died first. */
 function resultRows(run: RunIndex, request: Operation, origin: DraftRow): DraftRow[] {
   const { op, process, to, outcome, reply } = request;
-  if (to === undefined || (outcome !== 'ok' && to >= (exitAfter(run, request) ?? Infinity))) return [];
-  const result = outcome === 'ok' ? responseText(reply, origin.requestId) : errorText(run, request);
+  if (to === undefined || wasInterrupted(run, request)) return [];
+  // A response may repeat the request's amount under another name.
+  const amounts = Object.entries(asRow(reply) ?? {}).flatMap(([name, value]) =>
+    typeof value === 'number' && `(${formatMoney(value)})` === amountOf(run, request) ? name : [],
+  );
+  const result =
+    outcome === 'ok'
+      ? responseText(amounts.length > 0 ? formatAmounts(reply, amounts) : reply, origin.requestId)
+      : errorText(run, request);
+  const writes = run.childrenOf(request).filter((command) => sqlOf(command)?.tables.length);
+  const wasSkipped = request.parent !== undefined && writes.length > 0 && !writes.some(isWrite);
+  const returns = wasSkipped ? text('changes nothing, returns', '未做改动，返回') : text('returns', '返回');
   return [
     draftRow({
       id: `end-${op}`,
@@ -92,7 +115,7 @@ function resultRows(run: RunIndex, request: Operation, origin: DraftRow): DraftR
       from: process,
       label: phrase(
         requestLabel(run, request),
-        outcome !== 'ok' ? text('fails', '失败') : result.en ? text('returns', '返回') : text('completes', '完成'),
+        outcome !== 'ok' ? text('fails', '失败') : result.en ? returns : text('completes', '完成'),
       ),
       reply: result.en ? result : undefined,
       status: statusOf(run, request),
@@ -103,6 +126,13 @@ function resultRows(run: RunIndex, request: Operation, origin: DraftRow): DraftR
     }),
   ];
 }
+
+/** Responses that only confirm a TCC call. */
+const expectedStates = new Map([
+  ['call try', 'tried'],
+  ['call confirm', 'confirmed'],
+  ['call cancel', 'cancelled'],
+]);
 
 function rowsOfCall(run: RunIndex, call: Operation, showsAmount: boolean): DraftRow[] {
   const { op, process, service = '', from, line, outcome, reply } = call;
@@ -120,13 +150,15 @@ function rowsOfCall(run: RunIndex, call: Operation, showsAmount: boolean): Draft
     requestId: run.requestIdOf(op),
     weight: weights.message,
   });
-  const isAcknowledgment = reply === true || fieldOf(reply, 'state') === 'done';
+  const isAcknowledgment =
+    reply === true || Array.isArray(reply) || ['done', expectedStates.get(call.name)].includes(fieldOf(reply, 'state'));
   const responses = responseRows(
     run,
     call,
     request,
     isAcknowledgment ? undefined : responseText(reply, request.requestId),
   );
+  for (const response of responses) response.label = name;
   const handling = run.childrenOf(call).flatMap((handler, attempt) => {
     const arrival = draftRow({
       id: `op-${handler.op}`,

@@ -44,14 +44,25 @@ export function changesByCause(run: RunIndex, transactions: ReadonlyMap<Operatio
   };
   const result = new Map<Operation | undefined, ObservedChange[]>();
   /** Returns whether a command is already known to have committed another transaction or changed the same key. */
-  const isTaken = (command: Operation, { key, transaction }: ServerState): boolean =>
-    result.get(command)?.some(({ event }) => (event.by && transaction ? true : event.key === key)) ?? false;
+  const isTaken = (command: Operation, { key, transaction, cause }: ServerState): boolean =>
+    result
+      .get(command)
+      ?.some(
+        ({ event }) =>
+          (event.by && transaction !== undefined) ||
+          event.key === key ||
+          (brokerCommands.has(cause) && event.cause === cause),
+      ) ?? false;
 
+  /** For each commit, the statement that wrote the changes attributed to it. */
+  const firstWrites = new Map<Operation, Operation>();
   const findCommit = (event: ServerState, group: readonly ObservedChange[]): Operation | undefined => {
     const { by, service, time, since = time } = event;
     const commitOf = (statement: Operation): Operation | undefined => {
-      const commits = transactions.get(statement)?.commits.filter(({ from }) => from <= time) ?? [statement];
-      return commits.find(({ outcome }) => outcome === 'ok') ?? commits.at(-1);
+      const commits = transactions
+        .get(statement)
+        ?.commits.filter(({ from }) => from >= statement.from && from <= time) ?? [statement];
+      return commits.find((commit) => commit.outcome === 'ok' && !isTaken(commit, event)) ?? commits.at(-1);
     };
     const tables = group.map((change) => tableOf(change.event.key));
     const ids = new Set<unknown>(group.map((change) => rowIdOf(change.event.key).split(',')[0]));
@@ -68,7 +79,22 @@ export function changesByCause(run: RunIndex, transactions: ReadonlyMap<Operatio
         (writes ? 0 : 150e6) + (isNamed ? 0 : 20e6) + (commit ? 0 : 300e6) + (one.outcome === 'ok' ? 0 : 10e6);
       return Math.max(0, early * 10, late) + mismatch + (isTaken(commit ?? one, event) ? 500e6 : 0);
     });
-    return statement && (commitOf(statement) ?? statement);
+    const commit = statement && commitOf(statement);
+    if (!statement || !commit) return statement;
+    // One COMMIT cannot commit two transactions, so the earlier write must have run on another connection.
+    const outside = firstWrites.get(commit);
+    if (
+      outside &&
+      outside !== statement &&
+      event.transaction &&
+      transactions.get(commit)?.begun === 1 &&
+      !result.has(outside)
+    ) {
+      result.set(outside, result.get(commit) ?? []);
+      result.delete(commit);
+    }
+    firstWrites.set(commit, statement);
+    return commit;
   };
 
   const findCause = (change: ObservedChange, group: readonly ObservedChange[]): Operation | undefined => {
@@ -79,9 +105,16 @@ export function changesByCause(run: RunIndex, transactions: ReadonlyMap<Operatio
       const step = value !== null ? 'prepare' : cause === 'committed' ? 'commit' : 'rollback';
       return recent(`${service} ${key}`, time).findLast((command) => sqlOf(command)?.ends === step);
     }
+    const wasErased = (command: Operation): boolean =>
+      run.model.faults.some(
+        ({ kind, target, from }) =>
+          kind === 'restart-empty' && target === service && from > command.from && from <= time && value === null,
+      );
     if (cause === 'expired' || key === 'standing' || tableOf(key) === 'overdue') return undefined;
+    const commands = recent(service, time).filter((one) => !wasErased(one));
+    // A broker reports every message in order, whereas a poll of a key sees only the latest write.
     return cheapest(
-      recent(service, time).reverse(),
+      brokerCommands.has(cause) ? commands : commands.reverse(),
       (one) => mismatchOf(run, one, change) + (isTaken(one, event) ? 4 : 0),
     );
   };
@@ -107,7 +140,7 @@ function mismatchOf(run: RunIndex, command: Operation, { event, before }: Observ
     const isSame =
       brokerCommands.get(cause)?.test(name) &&
       fieldOf(command.args, 'key') === fieldOf(parseRow(value ?? before ?? ''), 'key');
-    return isSame ? 0 : Infinity;
+    return !isSame ? Infinity : outcome === 'ok' && time < (command.to ?? time) + reportDelay ? 0 : 1;
   }
   if (outcome === 'ok' && time > (command.to ?? time) + reportDelay) return Infinity;
   if (!/^(redis|zookeeper)\./.test(name)) {

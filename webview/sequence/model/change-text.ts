@@ -22,7 +22,7 @@ const logTables = new Set([
 /** Pattern tables that are shown only if a commit changed nothing else. */
 const internalTables = new Set(['saga_step', 'tcc_fence', 'outbox_key', 'queue_key', 'queue_partition']);
 /** Columns that change on each attempt or lease renewal. */
-const retryColumns = new Set(['tries', 'problem', 'error', 'next_try', 'until', 'epoch']);
+const retryColumns = new Set(['tries', 'problem', 'error', 'next_try', 'until', 'claimed_until', 'epoch']);
 
 const isPatternTable = (table: string): boolean => logTables.has(table) || internalTables.has(table);
 const inDatabase = (run: RunIndex, { event }: ObservedChange): boolean =>
@@ -31,7 +31,7 @@ const inDatabase = (run: RunIndex, { event }: ObservedChange): boolean =>
 function changedColumns(before: Row | undefined, after: Row): string[] {
   const differs = (a: unknown, b: unknown): boolean =>
     a !== b && (typeof a !== 'object' || JSON.stringify(a) !== JSON.stringify(b));
-  return Object.keys(after).filter((name) => differs(before?.[name], after[name]));
+  return Object.keys(after).filter((name) => scalarText(name) && differs(before?.[name], after[name]));
 }
 
 /** Returns whether a change only counts another attempt or renews a lease. */
@@ -65,7 +65,8 @@ export function displayedChanges(run: RunIndex, changes: readonly ObservedChange
   return [...combined.values()];
 }
 
-export function changeText(run: RunIndex, change: ObservedChange): Text {
+/** @param requestId the request that the row's label already names */
+export function changeText(run: RunIndex, change: ObservedChange, requestId = ''): Text {
   const { event, before } = change;
   const { key, value, cause, service } = event;
   const kind = run.model.service(service)?.kind;
@@ -75,9 +76,10 @@ export function changeText(run: RunIndex, change: ObservedChange): Text {
     return run.isHalfMessage(key) ? text('half message stored', '半消息已保存') : text('message queued', '消息已入队');
   }
   if (run.model.annotations.halfMessages?.some(({ parked }) => parked === key)) {
+    if (!value) return text('unparked', '已解除搁置');
     return withColon(text('no longer checked', '不再回查'), responseText(Object.values((value && row) || {})));
   }
-  if (row && inDatabase(run, change)) return rowChangeText(run, change, row);
+  if ((row || event.by) && inDatabase(run, change)) return rowChangeText(run, change, row ?? {}, requestId);
   const name = kind === 'zookeeper' ? key.slice(key.lastIndexOf('/') + 1) : keyName(key);
   if (cause === 'expired') return phrase(name, text('expires', '过期'));
   if (value === null) return withColon(name, text('removed', '已删除'));
@@ -90,13 +92,21 @@ export function keyName(key: unknown): string {
   return typeof key === 'string' ? scalarText(key.replace(/"",|["[\]{}]/g, '')) : '';
 }
 
-function rowChangeText(run: RunIndex, { event, before }: ObservedChange, row: Row): Text {
+function rowChangeText(run: RunIndex, { event, before }: ObservedChange, row: Row, namedId: string): Text {
   const table = tableOf(event.key);
   const id = scalarText(rowIdOf(event.key));
   const isPattern = isPatternTable(table);
   const requestId = scalarText(fieldOf(row, 'order_id'));
-  const name = isPattern ? table : `${table} ${requestId || id}`.trim();
-  if (event.value === null) return withColon(name, text('deleted', '已删除'));
+  const subject = table === 'outbox' ? run.requestIdMentioned(event.value ?? '') : isPattern ? '' : requestId || id;
+  // An ID such as 'order-1' already names its table.
+  const name = id.startsWith(`${table.replace(/s$/, '')}-`)
+    ? id
+    : `${table} ${subject === namedId ? '' : subject}`.trim();
+  if (event.value === null)
+    return withColon(
+      name,
+      before === null ? text('inserted, then deleted', '插入后又删除') : text('deleted', '已删除'),
+    );
   const old = parseRow(before ?? '');
   const changed = changedColumns(old, row);
   const readable = changed.filter((column) => scalarText(row[column]) || scalarText(old?.[column]));
@@ -105,14 +115,16 @@ function rowChangeText(run: RunIndex, { event, before }: ObservedChange, row: Ro
     const values = (old ? [old, row] : [row]).map(
       (one) => scalarText(one[column]) || (one[column] === null ? 'NULL' : '?'),
     );
-    return `${statuses.includes(column) ? '' : `${column} `}${values.join(' → ')}`;
+    return `${statuses.includes(column) || (!old && column === 'amount') ? '' : `${column} `}${values.join(' → ')}`;
   };
   if (!old) {
     const isQuantity = (column: string): boolean => /^-?[\d,.]+$/.test(fieldOf(row, column)) && column !== 'id';
     const quantities = readable.filter(
       (column) => isQuantity(column) && (column === 'version' ? row[column] !== 0 : !isPattern),
     );
-    const shown = statuses.length > 0 ? statuses : quantities.slice(0, 3);
+    // A versioned row with an empty column is a tombstone.
+    const empty = !isPattern && 'version' in row ? changed.filter((column) => row[column] === null) : [];
+    const shown = statuses.length > 0 ? statuses : [...empty, ...quantities].slice(0, 3);
     return withColon(event.cause === 'seen' ? name : `+ ${name}`, listOf(shown.map(describe)));
   }
   const notices = run.model.annotations.notices?.find((one) => one.table === table);
@@ -122,6 +134,7 @@ function rowChangeText(run: RunIndex, { event, before }: ObservedChange, row: Ro
   const shown = !isPattern ? readable : statuses.length > 0 ? statuses : progress;
   if (shown.length > 0)
     return withColon(isPattern || requestId || !/\D/.test(id) ? name : id, listOf(shown.slice(0, 4).map(describe)));
+  if (changed.includes('sent_at') && row['sent_at']) return withColon(name, text('marked as sent', '标记为已发送'));
   if (changed.length === 0) return withColon(name, text('unchanged', '未改变'));
   return withColon(name, phrase(verbatim(changed.slice(0, 2).join(', ')), text('updated', '已更新')));
 }

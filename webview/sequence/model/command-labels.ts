@@ -31,7 +31,9 @@ export function commandLabel(run: RunIndex, command: Operation, delivered: Set<s
 }
 
 function messageList(messages: readonly Text[]): Text {
-  return messages.length > 3 ? text(`${messages.length} messages`, `${messages.length} 条消息`) : listOf(messages);
+  return messages.length > 3 || (messages.length > 1 && listOf(messages).en.length > 44)
+    ? text(`${messages.length} messages`, `${messages.length} 条消息`)
+    : listOf(messages);
 }
 
 function delivery(messages: readonly Text[], { process }: Operation, delivered: Set<string>): CommandLabel {
@@ -114,7 +116,7 @@ function redisLabel(run: RunIndex, command: Operation, verb: string): CommandLab
         : reply === 'OK'
           ? undefined
           : responseText(reply),
-    weight: isRoutine ? undefined : weights.bookkeeping,
+    weight: isRoutine ? undefined : reply === 'OK' ? weights.message : weights.bookkeeping,
     ignoresErrors: command.error?.includes('NOSCRIPT') === true,
   };
 }

@@ -2,7 +2,7 @@
 import { text } from '../../../src/protocol/text.ts';
 import { rowIdOf, tableOf } from '../../model/json-rows.ts';
 import type { Operation } from '../../model/run-types.ts';
-import { requestLabel } from './call-rows.ts';
+import { isBackground, requestLabel } from './call-rows.ts';
 import type { ChangesByCause } from './change-causes.ts';
 import { weightOfChange } from './change-text.ts';
 import { commandLabel } from './command-labels.ts';
@@ -27,12 +27,17 @@ export function commandRows(
     if (service === undefined || isCall(command)) return [];
     const sql = sqlOf(command);
     const transaction = transactions.get(command);
-    const described = sql ? sqlLabel(run, command, sql, transaction) : commandLabel(run, command, delivered);
+    const described = sql
+      ? sqlLabel(run, command, sql, transaction, causes.has(command))
+      : commandLabel(run, command, delivered);
     const changes = causes.get(command) ?? [];
     const hasFailed = (outcome === 'fail' || outcome === 'info') && !described.ignoresErrors;
     const wait = waits.find(
       (one) =>
-        one.service === service && rowIdOf(one.key) === process && one.time > from && one.time < (to ?? Infinity),
+        one.service === service &&
+        rowIdOf(one.key) === process &&
+        one.time > from &&
+        Math.min(one.since ?? Infinity, one.time) < (to ?? Infinity),
     );
     if (described.weight === undefined && changes.length === 0 && !hasFailed && !wait && !run.isCited(command))
       return [];
@@ -61,6 +66,12 @@ export function commandRows(
         { ...row, time: to ?? from, from: service, to: [process], events: [...row.events, ...run.endOf(command)] },
       ];
 
+    // A background loop can commit its work on several requests at once.
+    if (sql?.label === 'COMMIT' && isBackground(run.parentOf(command))) {
+      const ids = [...new Set(changes.map(({ event }) => run.requestIdMentioned(event.value ?? '')))].filter(Boolean);
+      if (ids[0]) [row.label, row.requestId] = [phrase(sql.label, ids.length === 1 && ids[0]), ids[0]];
+    }
+
     // A commit to the callee's own storage is part of the call that it handles.
     const handler = run.parentOf(command);
     const isPrivate =
@@ -78,6 +89,9 @@ export function commandRows(
   });
 }
 
+/** Commands whose label already describes their effect. */
+const selfExplanatory = /^(redis\.(xadd|set|del)|rocketmq\.(prepare|ack))$/;
+
 function effectRow(run: RunIndex, command: Operation, origin: DraftRow, changes: readonly ObservedChange[]): DraftRow {
   const { op, process, service = '', from, outcome } = command;
   const { time: observed = from, since = from } = changes[0]?.event ?? {};
@@ -91,15 +105,21 @@ function effectRow(run: RunIndex, command: Operation, origin: DraftRow, changes:
         : fault.kind === 'freeze' && fault.target === service;
     if (blocks && fault.from <= from) time = Math.max(time, fault.to ?? from);
   }
+  const isObvious = ({ event, before }: ObservedChange): boolean =>
+    outcome === 'ok' &&
+    !origin.adds &&
+    !event.by &&
+    (selfExplanatory.test(command.name) || (before === null && origin.label.en.endsWith(` ${event.value}`)));
+  const shown = changes.filter((change) => !isObvious(change));
   return draftRow({
     id: `effect-${op}`,
     time: Math.max(from, Math.min(time, latest)),
     from: run.columns.of(service, process) === process ? process : service,
     label: origin.adds ? origin.label : phrase(origin.label, text('takes effect', '生效')),
-    changes: [...changes],
+    changes: shown,
     events: changes.map(({ event }) => event.index),
     line: origin.line,
-    weight: changes.reduce((weight, change) => Math.max(weight, weightOfChange(run, change)), 0),
+    weight: shown.reduce((weight, change) => Math.max(weight, weightOfChange(run, change)), 0),
     origin,
     adds: 'effect',
   });

@@ -38,6 +38,7 @@ export interface DraftRow {
 export const weights = {
   fault: 80,
   vote: 74,
+  decision: 73,
   dataChange: 72,
   problem: 68,
   message: 60,

@@ -14,6 +14,8 @@ import { parseSql } from './sql-transactions.ts';
 
 /** A pause at a crash point that is shorter than this many nanoseconds may only serve to time another fault. */
 const briefStop = 50e6;
+/** A pause shorter than this many nanoseconds only lets the scene observe that a crash point was reached. */
+const negligibleStop = 2e6;
 
 /** Returns the fault that `fault` only helps to inject, if any. */
 function mainFault(
@@ -58,7 +60,9 @@ export function faultRows(run: RunIndex): DraftRow[] {
     const request = run.model.operations.get(point?.parent ?? -1);
     const commands = request ? run.childrenOf(request) : [];
     const previous = commands.findLast(({ from }) => from <= fault.from);
-    const next = point?.side === 'before' ? commands.find(({ from }) => from > fault.from) : undefined;
+    const next = commands.find(({ from }) => from > fault.from);
+    const isUnnoticed = kind === 'stop' && to !== undefined && to - fault.from < negligibleStop;
+    if (isUnnoticed && !indexesOf(fault).some((index) => run.cited.has(index))) return [];
     const row = draftRow({
       id: `fault-${id}`,
       kind: 'fault',
@@ -67,12 +71,17 @@ export function faultRows(run: RunIndex): DraftRow[] {
       to: receiver === undefined ? [] : [receiver],
       label,
       events: group.flatMap((one) => indexesOf(one, one === fault && recovery ? 'begin' : undefined)),
-      line: (next ?? previous)?.line,
+      line: ((point?.side === 'before' && next) || previous)?.line,
       requestId: run.requestIdOf((previous ?? request)?.op),
       weight: weights.fault,
     });
     const restart = kind === 'kill' && run.model.client(target) ? addExit(run, row) : undefined;
-    const time = restart?.time ?? to;
+    // The end of a pause can be recorded after the process has already sent its next command.
+    const resumed =
+      to !== undefined && receiver === undefined && next && to - next.from < briefStop
+        ? Math.min(to, next.from - 1)
+        : to;
+    const time = kind === 'kill' ? (restart?.time ?? to) : resumed;
     if (!recovery || time === undefined) return [row];
     const ends = [...indexesOf(fault, 'end'), ...(restart ? [restart.index] : [])];
     // A pause also ends when the process is killed.
@@ -120,7 +129,7 @@ function addExit(
       row.events.push(event.index);
     } else if (event && 'op' in event && event.process === row.from) {
       if (!hasExited) row.time = event.time + 1;
-      else if (event.type === 'info' && event.service === undefined) row.events.push(event.index);
+      else if (event.type === 'info') row.events.push(event.index);
     }
   }
   return undefined;
@@ -135,7 +144,7 @@ const commandNames = new Map([
 ]);
 
 function atCrashPoint(what: Text, point: CommandBoundary | undefined): Text {
-  if (!point) return what;
+  if (!point || point.words === 'BEGIN') return what;
   const { side, operation, words } = point;
   const name = isStatement(operation) ? parseSql(words, operation).label : commandName(operation);
   const command =

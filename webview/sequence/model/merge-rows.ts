@@ -20,9 +20,13 @@ function mergeResults(run: RunIndex, drafts: readonly DraftRow[]): DraftRow[] {
   const positions = new Map<DraftRow, number>();
   /** The position of the last row that involves each process, server or key. */
   const lastUse = new Map<string, number>();
+  /** The positions of the last fault and the last recovery of each process, server or link. */
   const lastFault = new Map<string, number>();
+  const lastRecovery = new Map<string, number>();
   /** For each request, the last of its effects that needed its own row. */
   const continuations = new Map<DraftRow, DraftRow>();
+
+  const arrivedLate = new Set<DraftRow>();
 
   const canMerge = (draft: DraftRow, row: DraftRow): boolean => {
     const position = positions.get(row);
@@ -30,9 +34,15 @@ function mergeResults(run: RunIndex, drafts: readonly DraftRow[]): DraftRow[] {
     const isLater = (last: Map<string, number>, names: readonly string[]): boolean =>
       names.some((name) => (last.get(name) ?? -1) > position);
     const receivers = draft.origin?.to ?? [];
-    const hasFault = isLater(lastFault, [row.from, ...row.to]);
-    if (draft.adds === 'arrival') return !isLater(lastFault, receivers) && row.reply === undefined;
-    if (draft.adds === 'reply' && !draft.reply) return !hasFault || !draft.events.some((index) => run.cited.has(index));
+    const path = [...row.to, ...row.to.map((to) => `${row.from}>${to}`)];
+    const isError = draft.adds === 'reply' && draft.status !== 'ok';
+    const hasFault =
+      isLater(lastFault, [row.from, ...path]) || (!isError && isLater(lastRecovery, [row.from, ...path]));
+    if (draft.adds === 'arrival') return !isLater(lastRecovery, path) && row.reply === undefined;
+    if (draft.status === 'undelivered') return !hasFault;
+    // A plain acknowledgment needs no row, unless the request arrived late or the verdict cites a delayed response.
+    if (draft.adds === 'reply' && !draft.reply)
+      return !arrivedLate.has(row) && (!hasFault || !draft.events.some((index) => run.cited.has(index)));
     // An effect that follows a timeout must not be drawn before it.
     if (draft.adds === 'effect' && row.reply) return false;
     return !hasFault && !isLater(lastUse, [...(draft.adds === 'reply' ? receivers : [draft.from]), ...keysOf(draft)]);
@@ -43,14 +53,22 @@ function mergeResults(run: RunIndex, drafts: readonly DraftRow[]): DraftRow[] {
     const target = request && ((draft.adds === 'effect' && continuations.get(request)) || request);
     if (target && canMerge(draft, target)) {
       absorb(target, draft);
-      if (draft.reply && (draft.adds === 'reply' || target.id !== request.id || target.kind === 'note'))
+      // The result of a call that timed out is known only to the callee.
+      if (draft.reply && (draft.adds === 'reply' || (target.kind === 'note' && target.changes.length === 0)))
         target.reply = draft.reply;
       for (const key of keysOf(draft)) lastUse.set(key, positions.get(target) ?? 0);
       continue;
     }
+    if (request && draft.adds === 'arrival') arrivedLate.add(request);
     if (request && draft.adds === 'effect') continuations.set(request, draft);
-    const names = [draft.from, ...draft.to, ...(draft.adds === 'reply' ? (draft.origin?.to ?? []) : [])];
-    for (const name of [...names, ...keysOf(draft)]) (isFault(draft) ? lastFault : lastUse).set(name, rows.length);
+    if (request && request === draft.origin && draft.kind === 'response' && draft.status !== 'ok')
+      request.status = 'pending';
+    if (isFault(draft))
+      (draft.kind === 'fault' ? lastFault : lastRecovery).set([draft.from, ...draft.to].join('>'), rows.length);
+    else {
+      const unresponsive = draft.adds === 'reply' ? (draft.origin?.to ?? []) : [];
+      for (const name of [draft.from, ...draft.to, ...unresponsive, ...keysOf(draft)]) lastUse.set(name, rows.length);
+    }
     positions.set(draft, rows.length);
     rows.push(draft);
   }
@@ -80,25 +98,30 @@ function mergeForwardedRequests(run: RunIndex, rows: readonly DraftRow[]): Draft
   return rows.filter(({ mergedInto }) => !mergedInto);
 }
 
-function signatureOf(run: RunIndex, { id, kind, from, label, reply, status, events, requestId }: DraftRow): string {
-  const isDecisive = events.includes(run.model.verdict?.summary?.decisive ?? -1);
-  return isDecisive ? id : `${kind} ${from} ${label.en} ${reply?.en} ${status} ${requestId}`;
+function signatureOf({ kind, from, label, reply, status, requestId }: DraftRow): string {
+  return `${kind} ${from} ${label.en} ${reply?.en} ${status} ${requestId}`;
+}
+
+function isDecisive({ model }: RunIndex, { events }: DraftRow): boolean {
+  return events.includes(model.verdict?.summary?.decisive ?? -1);
 }
 
 /** Merges the iterations of a retry loop, which may consist of several rows, into the first iteration. */
 function mergeRetries(run: RunIndex, rows: readonly DraftRow[]): DraftRow[] {
-  const byRequest = new Map<string, { readonly row: DraftRow; readonly signature: string }[]>();
+  const loops = new Map<string, { readonly row: DraftRow; readonly signature: string }[]>();
   for (const row of rows) {
     if (isFault(row)) {
-      byRequest.clear();
+      loops.clear();
       continue;
     }
-    const recent = byRequest.get(row.requestId) ?? [];
-    byRequest.set(row.requestId, recent);
-    recent.push({
-      row,
-      signature: row.changes.every(isRetryUpdate) ? `${signatureOf(run, row)} ${row.to} ${keysOf(row)}` : row.id,
-    });
+    // Updates of a retry counter form their own loop, which ends when something else changes the counter's row.
+    const isCounter = row.changes.length === 1 && row.changes.every(isRetryUpdate);
+    if (!isCounter) for (const key of keysOf(row)) loops.delete(key);
+    const loop = isCounter ? keysOf(row).join() : row.requestId;
+    const recent = loops.get(loop) ?? [];
+    loops.set(loop, recent);
+    const isUnique = (row.changes.length > 0 && !isCounter) || (row.requestId !== '' && isDecisive(run, row));
+    recent.push({ row, signature: isUnique ? row.id : `${signatureOf(row)} ${row.to}` });
     for (let length = 1; length <= maxLoopLength && 2 * length <= recent.length; length++) {
       if (!recent.slice(-length).every(({ signature }, i) => signature === recent.at(i - 2 * length)?.signature))
         continue;
@@ -124,7 +147,10 @@ function mergeFanOut(run: RunIndex, rows: readonly DraftRow[]): DraftRow[] {
     const isSame =
       previous?.count === row.count &&
       previous.label.en === row.label.en &&
-      signatureOf(run, previous) === signatureOf(run, row);
+      signatureOf(previous) === signatureOf(row) &&
+      ![previous, row].some(
+        (one) => one.changes.length > 0 && (isDecisive(run, one) || one.events.includes(run.blamed ?? -1)),
+      );
     if (isSame && isArrow(row) && isArrow(previous) && !row.to.some((name) => previous.to.includes(name))) {
       absorb(previous, row);
       previous.to.push(...row.to);

@@ -6,7 +6,7 @@ import { isRefusal, reasonText, withColon } from './phrases.ts';
 import { isCall, type RunIndex } from './run-index.ts';
 
 /** Returns when the process that started an operation next exited, if it did. */
-export function exitAfter({ model }: RunIndex, { process, from }: Operation): number | undefined {
+function exitAfter({ model }: RunIndex, { process, from }: Operation): number | undefined {
   const { deaths = [], exit } = model.client(process) ?? {};
   return (deaths.find(({ time }) => time >= from) ?? exit)?.time;
 }
@@ -24,10 +24,18 @@ export function statusOf(run: RunIndex, operation: Operation): DraftRow['status'
   return outcome === 'fail' ? 'failed' : 'unanswered';
 }
 
+/** Returns whether an operation ended only because its process exited. */
+export function wasInterrupted(run: RunIndex, operation: Operation): boolean {
+  return operation.outcome === 'info' && (operation.to ?? 0) >= (exitAfter(run, operation) ?? Infinity);
+}
+
 /** Describes why an operation did not succeed. */
 export function errorText(run: RunIndex, operation: Operation): Text {
   const reason = reasonText(operation.error ?? '');
-  if (statusOf(run, operation) === 'failed') return withColon(text('error', '出错'), reason);
+  const status = statusOf(run, operation);
+  if (status === 'failed') return operation.service === undefined ? reason : withColon(text('error', '出错'), reason);
+  if (status === 'undelivered' && /ECONN|EPIPE|hang up/.test(operation.error ?? ''))
+    return text('cannot connect', '无法连接');
   const wasHandled = run
     .childrenOf(operation)
     .some(({ outcome, to = Infinity }) => outcome === 'ok' && to < (operation.to ?? 0));
@@ -47,7 +55,7 @@ export function responseRows(
   result: Text | undefined,
 ): DraftRow[] {
   const { op, to, outcome, process, service = '' } = operation;
-  if (to === undefined) return [];
+  if (to === undefined || wasInterrupted(run, operation)) return [];
   const { status, label, line } = request;
   const hasResponse = status !== 'undelivered' && status !== 'unanswered';
   const reply = outcome === 'ok' ? result : errorText(run, operation);

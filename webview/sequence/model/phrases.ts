@@ -36,6 +36,7 @@ export function scalarText(value: unknown): string {
 const reasons: readonly (readonly [RegExp, string, string])[] = [
   [/not enough money|insufficient funds/i, 'insufficient funds', '余额不足'],
   [/sold out|not enough stock|out of stock/i, 'sold out', '库存不足'],
+  [/order is not pending/, 'order is not pending', '订单不是待处理状态'],
   [/no reply within (\d+ ms)/, 'timed out after $1', '$1 后超时'],
   [/lock (wait )?timeout/i, 'lock timeout', '等锁超时'],
   [/quorum/i, 'no quorum', '未达到多数派'],

@@ -16,6 +16,12 @@ export function requestIdIn(request: unknown): string {
   return ids.find((id): id is string => typeof id === 'string' && id.length <= 40) ?? '';
 }
 
+function testedFileOf({ header, verdict }: RunModel, operations: readonly Operation[]): string | undefined {
+  const stemOf = (path: string): string => path.replace(/^.*[\\/]|\.\w+$/g, '');
+  const files = new Set(operations.map(({ line }) => line?.file ?? ''));
+  return [...files].find((file) => [stemOf(header.client), 'solution'].includes(stemOf(file))) ?? verdict?.line?.file;
+}
+
 export class RunIndex {
   readonly model: RunModel;
   readonly columns: Columns;
@@ -24,6 +30,10 @@ export class RunIndex {
   readonly states: ServerState[] = [];
   /** The `index` of each event that must have a row. */
   readonly cited = new Set<number>();
+  /** The `index` of the event that the verdict blames. */
+  readonly blamed: number | undefined;
+  /** The file that contains the code under test, if any command came from it. */
+  readonly testedFile: string | undefined;
   /** The payload of each stream entry, by entry ID. */
   readonly payloads = new Map<string, unknown>();
   readonly #events = new Map<number, number[]>();
@@ -47,6 +57,10 @@ export class RunIndex {
     }
     this.#children = Map.groupBy(this.operations, ({ parent }) => parent);
     this.#findRequestIds();
+    // If a whole request is blamed, its result is at fault rather than its arrival.
+    const guilty = model.operations.get(model.verdict?.guilty ?? -1);
+    this.blamed = guilty && this.#events.get(guilty.op)?.at(guilty.service === undefined ? -1 : 0);
+    this.testedFile = testedFileOf(model, this.operations);
     this.#findCitations();
   }
 
@@ -125,17 +139,16 @@ export class RunIndex {
   }
 
   #findCitations(): void {
-    const { summary, guilty = -1, operations = [], interval } = this.model.verdict ?? {};
+    const { summary, operations = [], interval } = this.model.verdict ?? {};
     const bounds = [interval?.from ?? -1, interval?.to ?? -1];
+    const changes = this.states.filter(({ cause }) => cause !== 'seen');
     const evidence = summary
       ? [...summary.evidence, summary.decisive]
       : [
           ...operations.slice(0, 6).map((op) => this.#events.get(op)?.at(-1)),
-          ...bounds.map((at) => this.states.find(({ time, since }) => time === at || since === at)?.index),
+          ...bounds.map((at) => changes.find(({ time, since }) => time === at || since === at)?.index),
         ];
-    // If a whole request is blamed, its result is at fault rather than its arrival.
-    const isRequest = this.model.operations.get(guilty)?.service === undefined;
-    for (const index of [...evidence, this.#events.get(guilty)?.at(isRequest ? -1 : 0)]) {
+    for (const index of [...evidence, this.blamed]) {
       if (index !== undefined) this.cited.add(index);
     }
   }

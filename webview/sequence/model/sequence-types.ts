@@ -38,7 +38,10 @@ export interface SequenceRow {
   readonly label: Text;
   /** The response, if it is informative and has no row of its own, such as 'refused: sold out'. */
   readonly reply?: Text | undefined;
-  /** 'undelivered' means that the request never arrived. 'unanswered' means that its sender received no response. */
+  /**
+   * 'undelivered' means that the request never arrived. 'unanswered' means that its sender received no response. A
+   * request stays 'pending' if a later row shows its refusal or error.
+   */
   readonly status: 'ok' | 'pending' | 'refused' | 'failed' | 'undelivered' | 'unanswered';
   readonly changes: readonly StateChange[];
   /** The number of identical repetitions that this row represents. */

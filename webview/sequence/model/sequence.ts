@@ -11,28 +11,25 @@ import { commandRows } from './command-rows.ts';
 import type { DraftRow } from './draft-row.ts';
 import { faultRows } from './fault-rows.ts';
 import { mergeRows } from './merge-rows.ts';
-import { phrase, withColon } from './phrases.ts';
+import { listOf, phrase, withColon } from './phrases.ts';
 import { prioritiesOf } from './priorities.ts';
 import { RunIndex } from './run-index.ts';
 import type { Sequence, SequenceRow, StateChange } from './sequence-types.ts';
 import { transactionsOf } from './sql-transactions.ts';
-import { stateRows } from './state-rows.ts';
+import { unattributedRows } from './state-rows.ts';
 
 export const sequenceOf = memoizeByRun((model: RunModel): Sequence => {
   const run = new RunIndex(model);
   const drafts = withMissingCalls(run, mergeRows(run, draftsOf(run)));
   const priorities = prioritiesOf(run, drafts);
   const lineOf = lineFinder(run);
-  const { guilty = -1, summary, outcome, line } = model.verdict ?? {};
-  const blamed = model.operations.get(guilty);
-  const blamedEvent =
-    blamed && ((blamed.service === undefined ? run.endOf(blamed)[0] : undefined) ?? run.startOf(blamed)[0]);
+  const { summary, outcome, line } = model.verdict ?? {};
   let time = -1;
   const rows = drafts.map((draft): SequenceRow => {
     const { id, kind, status, count, events, requestId } = draft;
     const from = run.columns.of(draft.from, draft.to[0]);
     const to = [...new Set(draft.to.map((name) => run.columns.of(name, draft.from)))].filter((name) => name !== from);
-    const isBlamed = events.includes(blamedEvent ?? -1);
+    const isBlamed = events.includes(run.blamed ?? -1);
     const isDecisive = events.includes(summary?.decisive ?? -1);
     time = Math.max(draft.time, time + 1);
     return {
@@ -60,10 +57,11 @@ function draftsOf(run: RunIndex): DraftRow[] {
   const transactions = transactionsOf(run);
   const causes = changesByCause(run, transactions);
   const calls = callRows(run);
+  const commands = commandRows(run, transactions, causes, new Map(calls.map((row) => [row.id, row])));
   const drafts = [
     ...calls,
-    ...commandRows(run, transactions, causes, new Map(calls.map((row) => [row.id, row]))),
-    ...(causes.get(undefined) ?? []).flatMap((change) => stateRows(run, change)),
+    ...commands,
+    ...unattributedRows(run, causes.get(undefined) ?? [], commands),
     ...faultRows(run),
   ];
   keepJournalOrder(drafts);
@@ -85,30 +83,40 @@ function keepJournalOrder(drafts: readonly DraftRow[]): void {
 function wordingOf({ model }: RunIndex, draft: DraftRow, column: string): { label: Text; reply: Text | undefined } {
   const { id, label, reply, adds, status } = draft;
   // If a server has no column of its own, the label names it.
-  const server =
-    model.client(column) && draft.to.length > 0
-      ? undefined
-      : [draft.from, ...draft.to].find((name) => model.service(name));
-  const subject = column !== draft.from && server;
+  const subject =
+    column !== draft.from &&
+    (!model.client(column) || draft.kind === 'fault' || draft.kind === 'recovery') &&
+    [draft.from, ...draft.to].find((name) => model.service(name));
   if (!id.startsWith('end-')) return { label: withColon(subject, label), reply };
   if (adds === 'reply') return { label: withColon(subject, label, reply ?? text('OK', '成功')), reply: undefined };
   return { label: status === 'failed' ? withColon(label, reply) : phrase(label, reply), reply: undefined };
 }
 
-function changesOf(run: RunIndex, { changes }: DraftRow): StateChange[] {
+/** The maximum number of changes listed in one row, apart from those that the verdict cites. */
+const maxChanges = 8;
+/** Inserted rows share a line of up to this many characters. */
+const maxInsertsLength = 42;
+
+function changesOf(run: RunIndex, { changes, label, requestId }: DraftRow): StateChange[] {
   if (changes.length === 0) return [];
-  return displayedChanges(run, changes).map((change) => ({
-    at: run.columns.of(change.event.service, change.event.by),
-    text: changeText(run, change),
-  }));
+  const all = displayedChanges(run, changes);
+  const listed = all.filter(({ event }, i) => i < maxChanges || run.cited.has(event.index));
+  const lines: StateChange[] = [];
+  for (const change of listed) {
+    const at = run.columns.of(change.event.service, change.event.by);
+    const added = changeText(run, change, label.en.includes(requestId) ? requestId : '');
+    const i = lines.findIndex((line) => line.at === at && line.text.en.startsWith('+'));
+    const both = listOf([lines[i]?.text, added]);
+    if (i >= 0 && added.en.startsWith('+') && both.en.length <= maxInsertsLength) lines[i] = { at, text: both };
+    else lines.push({ at, text: added });
+  }
+  const omitted = all.length - listed.length;
+  const at = lines.at(-1)?.at;
+  return at && omitted > 0 ? [...lines, { at, text: text(`and ${omitted} more`, `另有 ${omitted} 处改动`) }] : lines;
 }
 
 /** Returns a function that finds a row's source line. It prefers the code under test to the lab's other services. */
-function lineFinder({ model, operations }: RunIndex): (draft: DraftRow) => SourceLine | undefined {
-  const stemOf = (path: string): string => path.replace(/^.*[\\/]|\.\w+$/g, '');
-  const files = new Set(operations.flatMap(({ line }) => line?.file ?? []));
-  const stems = [stemOf(model.header.client), 'solution'];
-  const tested = [...files].find((file) => stems.includes(stemOf(file))) ?? model.verdict?.line?.file;
+function lineFinder({ model, testedFile: tested }: RunIndex): (draft: DraftRow) => SourceLine | undefined {
   const lines = new Map<number, SourceLine>();
   for (const event of model.events) {
     if (event.type === 'invoke' && event.line && event.line.file === tested) lines.set(event.index, event.line);

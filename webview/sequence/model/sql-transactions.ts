@@ -1,6 +1,8 @@
 /** Groups a run's SQL statements into transactions. */
+
 import { isStatement } from '../../../src/protocol/command-classification.ts';
 import { dialectOf, statementsOf, writesIn } from '../../../src/protocol/sql-statements.ts';
+import { fieldOf } from '../../model/json-rows.ts';
 import type { Operation } from '../../model/run-types.ts';
 import { argumentsOf, type RunIndex } from './run-index.ts';
 
@@ -20,17 +22,28 @@ export interface ParsedSql {
 export interface Transaction {
   readonly statements: Operation[];
   prepare?: Operation;
+  /** The number of overlapping transactions that this object represents, and how many of them have ended. */
+  begun: number;
+  ended: number;
   /** The statements that tried to commit the transaction and were not rejected. */
   readonly commits: Operation[];
 }
 
 const parsed = new Map<string, ParsedSql>();
 const maxCachedStatements = 5000;
+const maxLabelLength = 72;
 
 /** Parses a command's SQL, or returns undefined if it is not a SQL statement. */
 export function sqlOf(command: Operation): ParsedSql | undefined {
   const [sql] = argumentsOf(command);
   return isStatement(command.name) && typeof sql === 'string' ? parseSql(sql, command.name) : undefined;
+}
+
+/** Returns whether a statement wrote at least one row. */
+export function isWrite(statement: Operation): boolean {
+  return (
+    statement.outcome === 'ok' && !!sqlOf(statement)?.tables.length && fieldOf(statement.reply, 'rowCount') !== '0'
+  );
 }
 
 export function parseSql(sql: string, operation: string): ParsedSql {
@@ -43,12 +56,20 @@ export function parseSql(sql: string, operation: string): ParsedSql {
   const { verb = '', shape = '' } = ending ?? statements.at(-1) ?? {};
   const writes = statements.flatMap((statement) => writesIn(statement.shape));
   const write = writes.at(-1);
-  const source = /\b(?:from|table)\s+(?:\w+\.)?(\w+)/i.exec(shape) ?? /^select\s+(\w+)\(/i.exec(shape);
+  const outerQuery = shape.replace(/\([^()]*\)/g, '').replace(/\([^()]*\)/g, '');
+  const source = /\b(?:from|table)\s+(?:\w+\.)?(\w+)/i.exec(outerQuery) ?? /^select\s+(\w+)\(/i.exec(shape);
   const joins = shape.match(/\bjoin\b/gi)?.length ?? 0;
-  const name = write ? `${write.action.split(' ')[0]} ${write.table}` : `${verb || 'SQL'} ${source?.[1] ?? ''}`.trim();
+  const action = /\b(do|duplicate\s+key)\s+update\b/i.test(shape) ? 'UPSERT' : write?.action.split(' ')[0];
+  const name = write ? `${action} ${write.table}` : `${verb || 'SQL'} ${source?.[1] ?? ''}`.trim();
   const gid = /(?:prepared|transaction|xa\s+\w+)\s+E?('[^;]*')[^']*$/i.exec(sql)?.[1]?.replace(/'|\s/g, '');
   const result: ParsedSql = {
-    label: ending ? verb : joins > 0 && !write ? `${name} + ${joins} JOIN` : name,
+    label: ending
+      ? verb
+      : name.length > maxLabelLength
+        ? 'SQL'
+        : joins > 0 && !write
+          ? `${name} + ${joins} JOIN`
+          : name,
     begins: statements.some((one) => /BEGIN|XA START/.test(one.verb) || /^set\s+autocommit\s*=\s*0/i.test(sql)),
     ends: ending && (verb.includes('COMMIT') ? 'commit' : verb.includes('ROLLBACK') ? 'rollback' : 'prepare'),
     gid: ending && verb.includes(' ') ? (gid ?? '') : undefined,
@@ -61,8 +82,8 @@ export function parseSql(sql: string, operation: string): ParsedSql {
 }
 
 /**
- * Maps statements to their explicit transactions. Histories do not identify connections, so an operation is assumed to
- * have at most one open transaction per database.
+ * Maps statements to their explicit transactions. Histories do not identify connections, so transactions that one
+ * operation runs concurrently on the same database are treated as one transaction with several commits.
  */
 export function transactionsOf(run: RunIndex): Map<Operation, Transaction> {
   const transactions = new Map<Operation, Transaction>();
@@ -73,13 +94,21 @@ export function transactionsOf(run: RunIndex): Map<Operation, Transaction> {
     if (!sql) continue;
     const session = `${command.service} ${command.parent}`;
     const branch = `${command.service} ${sql.gid || run.requestIdOf(command.op)}`;
-    if (sql.begins) open.set(session, { statements: [], commits: [] });
+    if (sql.begins) {
+      const current = open.get(session);
+      const isHealthy = current?.statements
+        .slice(-current.begun)
+        .every(({ outcome }) => outcome === 'ok' || outcome === 'pending');
+      if (current && isHealthy && sql.label === 'BEGIN') current.begun++;
+      else open.set(session, { statements: [], commits: [], begun: 1, ended: 0 });
+    }
     const isSecondPhase = sql.gid !== undefined && sql.ends !== 'prepare';
     const transaction = (isSecondPhase && prepared.get(branch)) || open.get(session);
     if (!transaction) continue;
     transactions.set(command, transaction);
     transaction.statements.push(command);
-    if (sql.ends && open.get(session) === transaction) open.delete(session);
+    if (sql.ends && open.get(session) === transaction && ++transaction.ended === transaction.begun)
+      open.delete(session);
     if (command.outcome === 'fail') continue;
     if (sql.ends === 'commit') transaction.commits.push(command);
     if (sql.ends === 'prepare') {

@@ -1,5 +1,7 @@
 /** Builds the rows for server state that no command accounts for, such as lock waits, elections and expirations. */
+
 import * as v from 'valibot';
+import type { ServerState } from '../../../src/protocol/history.ts';
 import { type Text, text } from '../../../src/protocol/text.ts';
 import { fieldOf, parseRow, rowIdOf, tableOf } from '../../model/json-rows.ts';
 import { isStreamSummary } from './change-causes.ts';
@@ -98,4 +100,30 @@ function waitText(value: string, isStillWaiting: boolean): Text {
       ? text('(locked by a prepared transaction)', '（被预备事务锁住）')
       : name && text(`(held by ${name})`, `（由 ${name} 持有）`),
   );
+}
+
+/**
+ * Returns the rows for changes that no command caused directly. If a healthy member of a consensus cluster only applies
+ * a write that another member accepted, the event is added to that write's row instead.
+ */
+export function unattributedRows(
+  run: RunIndex,
+  changes: readonly ObservedChange[],
+  commands: readonly DraftRow[],
+): DraftRow[] {
+  const members = new Set(run.states.filter(({ key }) => key === 'standing').map(({ service }) => service));
+  const valueId = ({ service, key, value }: ServerState): string =>
+    `${run.model.service(service)?.kind} ${key} ${value}`;
+  const values = new Map(
+    run.states.filter(({ service }) => members.has(service)).map((event) => [event.index, valueId(event)]),
+  );
+  const writes = Map.groupBy(commands, ({ events }) => values.get(events[0] ?? -1));
+  return changes.flatMap((change) => {
+    const { service, time, index } = change.event;
+    const write = writes.get(valueId(change.event))?.findLast((row) => row.time <= time);
+    if (!write || run.model.faults.some(({ target, from }) => target === service && from < time))
+      return stateRows(run, change);
+    write.events.push(index);
+    return [];
+  });
 }

@@ -1,0 +1,117 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { labs } from '../../../src/labs/index.ts';
+import type { HistoryEvent } from '../../../src/protocol/history.ts';
+import { type Language, text } from '../../../src/protocol/text.ts';
+import { withMoney } from '../../../webview/model/money.ts';
+import { RunModel } from '../../../webview/model/run-model.ts';
+import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';
+import { essential } from '../../../webview/sequence/model/sequence-types.ts';
+import { recorded } from '../../support/read-recording.ts';
+
+function modelOf(name: string, edit = (event: HistoryEvent): HistoryEvent => event): RunModel {
+  const { header, events } = recorded(name);
+  const annotations = labs.find(({ id }) => id === header.lab)?.meanings;
+  return new RunModel(
+    header,
+    events.map((event) => withMoney(edit(event), annotations?.money)),
+    annotations,
+  );
+}
+
+function rowsText(model: RunModel, language: Language = 'en'): string {
+  const lines = sequenceOf(model).rows.map(
+    ({ label, reply, changes, count }) =>
+      [label, reply, ...changes.map((change) => change.text)].flatMap((part) => part?.[language] ?? []).join(' | ') +
+      (count > 1 ? ` ×${count}` : ''),
+  );
+  return lines.join('\n');
+}
+
+describe('the sequence diagram model', () => {
+  it('merges a call with its commit, but gives a late commit its own row', () => {
+    const rows = rowsText(modelOf('saga/compensating/late-step'));
+    assert.match(rows, /^open order-1 \| \+ order-1: pending$/m);
+    assert.match(
+      rows,
+      /timed out after 600 ms.*pending → rejected.*charge order-1 commits \| ann: balance 100.00 → 75.00/s,
+    );
+  });
+
+  it('gives a column only to databases that are shared or coordinated', () => {
+    const servers = (name: string): string[] =>
+      sequenceOf(modelOf(name)).participants.flatMap(({ id, isServer }) => (isServer ? id : []));
+    assert.deepEqual(servers('saga/naive/late-step'), []);
+    assert.deepEqual(servers('xa/naive/all-or-none'), ['orders', 'accounts']);
+    assert.deepEqual(servers('idempotency/naive/double-click'), ['accounts', 'redis']);
+    assert.deepEqual(servers('cap-compared/naive/same-question'), ['zookeeper', 'consul', 'eureka']);
+  });
+
+  for (const [what, name, pattern] of [
+    ['a lock wait', 'two-phase-commit/naive/in-doubt', /waits for stock\/book \(locked by a prepared/],
+    ['a lost response', 'best-effort-notification/reference/lost-reply', /response lost.*ignored as duplicate/s],
+    ['retries as one row', 'best-effort-notification/reference/down-for-long', /notify .* cannot connect ×\d/],
+    ['a status check', 'rocketmq/reference/check-back', /half message order-2.*status check order-2.*deliver order-2/s],
+    ['a redelivery', 'local-message-table/reference/sent-twice', /deliver order-1 again.*acknowledge order-1/s],
+    [
+      'a write outside its transaction',
+      'idempotency/wrong/charges-outside-the-transaction/lost-answer',
+      /UPDATE account \(outside the transaction\) \| ann/,
+    ],
+  ] as const) {
+    it(`shows ${what}`, () => assert.match(rowsText(modelOf(name)), pattern));
+  }
+
+  it('translates the reason for a refusal', () => {
+    const rows = rowsText(modelOf('tcc/naive/refused'), 'zh-cn');
+    assert.match(rows, /拒绝：余额不足/);
+    assert.doesNotMatch(rows, /not enough money/);
+  });
+
+  const samples = [
+    'two-phase-commit/reference/in-doubt',
+    'reliable-message/reference/checks-run-out',
+    'rocketmq/reference/given-up',
+    'cap-compared/naive/same-question',
+    'idempotency/redis/instance-dies',
+  ];
+
+  it('has a row for any event that a summary cites', () => {
+    for (const name of samples) {
+      const evidence = modelOf(name).events.map(({ index }) => index);
+      const summary = { consequence: text('', ''), explanation: text('', ''), evidence, missing: [], values: [] };
+      const { rows } = sequenceOf(modelOf(name, (event) => (event.type === 'verdict' ? { ...event, summary } : event)));
+      assert.deepEqual(
+        new Set(rows.flatMap(({ events, priority }) => (priority === essential ? events : []))),
+        new Set(evidence),
+        name,
+      );
+    }
+  });
+
+  it('keeps labels short for arbitrary requests, responses and stored values', () => {
+    const long = 'x'.repeat(5000);
+    const values = [
+      null,
+      7,
+      long,
+      [null],
+      [long],
+      [`UPDATE ${long} SET a = 1`],
+      { state: [{}], id: long, rows: [null] },
+      { [long]: 1 },
+    ];
+    for (const name of samples) {
+      for (const value of values) {
+        const model = modelOf(name, (event) =>
+          'op' in event
+            ? { ...event, value }
+            : event.type === 'state'
+              ? { ...event, value: JSON.stringify(value) }
+              : event,
+        );
+        assert.doesNotMatch(rowsText(model), /x{100}|undefined|\[object/, name);
+      }
+    }
+  });
+});

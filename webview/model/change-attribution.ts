@@ -12,10 +12,13 @@ const stampSlack = 1e6;
 const reach = 32;
 
 const reads = /\.(get|mget|exists|children|ttl|pttl|time|ping|info|watch|sync|getchildren|getdata|select)$/i;
+const scripts = /\.(eval|evalsha|fcall)$/;
 
 export class ChangeAttribution {
   readonly #changes = new Map<string, Change[]>();
   readonly #commands = new Map<string, Operation[]>();
+  /** Commands that are meant to remove their key. Any other script may have been a renewal or a failed attempt. */
+  readonly #removals = new WeakSet<Operation>();
 
   /** Records a key change that a server reported. */
   changed(change: Change): void {
@@ -23,20 +26,38 @@ export class ChangeAttribution {
     if (change.cause === 'expired' || change.cause === 'closeSession') return;
     const key = change.left ?? change.key;
     const commands = this.#commands.get(key) ?? [];
-    const index = commands.findLastIndex((command) => fits(change, command));
-    if (index >= 0) change.by = commands.splice(index, 1)[0];
-    else remember(this.#changes, key, change);
+    const fitting = commands.filter((command) => fits(change, command));
+    change.by =
+      fitting.findLast((command) => this.#isCertain(change, command)) ??
+      fitting.findLast((command) => namesValue(change, command));
+    if (change.by) commands.splice(commands.indexOf(change.by), 1);
+    if (!change.by || !this.#isCertain(change, change.by)) remember(this.#changes, key, change);
   }
 
   /** Records a command that has received its response or will never receive one. */
-  completed(command: Operation): void {
+  completed(command: Operation, parent: Operation | undefined): void {
     if (command.key === undefined || !effective(command)) return;
+    if (parent?.name === 'release' || /\.(del|delete|unlink)$/.test(command.name)) this.#removals.add(command);
     const changes = this.#changes.get(command.key) ?? [];
-    const index = changes.findIndex((change) => fits(change, command));
-    const change = index >= 0 ? changes.splice(index, 1)[0] : undefined;
+    const fitting = changes.filter((change) => fits(change, command));
+    const change =
+      fitting.find((one) => this.#isCertain(one, command)) ??
+      fitting.find((one) => !one.by && namesValue(one, command));
     if (change) change.by = command;
+    if (change && this.#isCertain(change, command)) changes.splice(changes.indexOf(change), 1);
     else remember(this.#commands, command.key, command);
   }
+
+  /** Returns whether a match is final. Otherwise, a better command may still complete. */
+  #isCertain({ value, before }: Change, command: Operation): boolean {
+    const isPlainWrite = value !== null && (before === null || !scripts.test(command.name));
+    return isPlainWrite || this.#removals.has(command);
+  }
+}
+
+/** Returns whether a command contains the value that was written or removed. */
+function namesValue({ value, before }: Change, { args }: Operation): boolean {
+  return Array.isArray(args) && args.includes(value ?? before);
 }
 
 function remember<T>(lists: Map<string, T[]>, key: string, item: T): void {
@@ -59,7 +80,9 @@ function fits(change: Change, command: Operation): boolean {
   if (change.time > (command.to ?? Number.POSITIVE_INFINITY) + reportDelay) return false;
   if (change.left !== undefined) return /\.delete$/i.test(command.name);
   const args = Array.isArray(command.args) ? command.args : [];
-  if (change.value !== null) return args.includes(change.value);
+  // A release script can hand the lock directly to the next client.
+  const handsOver = change.before !== null && scripts.test(command.name) && args.includes(change.before);
+  if (change.value !== null) return handsOver || args.includes(change.value);
   // A null value means that the key was removed, which rules out `set` and `create` commands.
   return !/\.(set|create)$/i.test(command.name);
 }

@@ -50,7 +50,7 @@ export class DatabaseLanes {
     const { writes, branches } = transactionsOf(this.#statements);
     const observed = this.#states.map((state): DatedState => ({ state, time: state.time }));
     const rows = Map.groupBy(observed, ({ state }) => state.key);
-    dateByCommits(rows.values(), writes);
+    dateByCommits(rows, writes);
     const commits = new Set(observed.map(({ by }) => by));
     for (const [key, uses] of Map.groupBy(branches, ({ gid }) => `prepared/${gid}`)) {
       // An ID can be used again after its transaction has ended.

@@ -45,12 +45,9 @@ export function rowFields(key: string, value: string): RowField[] | undefined {
   const row = parseRow(value);
   if (!row) return undefined;
   const id = key.slice(key.indexOf('/') + 1).split(',');
-  // Each part of the key hides only one column, because a quantity or a counter can equal a numeric ID.
-  const keyColumns = id.map((part) =>
-    ['id', 'number', 'version', ...Object.keys(row)].find((name) => String(row[name]) === part),
-  );
+  // A quantity or a counter can equal a numeric ID by chance, so a number is hidden only if it is named like a key.
   const isKey = (name: string, field: unknown): boolean =>
-    typeof field === 'string' ? id.includes(field) : keyColumns.includes(name);
+    id.includes(String(field)) && (typeof field === 'string' || /^(id|number|version|step|partition)$/.test(name));
   const shown = Object.entries(row).filter(([name, field]) => isShown(field) && !isKey(name, field));
   // Status fields come first.
   const states = shown.filter(([name]) => stateNames.includes(name));

@@ -182,7 +182,7 @@ export class RunModel {
       });
       this.#updateHolds(lane);
     }
-    if (operation.parent !== undefined) this.#effects.completed(operation);
+    if (operation.parent !== undefined) this.#effects.completed(operation, this.operations.get(operation.parent));
   }
 
   #fault(event: Fault): void {

@@ -10,6 +10,8 @@ export interface Transaction {
   end?: { readonly command: Operation; readonly commits: boolean };
   /** Whether an error has aborted the transaction. Postgres then treats COMMIT and PREPARE as a rollback. */
   isAborted?: boolean;
+  /** Set if one operation ran transactions in parallel, so that their statements cannot be told apart. */
+  isAmbiguous?: boolean;
 }
 
 export interface Write extends TableWrite {
@@ -57,7 +59,7 @@ function gidOf(sql: string, verb: string, parameters: readonly unknown[]): strin
 }
 
 interface Session {
-  open?: Transaction;
+  readonly open: Transaction[];
   /** Writes without a BEGIN. They commit immediately, unless a later COMMIT shows that autocommit was off. */
   readonly implicit: Write[];
 }
@@ -69,18 +71,20 @@ export function transactionsOf(statements: readonly ParsedStatement[]): { writes
   const sessions = new Map<number | undefined, Session>();
   const prepared = new Map<string | undefined, Transaction>();
   for (const { command, verb, gid, writes: tables } of statements) {
-    const session = sessions.get(command.parent) ?? { implicit: [] };
+    const session = sessions.get(command.parent) ?? { open: [], implicit: [] };
     sessions.set(command.parent, session);
-    const { open } = session;
+    const open = session.open.at(-1);
     if (command.outcome === 'fail') {
       if (open && dialectOf(command.name) === 'postgres') open.isAborted = true;
-      if (verb === 'COMMIT' || verb === 'PREPARE TRANSACTION') session.open = undefined;
+      if (verb === 'COMMIT' || verb === 'PREPARE TRANSACTION') session.open.pop();
     } else if (/^(BEGIN|XA START|XA BEGIN)$/.test(verb)) {
-      sessions.set(command.parent, { open: {}, implicit: [] });
+      if (open) open.isAmbiguous = true;
+      session.open.push({ isAmbiguous: open !== undefined });
+      session.implicit.length = 0;
     } else if (verb === 'ROLLBACK TO') {
       if (open) open.isAborted = false;
     } else if (verb === 'PREPARE TRANSACTION' || verb === 'XA PREPARE') {
-      session.open = undefined;
+      session.open.pop();
       if (gid === undefined || open?.isAborted || (!open && verb !== 'XA PREPARE')) continue;
       const transaction = open ?? {};
       prepared.set(gid, transaction);
@@ -89,7 +93,7 @@ export function transactionsOf(statements: readonly ParsedStatement[]): { writes
       const transaction = prepared.get(gid) ?? (verb.endsWith('PREPARED') ? undefined : open) ?? {};
       transaction.end = { command, commits: verb.includes('COMMIT') && !transaction.isAborted };
       if (command.outcome === 'ok') prepared.delete(gid);
-      if (transaction === open) session.open = undefined;
+      if (transaction === open) session.open.pop();
       else if (verb === 'COMMIT') for (const write of session.implicit.splice(0)) write.transaction = transaction;
     } else {
       for (const table of tables) {

@@ -8,7 +8,7 @@ import { latestAt } from '../model/sorted-lists.ts';
 import type { Picture } from './drawing-context.ts';
 import { type Label, stripLabels } from './fault-strips.ts';
 import { type Candidate, placeLabels } from './labels.ts';
-import type { ClientRow } from './layout.ts';
+import { type ClientRow, margin } from './layout.ts';
 import { cross, horizontal, Paths, vertical } from './svg-paths.ts';
 import { textWidth } from './text-width.ts';
 
@@ -43,7 +43,8 @@ export function commandMarks(picture: Picture, row: ClientRow): SVGTemplateResul
   const labels = stripLabels(picture, row);
   const put = (command: Operation, text: string, x: number, priority: number, style: string): void => {
     const width = textWidth(text, mono);
-    const beside = x + 5 + width > layout.right ? x - 5 - width : x + 5;
+    // Among dense marks, a label that moved to the left of its mark would seem to belong to an earlier command.
+    const beside = x + 5 + width > layout.right && !layout.beside ? x - 5 - width : x + 5;
     labels.push({ x: beside, width, priority, item: { text, style, ref: refs.operation(command.op) } });
   };
   const decisive = twoPhaseCommands(picture);
@@ -75,7 +76,7 @@ export function commandMarks(picture: Picture, row: ClientRow): SVGTemplateResul
 
 function texts({ layout }: Picture, row: ClientRow, labels: readonly Candidate<Label>[]): SVGTemplateResult[] {
   if (row.labels === undefined) return [];
-  return placeLabels(labels, layout.left, layout.right).map(
+  return placeLabels(labels, layout.left, layout.width - margin).map(
     ({ left, item }) =>
       svg`<text class=${item.style} x=${left} y=${row.labels} data-ref=${item.ref}>${item.text}</text>`,
   );

@@ -15,9 +15,9 @@ import { pageFonts, textWidth } from './text-width.ts';
 /** Limits on the name column's width. `least` is in pixels, and `share` is a fraction of the timeline's width. */
 const names = { least: 124, share: 0.28 } as const;
 /** Limits on the width of the column of final values. */
-const values = { least: 90, share: 0.2 } as const;
+const values = { least: 90, share: 0.22 } as const;
 /** A timeline narrower than this many pixels has no column of final values. */
-const columnsWidth = 480;
+const columnsWidth = 440;
 const clientRow = { height: 33, above: 3, bar: 11 } as const;
 /** Extra space that keeps the violation label clear of the text above it. */
 const label = { gap: 4, room: 12 } as const;

@@ -25,8 +25,11 @@ export function commandArrows(picture: Picture): SVGTemplateResult[] {
     const last = new Map<string, number>();
     for (const change of changesOf(row)) {
       const { by } = change;
-      if (!by || !scale.shows(by.from) || !scale.shows(change.time)) continue;
-      const x = scale.x(by.from);
+      if (!by) continue;
+      // A statement can wait for a long time before it changes a row.
+      const start = layout.beside ? Math.min(by.to ?? by.from, change.time) : by.from;
+      if (!scale.shows(start) || !scale.shows(change.time)) continue;
+      const x = scale.x(start);
       const blamed = guilty.has(by.op);
       if (!blamed && x - (last.get(by.process) ?? Number.NEGATIVE_INFINITY) < minGap) continue;
       const client = layout.clients.find((c) => c.lane.process === by.process);

@@ -24,7 +24,7 @@ export const strings = {
   renewal: text('renewal', '续期'),
   command: text('command', '命令'),
   paused: text('paused', '暂停'),
-  linkFault: text('network fault', '网络故障'),
+  linkFault: text('link fault', '链路故障'),
   serverFault: text('server fault', '服务器故障'),
   waitingFor: (target: string): Text => text(`waiting for ${target}`, `等待 ${target}`),
 } as const;

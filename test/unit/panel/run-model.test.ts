@@ -56,7 +56,7 @@ describe('RunModel', () => {
 
   it("tracks a hold's lease expiration separately from its release", () => {
     const hold = laneOf(modelOf(wrongRelease('naive')), 'A').holds[0];
-    assert.equal(hold?.leaseEnd, 1580.4 * ms);
+    assert.equal(hold?.leaseEnd, 1580.9 * ms);
     assert.equal(hold?.until, 1904 * ms);
   });
 

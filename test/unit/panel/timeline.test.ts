@@ -89,7 +89,7 @@ describe('tooltips and event descriptions', () => {
 
   it('show how long a client kept using a lock after its lease expired', () => {
     const rows = new Map(tooltipContent(model, t, refs.hold('A', 0))?.rows);
-    assert.equal(rows.get('past expiration'), '324 ms');
+    assert.equal(rows.get('past expiration'), '323 ms');
     assert.equal(rows.get('line'), 'naive.ts:9');
   });
 

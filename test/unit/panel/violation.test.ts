@@ -31,7 +31,8 @@ function labelWithEnds(ends: { readonly to: number; readonly first?: number }, .
     ...{ type: 'verdict', index: done.length, time: ends.to, outcome: 'violated', expected: true },
     ...{ sentence: { en: '', 'zh-cn': '' }, operations: names.map((_, op) => op), interval: { from, to: ends.to } },
   };
-  return violationText(new RunModel(header, [...done, verdict]), stringsOf('en'));
+  const later: HistoryEvent = { type: 'log', index: done.length, time: ends.to + 1, of: 'A', text: '' };
+  return violationText(new RunModel(header, [...done, later, verdict]), stringsOf('en'));
 }
 
 describe('the label of a violation interval', () => {
@@ -50,11 +51,11 @@ describe('the label of a violation interval', () => {
     assert.equal(labelWithEnds({ to, first: to + 1 }, 'acquire', 'acquire'), 'violation · 1.00 s');
   });
 
-  it('is derived from the verdict name, in both languages', () => {
+  it('is derived from the verdict name, and has no duration if the violation never ended', () => {
     const { header, events } = recorded('saga/naive/late-refusal');
     const model = new RunModel(header, events);
-    assert.match(violationText(model, stringsOf('en')), /^partially applied · /);
-    assert.match(violationText(model, stringsOf('zh-cn')), /^只做了一半 · /);
+    assert.match(violationText(model, stringsOf('en')), /^partially applied$/);
+    assert.match(violationText(model, stringsOf('zh-cn')), /^只做了一半$/);
   });
 
   it('omits the duration of an instantaneous violation', () => {

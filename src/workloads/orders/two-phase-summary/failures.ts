@@ -6,7 +6,7 @@ import type { MissingCall } from '../../../protocol/run-summary.ts';
 import { text } from '../../../protocol/text.ts';
 import { crashDuring, endOf, type Order, pauseDuring, recoveryAfter, sqlOf, succeeded } from '../summary/order-run.ts';
 import type { Rule } from '../summary/order-summary.ts';
-import { describeCrash, describeVeto, invokesOf, isUnknownXid, type TwoPhaseRun } from './two-phase-run.ts';
+import { describeCrash, describeVeto, invokesOf, isKill, isUnknownXid, type TwoPhaseRun } from './two-phase-run.ts';
 
 /** Returns a missing call for each prepared branch, or none if any process tried to end one of them. */
 function missingEndings(run: TwoPhaseRun, order: Order, from: string, after: HistoryEvent): MissingCall[] {
@@ -22,15 +22,19 @@ const ownedByConnection: Rule<TwoPhaseRun> = (run, order) => {
   const service = blocked?.wait.over === false ? blocked.wait.service : inDoubt[0]?.service;
   const refused = endings.find((one) => one.recovery && one.invoke.service === service && isUnknownXid(one));
   const pause = pauseDuring(run, order.request);
-  if (!refused || !pause || endOf(order.request) < refused.invoke.time) return undefined;
+  if (!service || !refused?.completion || !pause || endOf(order.request) < refused.invoke.time) return undefined;
+  if ([...run.operations.values()].some((one) => one.invoke.service === service && isKill(one))) return undefined;
   return {
     order,
     explanation: text(
-      `The coordinator hung after \`XA PREPARE\`, and its open connection still owns the branch. Recovery's \`${refused.verb}\` therefore failed with \`Unknown XID\`, and the branch keeps its row locks until that connection is killed and the command is retried.`,
-      `协调者在 \`XA PREPARE\` 之后卡住，它的连接仍占着分支，所以恢复流程的 \`${refused.verb}\` 报错 \`Unknown XID\`。必须杀掉该连接再重试，分支才会释放行锁。`,
+      `The coordinator hung after \`XA PREPARE\`, and its open connection still owns the branch. Recovery's \`${refused.verb}\` therefore failed with \`Unknown XID\`, and recovery never killed that connection to release the branch.`,
+      `协调者在 \`XA PREPARE\` 之后卡住，它的连接仍占着分支，所以恢复流程的 \`${refused.verb}\` 报错 \`Unknown XID\`。恢复流程始终没有杀掉该连接来释放分支。`,
     ),
     decisive: refused.completion,
     evidence: [...invokesOf(prepares), pause, blocked?.event, refused.invoke],
+    missing: [
+      { from: refused.invoke.process, to: service, label: text('KILL', 'KILL'), after: refused.completion.index },
+    ],
   };
 };
 

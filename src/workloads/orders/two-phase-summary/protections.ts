@@ -18,6 +18,7 @@ import {
   describeCrash,
   describeVeto,
   invokesOf,
+  isKill,
   isUnknownXid,
   type TwoPhaseRun,
 } from './two-phase-run.ts';
@@ -31,7 +32,7 @@ const killedConnection: Rule<TwoPhaseRun> = (run, order) => {
   if (!ending?.recovery || !pause || !decision || crashDuring(run, order.request)) return undefined;
   const { service } = ending.invoke;
   const kill = childrenOf(run.operations, ending.recovery.invoke.op).find(
-    (one) => one.invoke.service === service && /^\s*kill\b/i.test(sqlOf(one)) && succeeded(one),
+    (one) => one.invoke.service === service && isKill(one) && succeeded(one),
   );
   if (!kill || kill.invoke.time > endOf(order.request)) return undefined;
   const refused = endings.find((one) => one.invoke.service === service && isUnknownXid(one));

@@ -99,6 +99,8 @@ export const invokesOf = (commands: readonly Operation[]): HistoryEvent[] => com
 export const isUnknownXid = ({ completion }: Operation): boolean =>
   /XAER_NOTA|Unknown XID/.test(completion?.error ?? '');
 
+export const isKill = (command: Operation): boolean => /^\s*kill\b/i.test(sqlOf(command));
+
 /** Describes how far an order had come when its coordinator crashed. */
 export function describeCrash(run: TwoPhaseRun, order: Order): Text {
   const { prepares, endings } = run.progressOf(order);

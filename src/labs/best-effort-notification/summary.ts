@@ -6,7 +6,7 @@ import { type Text, text } from '../../protocol/text.ts';
 import { type Explanation, orderName, toSummary } from '../../workloads/messaging/summaries/explanation.ts';
 import { compared, none } from '../../workloads/summaries/compared-values.ts';
 import { maxAttempts } from './retry-checker.ts';
-import { explainDisagreement, explainDuplicate, explainRetries } from './summaries/failures.ts';
+import { explainDisagreement, explainDuplicate, explainRetries, explainUnshipped } from './summaries/failures.ts';
 import { explainPass } from './summaries/passes.ts';
 import { type PaymentTrace, type TracedRun, tracePayments } from './summaries/payment-traces.ts';
 import { orderIn, statusLabel } from './tables.ts';
@@ -23,6 +23,10 @@ export const summarize: Summarizer = (checked) => {
         ({ shipments: [, second] }) => second && second.time === run.verdict.interval?.to,
       );
       return payment && summarizePayment(payment, explainDuplicate(run, payment));
+    }
+    case 'missing-effect': {
+      const payment = run.payments.find(({ status, shipments }) => status === 'paid' && shipments.length === 0);
+      return payment && summarizePayment(payment, explainUnshipped(run, payment));
     }
     case 'never-gives-up':
     case 'no-backoff':
@@ -69,6 +73,8 @@ function consequenceOf(payment: PaymentTrace, { lucky }: Explanation): Text {
       `${en} was paid once but shipped ${formatTimes(shipments.length)}.`,
       `${zh} 只付了一次款，却发了 ${shipments.length} 次货。`,
     );
+  if (status === 'paid' && shipments.length === 0)
+    return text(`${en} was paid but never shipped.`, `${zh} 已付款，却一直没有发货。`);
   const end = lucky ? text(', but only by luck.', '，但只是侥幸。') : text('.', '。');
   return status === 'paid'
     ? text(`${en} was marked as paid and shipped once${end.en}`, `${zh} 已记为已付款，只发了一次货${end['zh-cn']}`)

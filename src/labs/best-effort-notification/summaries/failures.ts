@@ -1,4 +1,4 @@
-/** Explains why an order disagrees with its payment, shipped twice, or was notified too often. */
+/** Explains why an order disagrees with its payment, did not ship exactly once, or was notified too often. */
 import { type Operation, parentOf } from '../../../checkers/core/operations.ts';
 import { operationOf } from '../../../checkers/core/row-changes.ts';
 import { text } from '../../../protocol/text.ts';
@@ -94,6 +94,19 @@ export function explainDuplicate(run: TracedRun, { shipments: [first, second], c
     `${sender} 重试了，而 ${receiver} 不幂等，把重复通知当成了新的付款。`,
   );
   return { sentences: [sentence, retried], decisive: second, evidence: [...evidence, fault, original.completion] };
+}
+
+export function explainUnshipped(run: TracedRun, { row, updates, appliedBy, attempts }: PaymentTrace): Explanation {
+  const fault = appliedBy && faultOn(run.faults, receiver, appliedBy.invoke.time, appliedBy.completion?.time);
+  const cause = text(
+    'The order was marked as paid in a transaction that did not include the shipment, and nothing added the shipment later.',
+    '把订单记为已付款的那个事务里没有发货记录，之后也没有补上。',
+  );
+  return {
+    sentences: [faultSentence(fault), cause],
+    decisive: updates.at(-1),
+    evidence: [row, fault, attempts.at(-1)?.invoke],
+  };
 }
 
 /** @param attempts the calls that carried one notification */

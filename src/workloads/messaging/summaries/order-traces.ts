@@ -65,10 +65,13 @@ export function traceOrders(run: CheckedRun): TracedRun {
     const checks = statusChecksIn(commands, operations);
     // A crash point pauses only the request that reaches it.
     const own = faults.filter(({ begin: { at } }) => !at || at.parent === request.invoke.op);
+    // A producer may respond first and commit the message in the background.
+    const pauses = own.flatMap(({ begin, end }) => (begin.at ? end : []));
+    const until = Math.max(request.completion?.time ?? Number.POSITIVE_INFINITY, ...pauses);
     return {
       ...(request.invoke.value as Order),
       request,
-      fault: faultOn(own, producer, request.invoke.time, request.completion?.time),
+      fault: faultOn(own, producer, request.invoke.time, until),
       row: rows('orders')[0],
       commit: commitIn(childrenOf(operations, request.invoke.op), new Set(commands)),
       outbox: rows('outbox')[0],

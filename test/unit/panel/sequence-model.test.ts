@@ -68,6 +68,28 @@ describe('the sequence diagram model', () => {
     assert.doesNotMatch(rows, /not enough money/);
   });
 
+  it('lets a very large live run lag behind, but not once it has a verdict', () => {
+    const { header, events } = recorded('saga/naive/late-step');
+    const request = (op: number): HistoryEvent => ({
+      type: 'invoke',
+      index: op,
+      time: op,
+      op,
+      process: 'coordinator',
+      operation: 'order',
+      value: { id: `order-${op}` },
+    });
+    const model = new RunModel(
+      header,
+      Array.from({ length: 10_000 }, (_, op) => request(op)),
+    );
+    const before = sequenceOf(model);
+    model.add(request(10_000));
+    assert.ok(sequenceOf(model) === before);
+    for (const event of events) if (event.type === 'verdict') model.add({ ...event, time: 10_001, summary: undefined });
+    assert.equal(sequenceOf(model).rows.length, 10_001);
+  });
+
   const samples = [
     'two-phase-commit/reference/in-doubt',
     'reliable-message/reference/checks-run-out',

@@ -108,7 +108,9 @@ const checks: Readonly<Record<string, Check>> = {
           .map(({ transaction }) => transaction),
       );
       expect(
-        row && transactions.size <= p.commandsOf(row).filter(({ service }) => service === write.service).length,
+        row &&
+          transactions.size <=
+            Math.max(row.count, p.commandsOf(row).filter(({ service }) => service === write.service).length),
         `${row?.id} shows ${transactions.size} transactions as one`,
       );
       const [written, named] = [`${write.key} ${write.value}`, row?.label.en ?? ''].map(
@@ -152,6 +154,10 @@ const checks: Readonly<Record<string, Check>> = {
       expect(
         row.kind !== 'response' || events.some(({ type }) => type === 'ok' || type === 'fail'),
         `${row.id} invents a response`,
+      );
+      expect(
+        row.changes.length === 0 || !/nothing|no rows/.test(row.label.en + row.reply?.en),
+        `${row.id} denies its changes`,
       );
       if (row.kind !== 'message') continue;
       const [sender, ...receivers] = row.involved;

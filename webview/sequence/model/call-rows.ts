@@ -93,6 +93,12 @@ function requestRows(run: RunIndex, request: Operation): DraftRow[] {
     : rows;
 }
 
+/** Returns whether a request's guarded writes, such as `INSERT … ON CONFLICT DO NOTHING`, all affected no rows. */
+function skippedWrites(run: RunIndex, request: Operation): boolean {
+  const writes = run.childrenOf(request).filter((command) => sqlOf(command)?.tables.length);
+  return writes.length > 0 && writes.every((write) => write.outcome === 'ok' && !isWrite(write));
+}
+
 /** Returns the row in which a process finishes a request, unless the process died first. */
 function resultRows(run: RunIndex, request: Operation, origin: DraftRow): DraftRow[] {
   const { op, process, to, outcome, reply } = request;
@@ -105,8 +111,7 @@ function resultRows(run: RunIndex, request: Operation, origin: DraftRow): DraftR
     outcome === 'ok'
       ? responseText(amounts.length > 0 ? formatAmounts(reply, amounts) : reply, origin.requestId)
       : errorText(run, request);
-  const writes = run.childrenOf(request).filter((command) => sqlOf(command)?.tables.length);
-  const wasSkipped = request.parent !== undefined && writes.length > 0 && !writes.some(isWrite);
+  const wasSkipped = request.parent !== undefined && skippedWrites(run, request);
   const returns = wasSkipped ? text('changes nothing, returns', '未做改动，返回') : text('returns', '返回');
   return [
     draftRow({
@@ -152,11 +157,13 @@ function rowsOfCall(run: RunIndex, call: Operation, showsAmount: boolean): Draft
   });
   const isAcknowledgment =
     reply === true || Array.isArray(reply) || ['done', expectedStates.get(call.name)].includes(fieldOf(reply, 'state'));
+  const [first] = run.childrenOf(call);
+  const acknowledgment = first && skippedWrites(run, first) ? text('nothing changed', '未做改动') : undefined;
   const responses = responseRows(
     run,
     call,
     request,
-    isAcknowledgment ? undefined : responseText(reply, request.requestId),
+    isAcknowledgment ? acknowledgment : responseText(reply, request.requestId),
   );
   for (const response of responses) response.label = name;
   const handling = run.childrenOf(call).flatMap((handler, attempt) => {

@@ -59,6 +59,8 @@ export function changesByCause(run: RunIndex, transactions: ReadonlyMap<Operatio
   const findCommit = (event: ServerState, group: readonly ObservedChange[]): Operation | undefined => {
     const { by, service, time, since = time } = event;
     const commitOf = (statement: Operation): Operation | undefined => {
+      // Among concurrent transactions, a lone change cannot be told from a statement that committed by itself.
+      if (group.length === 1 && (transactions.get(statement)?.begun ?? 1) > 1) return statement;
       const commits = transactions
         .get(statement)
         ?.commits.filter(({ from }) => from >= statement.from && from <= time) ?? [statement];
@@ -69,6 +71,7 @@ export function changesByCause(run: RunIndex, transactions: ReadonlyMap<Operatio
     const latest = Math.min(time, (group.at(-1)?.event.since ?? time) + journalSkew);
     // Each mismatch is expressed as a distance in nanoseconds from the journal's timestamp.
     const statement = cheapest(recent(`${by}>${service}`, latest), (one) => {
+      if (one.outcome === 'ok' && since - (one.to ?? since) > reportDelay) return Infinity;
       const commit = commitOf(one);
       const writes =
         fieldOf(one.reply, 'rowCount') !== '0' && sqlOf(one)?.tables.some((table) => tables.includes(table));

@@ -1,4 +1,5 @@
 /** Merges drafts into as few rows as possible without showing an effect before its cause. */
+import { lastIndex } from '../../model/sorted-lists.ts';
 import { isRetryUpdate } from './change-text.ts';
 import { absorb, type DraftRow, rowFor } from './draft-row.ts';
 import type { RunIndex } from './run-index.ts';
@@ -35,9 +36,8 @@ function mergeResults(run: RunIndex, drafts: readonly DraftRow[]): DraftRow[] {
       names.some((name) => (last.get(name) ?? -1) > position);
     const receivers = draft.origin?.to ?? [];
     const path = [...row.to, ...row.to.map((to) => `${row.from}>${to}`)];
-    const isError = draft.adds === 'reply' && draft.status !== 'ok';
-    const hasFault =
-      isLater(lastFault, [row.from, ...path]) || (!isError && isLater(lastRecovery, [row.from, ...path]));
+    const isLost = draft.adds === 'reply' && draft.kind === 'note';
+    const hasFault = isLater(lastFault, [row.from, ...path]) || (!isLost && isLater(lastRecovery, [row.from, ...path]));
     if (draft.adds === 'arrival') return !isLater(lastRecovery, path) && row.reply === undefined;
     if (draft.status === 'undelivered') return !hasFault;
     // A plain acknowledgment needs no row, unless the request arrived late or the verdict cites a delayed response.
@@ -79,6 +79,7 @@ function mergeResults(run: RunIndex, drafts: readonly DraftRow[]): DraftRow[] {
 function mergeForwardedRequests(run: RunIndex, rows: readonly DraftRow[]): DraftRow[] {
   const byId = new Map(rows.map((row) => [row.id, row]));
   const faults = rows.filter(isFault);
+  const faultBefore = ({ time }: DraftRow): number => lastIndex(faults, time, (fault) => fault.time);
   for (const request of run.operations) {
     if (request.parent !== undefined) continue;
     const [start, end] = [byId.get(`op-${request.op}`), byId.get(`end-${request.op}`)];
@@ -86,7 +87,7 @@ function mergeForwardedRequests(run: RunIndex, rows: readonly DraftRow[]): Draft
     const first = byId.get(`op-${steps[0]?.op}`);
     const last = byId.get(`end-${steps.at(-1)?.op}`) ?? byId.get(`op-${steps.at(-1)?.op}`);
     if (!start || !first || !last) continue;
-    const isDirect = (a: DraftRow, b: DraftRow): boolean => !faults.some(({ time }) => time > a.time && time < b.time);
+    const isDirect = (a: DraftRow, b: DraftRow): boolean => faultBefore(a) >= faultBefore(b);
     const isOnlyStep = steps.length === 1 && request.to !== undefined && !steps[0]?.name.endsWith('.query');
     if ((isOnlyStep || start.label.en.endsWith(first.label.en)) && isDirect(start, first)) absorb(first, start);
     if (!end || end.status !== last.status || !isDirect(last, end)) continue;
@@ -120,7 +121,8 @@ function mergeRetries(run: RunIndex, rows: readonly DraftRow[]): DraftRow[] {
     const loop = isCounter ? keysOf(row).join() : row.requestId;
     const recent = loops.get(loop) ?? [];
     loops.set(loop, recent);
-    const isUnique = (row.changes.length > 0 && !isCounter) || (row.requestId !== '' && isDecisive(run, row));
+    const isUnique =
+      (row.changes.length > 0 && !isCounter) || (row.requestId !== '' && row.status === 'ok' && isDecisive(run, row));
     recent.push({ row, signature: isUnique ? row.id : `${signatureOf(row)} ${row.to}` });
     for (let length = 1; length <= maxLoopLength && 2 * length <= recent.length; length++) {
       if (!recent.slice(-length).every(({ signature }, i) => signature === recent.at(i - 2 * length)?.signature))

@@ -12,7 +12,8 @@ function joined(parts: readonly Part[], en: string, zh: string): Text {
   for (const part of parts) {
     if (!part || (typeof part !== 'string' && !part.en)) continue;
     english += (english && en) + (typeof part === 'string' ? part : part.en);
-    chinese += (chinese && zh) + (typeof part === 'string' ? part : part['zh-cn']);
+    const next = typeof part === 'string' ? part : part['zh-cn'];
+    chinese += (chinese && !next.startsWith('（') ? zh : '') + next;
   }
   return text(english, chinese);
 }

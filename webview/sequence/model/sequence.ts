@@ -1,7 +1,7 @@
 /** Derives a run's sequence diagram from its history: one row per meaningful event, in causal order. */
 import type { SourceLine } from '../../../src/protocol/history.ts';
 import { type Text, text } from '../../../src/protocol/text.ts';
-import { memoizeByRun } from '../../model/memoize.ts';
+
 import type { RunModel } from '../../model/run-model.ts';
 import { callRows } from './call-rows.ts';
 import { changesByCause } from './change-causes.ts';
@@ -18,7 +18,24 @@ import type { Sequence, SequenceRow, StateChange } from './sequence-types.ts';
 import { transactionsOf } from './sql-transactions.ts';
 import { unattributedRows } from './state-rows.ts';
 
-export const sequenceOf = memoizeByRun((model: RunModel): Sequence => {
+const cache = new WeakMap<RunModel, { readonly size: number; readonly end: number; readonly sequence: Sequence }>();
+/** A live run with more events than this is not rebuilt for every batch. */
+const largeRun = 1500;
+/** How far the diagram of a large live run may lag behind, in nanoseconds per event. */
+const lagPerEvent = 100e3;
+
+/** Returns a run's sequence diagram. The result is cached until the run has new events. */
+export function sequenceOf(model: RunModel): Sequence {
+  const { size, end, verdict } = model;
+  const cached = cache.get(model);
+  const canLag = cached && !verdict && cached.size > largeRun && end - cached.end < size * lagPerEvent;
+  if (cached && (cached.size === size || canLag)) return cached.sequence;
+  const sequence = buildSequence(model);
+  cache.set(model, { size, end, sequence });
+  return sequence;
+}
+
+function buildSequence(model: RunModel): Sequence {
   const run = new RunIndex(model);
   const drafts = withMissingCalls(run, mergeRows(run, draftsOf(run)));
   const priorities = prioritiesOf(run, drafts);
@@ -29,6 +46,7 @@ export const sequenceOf = memoizeByRun((model: RunModel): Sequence => {
     const { id, kind, status, count, events, requestId } = draft;
     const from = run.columns.of(draft.from, draft.to[0]);
     const to = [...new Set(draft.to.map((name) => run.columns.of(name, draft.from)))].filter((name) => name !== from);
+    const { label, reply } = wordingOf(run, draft, from);
     const isBlamed = events.includes(run.blamed ?? -1);
     const isDecisive = events.includes(summary?.decisive ?? -1);
     time = Math.max(draft.time, time + 1);
@@ -38,7 +56,8 @@ export const sequenceOf = memoizeByRun((model: RunModel): Sequence => {
       time,
       from,
       to,
-      ...wordingOf(run, draft, from),
+      label,
+      reply,
       status,
       changes: changesOf(run, draft),
       count,
@@ -51,7 +70,7 @@ export const sequenceOf = memoizeByRun((model: RunModel): Sequence => {
     };
   });
   return { participants: run.columns.participants, rows };
-});
+}
 
 function draftsOf(run: RunIndex): DraftRow[] {
   const transactions = transactionsOf(run);

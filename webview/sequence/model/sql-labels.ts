@@ -1,5 +1,6 @@
 /** Decides which SQL statements get a row, and labels them. */
 
+import { isDatabase } from '../../../src/protocol/server-kinds.ts';
 import { type Text, text } from '../../../src/protocol/text.ts';
 import { asRow, fieldOf } from '../../model/json-rows.ts';
 import { formatAmounts } from '../../model/money.ts';
@@ -71,7 +72,10 @@ export function sqlLabel(
   }
 
   const isQuery = /^(SELECT [a-z]|XA RECOVER)/.test(sql.label);
-  const isLookup = isQuery && isInCall && run.requestIdOf(op) === '';
+  // Queries that only serve a call or a recovery scan are implied by the rows around them.
+  const isCoordinator =
+    run.columns.targetsOf(process).filter((to) => isDatabase(run.model.service(to)?.kind)).length > 1;
+  const isLookup = isQuery && (isCoordinator || (isInCall && run.requestIdOf(op) === ''));
   const isShown = !isPolling && !isLookup && isShared && (isQuery || (outcome === 'ok' && sql.tables.length > 0));
   const reply =
     isQuery || sql.label.startsWith('SELECT')

@@ -1,6 +1,6 @@
 /** Selects the lanes and rows that are relevant to a run's steps. */
 
-import { isPreparedKey } from '../model/database-lanes.ts';
+import { isPreparedKey, isWaitKey } from '../model/database-lanes.ts';
 import { memoizeByRun } from '../model/memoize.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { ClientLane, KeyLane, ServiceLane } from '../model/run-types.ts';
@@ -45,11 +45,20 @@ export function sceneLanes(model: RunModel, look: readonly string[]): LaneSelect
   const rows = named.flatMap(([service = '', word = '']) =>
     (model.service(service)?.keys ?? []).filter(({ key }) => key.includes(word)).slice(0, most.asked),
   );
+  const blockers = rows.filter(({ key }) => isWaitKey(key)).flatMap((wait) => blockersOf(model, wait));
   return {
     clients: new Set(model.clients.filter(({ process }) => look.includes(process))),
-    rows: new Set(rows),
+    rows: new Set([...rows, ...blockers]),
     servers: new Set(named.flatMap(([service = '']) => model.service(service) ?? [])),
   };
+}
+
+/** Returns the prepared transactions that a session waited for. */
+function blockersOf(model: RunModel, { service, spans }: KeyLane): KeyLane[] {
+  const isNamed = (gid: string): boolean => spans.some(({ value }) => value.includes(JSON.stringify(gid)));
+  return (model.service(service)?.keys ?? []).filter(
+    ({ key }) => isPreparedKey(key) && isNamed(key.slice(key.indexOf('/') + 1)),
+  );
 }
 
 /**

@@ -4,6 +4,7 @@ import { describe, it } from 'mocha';
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { keyAt } from '../../../webview/model/state-at-time.ts';
+import { sceneLanes } from '../../../webview/story/relevant-lanes.ts';
 import { followingPlayhead, panned, shortestRange, zoomed } from '../../../webview/timeline/zoom.ts';
 import { drawTimeline } from '../../support/drawn-timeline.ts';
 import { recorded } from '../../support/read-recording.ts';
@@ -81,6 +82,15 @@ describe('the timeline', () => {
       assert.equal(key && keyAt(key, expiry * ms + pixel)?.lease?.left, 0);
     });
   }
+
+  it('shows a wait together with the prepared transaction that caused it', () => {
+    const { header, events } = recorded('two-phase-commit/naive/in-doubt');
+    const { rows } = sceneLanes(new RunModel(header, events), ['inventory:waiting']);
+    assert.deepEqual(
+      [...rows].map(({ key }) => key),
+      ['waiting/stock-service', 'prepared/order-1:inventory'],
+    );
+  });
 
   it('omits marks outside the zoomed interval', () => {
     const { lane } = drawTimeline(new RunModel(locks.header, locks.events), 600, { from: 1750 * ms, to: 1850 * ms });

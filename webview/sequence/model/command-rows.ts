@@ -7,7 +7,7 @@ import type { ChangesByCause } from './change-causes.ts';
 import { weightOfChange } from './change-text.ts';
 import { commandLabel } from './command-labels.ts';
 import { type DraftRow, draftRow, type ObservedChange, weights } from './draft-row.ts';
-import { responseRows, statusOf } from './outcomes.ts';
+import { responseRows, statusOf, wasInterrupted } from './outcomes.ts';
 import { phrase } from './phrases.ts';
 import { argumentsOf, isCall, type RunIndex } from './run-index.ts';
 import { sqlLabel } from './sql-labels.ts';
@@ -31,7 +31,8 @@ export function commandRows(
       ? sqlLabel(run, command, sql, transaction, causes.has(command))
       : commandLabel(run, command, delivered);
     const changes = causes.get(command) ?? [];
-    const hasFailed = (outcome === 'fail' || outcome === 'info') && !described.ignoresErrors;
+    const hasFailed =
+      (outcome === 'fail' || outcome === 'info') && !described.ignoresErrors && !wasInterrupted(run, command);
     const wait = waits.find(
       (one) =>
         one.service === service &&

@@ -151,7 +151,8 @@ function mergeFanOut(run: RunIndex, rows: readonly DraftRow[]): DraftRow[] {
       previous.label.en === row.label.en &&
       signatureOf(previous) === signatureOf(row) &&
       ![previous, row].some(
-        (one) => one.changes.length > 0 && (isDecisive(run, one) || one.events.includes(run.blamed ?? -1)),
+        (one) =>
+          one.changes.some(({ event }) => event.by) && (isDecisive(run, one) || one.events.includes(run.blamed ?? -1)),
       );
     if (isSame && isArrow(row) && isArrow(previous) && !row.to.some((name) => previous.to.includes(name))) {
       absorb(previous, row);

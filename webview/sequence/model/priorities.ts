@@ -69,8 +69,8 @@ export function prioritiesOf(run: RunIndex, rows: readonly DraftRow[]): Map<Draf
     const origin = row.origin && rowFor(row.origin);
     if (!origin) continue;
     // A response or a late commit makes no sense without its request, and a killed process must be seen to restart.
-    if (origin.kind !== 'note' || origin.origin) raise(origin, priorityOf(row));
-    if (row.kind === 'recovery' && row.weight > weights.recovery) raise(row, priorityOf(origin));
+    if (origin.kind !== 'note' || origin.origin) raise(origin, priorityOf(row) + 1);
+    if (row.kind === 'recovery' && row.weight > weights.recovery) raise(row, priorityOf(origin) - 1);
     if (row.adds && cited.has(origin) && (row.adds === 'reply' || row.changes.length > 0)) raise(row, weights.vote);
   }
   // A database must not appear to commit or roll back a branch that it never prepared.

@@ -108,7 +108,8 @@ function wordingOf({ model }: RunIndex, draft: DraftRow, column: string): { labe
     [draft.from, ...draft.to].find((name) => model.service(name));
   if (!id.startsWith('end-')) return { label: withColon(subject, label), reply };
   if (adds === 'reply') return { label: withColon(subject, label, reply ?? text('OK', '成功')), reply: undefined };
-  return { label: status === 'failed' ? withColon(label, reply) : phrase(label, reply), reply: undefined };
+  const isClause = status === 'failed' || /^\D.* /.test(reply?.en ?? '');
+  return { label: isClause ? withColon(label, reply) : phrase(label, reply), reply: undefined };
 }
 
 /** The maximum number of changes listed in one row, apart from those that the verdict cites. */

@@ -8,7 +8,7 @@ import type { Operation } from '../../model/run-types.ts';
 import { isBackground } from './call-rows.ts';
 import type { CommandLabel } from './command-labels.ts';
 import { weights } from './draft-row.ts';
-import { phrase, responseText, rowCount, verbatim } from './phrases.ts';
+import { phrase, responseText, rowCount, scalarText, verbatim } from './phrases.ts';
 import type { RunIndex } from './run-index.ts';
 import { isWrite, type ParsedSql, sqlOf, type Transaction } from './sql-transactions.ts';
 
@@ -90,6 +90,8 @@ export function sqlLabel(
 function resultText({ model }: RunIndex, { reply }: Operation, rowOnly: boolean): Text | undefined {
   const rows = asRow(reply)?.['rows'];
   if (!Array.isArray(rows)) return undefined;
+  const xid = rows.length === 1 && 'gtrid_length' in (asRow(rows[0]) ?? {}) && scalarText(fieldOf(rows[0], 'data'));
+  if (xid) return verbatim(xid);
   const count = Number(fieldOf(reply, 'rowCount')) || rows.length;
   const only =
     count === 1 && Object.keys(asRow(rows[0]) ?? {}).length <= 3

@@ -6,6 +6,13 @@ import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { formatMoney } from '../../src/protocol/money.ts';
 import { parseRow, tableOf } from './json-rows.ts';
 
+const originals = new WeakMap<object, unknown>();
+
+/** Returns a request or response as it was recorded, before {@link withMoney} formatted its amounts. */
+export function recordedValue(value: unknown): unknown {
+  return (typeof value === 'object' && value !== null && originals.get(value)) || value;
+}
+
 /** @param fields the money fields listed in the lab's `meanings`, such as 'amount' or 'account.balance' */
 export function withMoney(event: HistoryEvent, fields: readonly string[] = []): HistoryEvent {
   if (fields.length === 0) return event;
@@ -15,10 +22,12 @@ export function withMoney(event: HistoryEvent, fields: readonly string[] = []): 
       return row ? { ...event, value: JSON.stringify(formatAmounts(row, fields, tableOf(event.key))) } : event;
     }
     case 'invoke':
-    case 'ok':
-      return !event.operation.includes('.') && event.value !== undefined
-        ? { ...event, value: formatAmounts(event.value, fields) as NonNullable<typeof event.value> }
-        : event;
+    case 'ok': {
+      if (event.operation.includes('.') || typeof event.value !== 'object' || event.value === null) return event;
+      const value = formatAmounts(event.value, fields) as object;
+      originals.set(value, event.value);
+      return { ...event, value };
+    }
     default:
       return event;
   }

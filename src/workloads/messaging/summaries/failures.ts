@@ -62,7 +62,7 @@ export function explainMissing(run: TracedRun, order: OrderTrace, broker: string
       crash && crash.time < rollback.event.time
         ? [interruption(order), wrongRollback(order, rollback)]
         : [wrongRollback(order, rollback), crash && interruption(order)];
-    const lost = text('The broker never checked again, so the message was lost.', 'broker 不再回查，消息就丢了。');
+    const lost = text('The discarded message was never delivered.', '被丢弃的消息再也没有投递。');
     const evidence = [prepares[0]?.invoke, rollback.check?.event, fault, row, late?.event];
     return { sentences: [...sentences, lost], decisive: rollback.event, evidence };
   }

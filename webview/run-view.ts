@@ -10,7 +10,7 @@ import { runTabs } from './parts/run-tabs.ts';
 import { storyCard } from './parts/story.ts';
 import { verdictCard } from './parts/verdict.ts';
 import { allRowsToggle, sequenceDiagram } from './sequence/diagram.ts';
-import { finalStateTable } from './sequence/final-state.ts';
+import { valuesTable } from './sequence/values-table.ts';
 import type { Frame } from './state/frame.ts';
 import { defaultTab } from './state/tabs.ts';
 import { lookOf, moreLanes } from './timeline/hidden-lanes.ts';
@@ -38,8 +38,10 @@ function tabContent(frame: Frame, model: RunModel, aboveTimeline: Card | undefin
   if (frame.beside) return comparison(frame, model, frame.beside);
   if (frame.tab === 'commands') return commandList(frame, model);
   if (frame.tab === 'sequence')
-    return html`<div class="picture">${sequenceDiagram(frame, model)} ${finalStateTable(frame, model)}</div>`;
-  return html`${storyCard(frame, model)} ${aboveTimeline ? drawCard(frame, aboveTimeline, true) : nothing}
+    return html`<div class="picture">${sequenceDiagram(frame, model)} ${valuesTable(frame, model)}</div>`;
+  const parts = [storyCard(frame, model), aboveTimeline ? drawCard(frame, aboveTimeline, true) : nothing];
+  // In a short window, the main diagram takes priority over the steps.
+  return html`${frame.lanes === 'cramped' ? parts.toReversed() : parts}
     <section class="card picture">
       <div class="lanes">${timeline(inCard(frame), model)} ${moreLanes(frame, model)}</div> ${playbackBar(frame, model)}
     </section>`;

@@ -51,9 +51,9 @@ describe('the Commands tab', () => {
   it('selects a source line with the mouse and the keyboard', async () => {
     await show(viewOf(run, { lab: await describeLab(saga) }));
     await rows().first().click();
-    assert.deepEqual((await panel.posted()).at(-1), { type: 'follow', line: commands[0]?.line, by: 'user' });
+    assert.deepEqual((await panel.allPosted()).at(-1), { type: 'follow', line: commands[0]?.line, by: 'user' });
     for (const key of ['ArrowDown', 'ArrowDown', 'Enter']) await panel.page.keyboard.press(key);
-    assert.deepEqual((await panel.posted()).at(-1), { type: 'goto', line: commands[2]?.line });
+    assert.deepEqual((await panel.allPosted()).at(-1), { type: 'goto', line: commands[2]?.line });
     await panel.page.locator('#command-2[aria-selected=true]').waitFor();
   });
 

@@ -183,7 +183,7 @@ describe("the panel's controls", () => {
   it("open a command's source line from the timeline, the verdict or the keyboard", async () => {
     await panel.snapshot(viewOf(run));
     const line = { file: 'redis-lock/naive.ts', line: 18 };
-    await panel.page.locator('.lane .guilty-text').first().click();
+    await panel.page.locator('.lane .guilty-text').first().dblclick();
     await panel.page.locator('.verdict').getByRole('link', { name: 'Open naive.ts:18' }).click();
     await panel.page.getByRole('slider').focus();
     await panel.page.keyboard.press('Home');
@@ -204,7 +204,7 @@ describe("the panel's controls", () => {
     await panel.snapshot(viewOf(run));
     await panel.page.locator('.hold').first().hover();
     const tooltip = panel.page.getByRole('tooltip');
-    assert.match((await tooltip.textContent()) ?? '', /A: holding.*past expiration\s*324 ms.*Open naive\.ts:9/s);
+    assert.match((await tooltip.textContent()) ?? '', /A: holding.*past expiration\s*323 ms.*Open naive\.ts:9/s);
     const box = await tooltip.boundingBox();
     assert.ok(box && box.x >= 0 && box.x + box.width <= 640, 'the tooltip should be inside the panel');
     await panel.page.mouse.move(5, 5);
@@ -232,7 +232,7 @@ describe("the panel's controls", () => {
   it('are reachable with the Tab key in visual order', async () => {
     await panel.snapshot(viewOf(run));
     const reached: string[] = [];
-    for (let i = 0; i < 20; i++) {
+    for (let i = 0; i < 24; i++) {
       await panel.page.keyboard.press('Tab');
       reached.push(await panel.page.evaluate<string>('host.focused()'));
     }
@@ -252,7 +252,8 @@ describe("the panel's controls", () => {
     ];
     const then = [
       'Open naive.ts:18',
-      '1A freezes',
+      'Timeline',
+      '5C acquires',
       'Playhead',
       'Previous event',
       'Play',

@@ -1,23 +1,22 @@
-/**
- * Checks that the key parts of a run are visible without scrolling: the verdict, the steps, the playhead and the
- * scene's main view. The main view is either a set of timeline lanes or a card.
- */
+/** Checks that the verdict and the main diagram of a finished run are visible together, and that no text is cut off. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { describeLab } from '../../src/course/catalogue.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import { labs } from '../../src/labs/index.ts';
-import type { History } from '../../src/protocol/history.ts';
-import type { Language } from '../../src/protocol/text.ts';
 import { isFullSuite } from '../support/full-suite.ts';
 import { viewOf } from '../support/panel-views.ts';
-import { recorded, recordedNames } from '../support/read-recording.ts';
+import { recordedNames } from '../support/read-recording.ts';
 import { rechecked } from '../support/recheck-recording.ts';
+import { recordedView } from '../support/recorded-view.ts';
 import { onePanel } from './panel-fixture.ts';
 
-/** The panel's size when it is beside the code in a 1400 × 900 window. */
+/** The panel's size beside the sidebar and the code in a 1400 × 900 window, at 150% zoom, and in a 1000 × 700 window. */
 const size = { width: 521, height: 798 } as const;
-const zoomed = { width: Math.floor(size.width / 1.5), height: size.height / 1.5 } as const;
+const smallSizes = [
+  { width: 347, height: 532 },
+  { width: 346, height: 598 },
+];
 
 /** A page script that returns the timeline labels covered by a violation badge. */
 const covered = `[...document.querySelectorAll('.violation-label rect')].flatMap((rect) => {
@@ -27,91 +26,76 @@ const covered = `[...document.querySelectorAll('.violation-label rect')].flatMap
   return others.filter((one) => meets(one.getBoundingClientRect())).map((one) => one.textContent);
 })`;
 
-function isGreenReference({ header, events }: History): boolean {
-  return (
-    header.client === 'reference' &&
-    events.some((event) => event.type === 'verdict' && event.outcome === 'holds' && !event.cause)
-  );
-}
+/** A page script that returns the labels and values that do not fit their box or the diagram. */
+const truncated = `[...document.querySelectorAll('.labels > *, .participant, .values-table td')]
+  .filter((one) => one.scrollWidth > one.clientWidth + 1 ||
+    one.getBoundingClientRect().right > one.closest('.picture').getBoundingClientRect().right + 1)
+  .map((one) => one.textContent)`;
 
-/** Returns the length of a run's English verdict, which appears above the timeline. */
-function wordinessOf(name: string): number {
-  const verdict = recorded(name).events.find((event) => event.type === 'verdict');
-  return (verdict?.sentence.en.length ?? 0) + (verdict?.cause?.en.length ?? 0);
-}
+/** Returns a page script that lists the selectors whose first element is not entirely in the window. */
+const offScreen = (selectors: string[]): string => `${JSON.stringify(selectors)}.flatMap((selector) => {
+  const { top, bottom } = document.querySelector(selector).getBoundingClientRect();
+  const excess = Math.floor(Math.max(-top, bottom - innerHeight));
+  return excess > 0 ? selector + ' is off screen by ' + excess + ' px' : [];
+})`;
 
-/**
- * Returns the names of the recorded runs to test. The full suite tests every run. The default suite tests the run with
- * the longest verdict, plus a run that explains why the reference client passes.
- */
-function namesOf({ id }: Lab): string[] {
-  const all = recordedNames().filter((name) => name.startsWith(`${id}/`));
-  if (isFullSuite) return all;
-  const wordiest = all.toSorted((a, b) => wordinessOf(b) - wordinessOf(a));
-  const chosen = [wordiest[0], wordiest.find((name) => isGreenReference(recorded(name)))];
-  return all.filter((name) => chosen.includes(name));
+/** Returns every run in the full suite. Otherwise, returns the failing and the passing run with the longest summary. */
+function runsOf(lab: Lab) {
+  const length = ({ verdict: { summary } }) => `${summary?.consequence.en}${summary?.explanation.en}`.length;
+  const all = recordedNames()
+    .filter((name) => name.startsWith(`${lab.id}/`))
+    .map((name) => ({ name, ...rechecked(lab, name) }))
+    .sort((a, b) => length(b) - length(a));
+  assert.ok(all.length > 0);
+  return isFullSuite ? all : [...Map.groupBy(all, ({ verdict }) => verdict.outcome).values()].map(([first]) => first);
 }
 
 describe('a finished run', function () {
   this.timeout(60_000);
   const open = onePanel();
 
+  it('shows the lanes of all clients in the verdict, rather than the scene description', async () => {
+    const panel = await open({ ...size, height: 700 });
+    await panel.snapshot(await recordedView('redis-lock/naive/wrong-release'));
+    assert.equal(await panel.page.locator('.picture .chip').count(), 3);
+    assert.deepEqual(await panel.page.evaluate(offScreen(['.verdict', '.picture .lanes'])), []);
+  });
+
   for (const lab of labs) {
-    it(`fits the panel at its first and last steps: ${lab.id}`, async () => {
+    it(`fits the panel in both languages: ${lab.id}`, async () => {
       const info = await describeLab(lab);
-      const names = namesOf(lab);
-      assert.ok(names.length > 0);
-      const below: string[] = [];
       const panel = await open({ ...size, reducedMotion: true });
-      const look = async (what: string): Promise<void> => {
-        const bottom = await panel.page.evaluate<number>(
-          `document.querySelector('.picture').getBoundingClientRect().bottom + scrollY`,
-        );
-        if (bottom > size.height) below.push(`${what}: ${Math.ceil(bottom - size.height)} px`);
-      };
-      for (const name of names) {
-        await panel.snapshot(viewOf(rechecked(lab, name).run, { lab: info }));
-        for (const language of ['en', 'zh-cn'] satisfies Language[]) {
-          // The snapshot is already rendered in English.
-          if (language !== 'en') await panel.send({ type: 'hello', language });
-          await look(`${name}, ${language}`);
-          assert.deepEqual(await panel.page.evaluate(covered), [], `${name}, ${language}`);
-          const why = info.why?.[language].replaceAll('`', '');
-          const isExplained = why !== undefined && (await panel.page.locator('.verdict').innerText()).includes(why);
-          assert.equal(
-            isExplained,
-            isGreenReference(recorded(name)),
-            `${name}: only a passing reference run should show the lab's explanation`,
-          );
+      const parts = [
+        '.verdict',
+        ...(lab.track === 'locks' ? ['.picture .lanes'] : ['.picture', '.row[aria-current=step]']),
+      ];
+      const problems: string[] = [];
+      for (const { name, run } of runsOf(lab)) {
+        for (const language of ['en', 'zh-cn'] as const) {
+          await panel.send({ type: 'hello', language });
+          await panel.snapshot(viewOf(run, { lab: info }));
+          const found = await panel.page.evaluate(`[${offScreen(parts)}, ${covered}, ${truncated}].flat()`);
+          problems.push(...found.map((problem) => `${name}, ${language}: ${problem}`));
         }
-        await panel.page.evaluate(`[...document.querySelectorAll('.story button')].at(-1)?.click()`);
-        await panel.send({ type: 'hello', language: 'en' });
-        await look(`${name}, last step`);
       }
-      assert.deepEqual(below, []);
+      assert.deepEqual(problems, []);
     });
 
-    it(`keeps the verdict and featured view visible for the learner's code at 150% zoom: ${lab.id}`, async () => {
+    it(`keeps the verdict and the main diagram visible in a small window: ${lab.id}`, async () => {
       const info = await describeLab(lab);
-      const panel = await open({ ...zoomed, reducedMotion: true });
-      const hidden: string[] = [];
-      const nameOf = (scene: string): string => `${lab.id}/${lab.clients[0]?.id}/${scene}`;
-      const wordiest = info.scenes.toSorted((a, b) => wordinessOf(nameOf(b.id)) - wordinessOf(nameOf(a.id)));
-      for (const { id, look } of wordiest.slice(0, isFullSuite ? undefined : 1)) {
-        const { header, events } = rechecked(lab, nameOf(id)).run;
-        await panel.snapshot(viewOf({ header: { ...header, client: 'mine' }, events }, { lab: info }));
-        const [verdict, featured] = await Promise.all(
-          ['.verdict', look ? '.picture .lanes' : '.card:not(.picture, .exercise, .is-folded)'].map((part) =>
-            panel.page.locator(part).boundingBox(),
-          ),
-        );
-        assert.ok(verdict && featured);
-        const out = Math.floor(Math.max(-verdict.y, featured.y + featured.height - zoomed.height));
-        if (out > 0) hidden.push(`${id}: ${out} px`);
-        const processes = look?.filter((name) => header.processes.includes(name)) ?? [];
-        assert.ok((await panel.page.locator('.picture .chip').count()) >= processes.length, id);
+      const runs = runsOf(lab).slice(0, isFullSuite ? undefined : 1);
+      const problems: string[] = [];
+      for (const small of smallSizes) {
+        const panel = await open({ ...small, reducedMotion: true });
+        for (const { name, run } of runs) {
+          await panel.snapshot(viewOf({ ...run, header: { ...run.header, client: 'mine' } }, { lab: info }));
+          const { look } = info.scenes.find(({ id }) => id === run.header.scene);
+          const diagram = lab.track !== 'locks' ? '.sequence' : look ? '.picture .lanes' : '#run-view > .card';
+          const found = await panel.page.evaluate(`[${offScreen(['.verdict', diagram])}, ${truncated}].flat()`);
+          problems.push(...found.map((problem) => `${name}, height ${small.height}: ${problem}`));
+        }
       }
-      assert.deepEqual(hidden, []);
+      assert.deepEqual(problems, []);
     });
   }
 });

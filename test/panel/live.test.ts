@@ -45,7 +45,7 @@ describe('a run in the panel', () => {
     assert.deepEqual(drawn, [2, 1]);
   });
 
-  it('announces its verdict to screen readers and moves to the first step when it ends', async () => {
+  it('announces its verdict to screen readers and moves to the consequence when it ends', async () => {
     await begin();
     await panel.batch([
       { type: 'events', events: [...run.events] },
@@ -57,7 +57,9 @@ describe('a run in the panel', () => {
       /B and C both held lock:order-42 for 432 ms\..*expected failure/s,
     );
     assert.equal(await panel.page.locator('.violation-label text').textContent(), 'two holders · 432 ms');
-    assert.equal(await panel.page.locator('.playhead text').textContent(), '0.120 s');
+    assert.equal(await panel.page.locator('.playhead text').textContent(), '1.948 s');
+    await panel.page.locator('.story button').first().click();
+    await panel.playheadAt('0.120 s');
     assert.match(await panel.page.locator('.now.is-folded').innerText(), /A holding · B ready · C ready/);
     await panel.unfold('At this moment');
     assert.deepEqual(await beliefs(), ['holding', 'ready', 'ready']);

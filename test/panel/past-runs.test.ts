@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ToPanel } from '../../src/protocol/panel-messages.ts';
+import { findingsOf } from '../support/axe.ts';
 import type { PanelUnderTest } from '../support/panel-browser.ts';
 import { viewOf } from '../support/panel-views.ts';
+import { recordedView } from '../support/recorded-view.ts';
 import { wrongRelease } from '../support/redis-lock-histories.ts';
 import { assertFits, onePanel } from './panel-fixture.ts';
 
@@ -28,16 +30,14 @@ describe('earlier runs in the panel', () => {
     const panel = await open();
     await panel.snapshot(viewOf(naive));
     await panel.send(past);
-    await panel.unfold('Side by side');
+    await panel.selectTab('Compare');
     assert.equal(await panel.page.locator('.timeline').count(), 2);
     assert.equal(await panel.page.locator('.timeline .parts').count(), 2, 'both timelines should mark the difference');
-    const rows = await panel.page.locator('.parting button').allInnerTexts();
-    // The naive client assumes that it released its own lock. The reference client detects that it had already lost the
-    // lock.
-    assert.match(rows[0] ?? '', /✗ naive\s+A: finished releasing lock:order-42\s/);
-    assert.match(rows[1] ?? '', /✓ reference\s+A: finished releasing lock:order-42 \(no longer the owner\)/);
-    const time = (await panel.page.locator('.parting time').first().innerText()).trim();
-    await panel.page.locator('.parting button').first().click();
+    const rows = await panel.page.locator('.difference').allInnerTexts();
+    assert.match(rows[0] ?? '', /A: release deleted B’s lock/);
+    assert.match(rows[1] ?? '', /A: release deleted nothing/);
+    const time = (await panel.page.locator('.difference time').first().innerText()).trim();
+    await panel.page.locator('.difference').first().click();
     await panel.playheadAt(time);
     await assertFits(panel, 'beside');
   });
@@ -48,9 +48,30 @@ describe('earlier runs in the panel', () => {
     await panel.snapshot(viewOf(reference));
     await panel.send({ type: 'past', runs: [{ header, events: [...naive.events] }] });
     assert.equal(await sign(panel), 'Passed');
-    await panel.unfold('Side by side');
-    assert.equal(await panel.page.locator('.beside .card-title').innerText(), 'Side by side: ✗ reference (previous)');
+    await panel.selectTab('Compare');
+    assert.deepEqual(await panel.page.locator('.compared h4 b').allInnerTexts(), [
+      '✓ reference',
+      '✗ reference (previous)',
+    ]);
   });
+
+  for (const name of ['redis-lock/naive/wrong-release', 'saga/naive/late-step']) {
+    for (const size of [
+      { width: 521, height: 798 },
+      { width: 346, height: 598 },
+    ]) {
+      it(`are on screen together with the current run: ${name}, ${size.height} px`, async () => {
+        const panel = await open(size);
+        await panel.snapshot(await recordedView(name));
+        await panel.send({ type: 'past', runs: [(await recordedView(name.replace('naive', 'reference'))).run] });
+        await panel.selectTab('Compare');
+        assert.equal(await panel.page.locator('.compared [data-events]').count(), 2);
+        const { y, height } = await panel.page.locator('.compared-runs').boundingBox();
+        assert.ok(y >= 0 && y + height <= size.height + 1, `from ${y} to ${y + height}`);
+        assert.deepEqual(await findingsOf(panel.page), []);
+      });
+    }
+  }
 
   it('are cleared when the lab is reset', async () => {
     const panel = await open();

@@ -39,9 +39,8 @@ describe("the panel's integration with the editor", () => {
     await panel.send({ type: 'reveal', line });
     assert.equal(await panel.page.locator('.playhead.live').count(), 1);
     await panel.batch([{ type: 'events', events: run.events.filter((event) => event.type === 'verdict') }]);
-    // When the run ends, the playhead moves to the first step, where A freezes.
-    const frozen = run.events.find((event) => event.type === 'fault');
-    await panel.playheadAt(seconds(frozen?.time ?? -1));
+    // When the run ends, the playhead moves to the consequence, where C acquires the lock.
+    await panel.playheadAt('1.948 s');
   });
 
   it('shows which client is paused at a breakpoint', async () => {

@@ -15,7 +15,9 @@ describe('the list of steps in the panel', () => {
     await panel.unfold('At this moment');
     const now = panel.page.locator('.story [aria-current=step]');
     const owner = panel.page.locator('.says .holder .chip-html');
-    assert.match(await now.innerText(), /A freezes/);
+    assert.match(await now.innerText(), /C acquires the lock/, 'the run should open on its consequence');
+    await now.press('Home');
+    await now.filter({ hasText: 'A freezes' }).waitFor();
     assert.deepEqual(await owner.allTextContents(), ['A']);
     await now.focus();
     for (const key of ['ArrowDown', 'ArrowRight', 'ArrowDown', 'ArrowDown', 'ArrowDown']) {

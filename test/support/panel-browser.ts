@@ -204,8 +204,12 @@ export class PanelUnderTest {
     this.#seq += count;
   }
 
-  /** Returns the messages that the panel has posted since the last call. */
-  posted(): Promise<FromPanel[]> {
+  /** Returns the messages that the panel has posted since the last call, except those that only report the selection. */
+  async posted(): Promise<FromPanel[]> {
+    return (await this.allPosted()).filter(({ type }) => type !== 'follow');
+  }
+
+  allPosted(): Promise<FromPanel[]> {
     return this.page.evaluate('host.take()');
   }
 

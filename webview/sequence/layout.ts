@@ -16,8 +16,6 @@ export interface Label extends LabelBox {
   readonly text: string;
   /** The response, which follows the text. */
   readonly reply: string;
-  /** The participant that the label belongs to. */
-  readonly at: string;
 }
 
 export interface RowLayout {
@@ -84,9 +82,9 @@ function labelsOf(
   const changes = row.changes.map(({ at, text }): Label => {
     const [x, size] = [columns.get(at) ?? 0, Math.ceil(measure(text[language], false)) + labelPadding];
     const left = at === from && to.length > 0 ? x - size / 2 : x + 3;
-    return { kind: 'change', text: text[language], reply: '', at, width: size, left, anchor: [x - 8, x + 8] };
+    return { kind: 'change', text: text[language], reply: '', width: size, left, anchor: [x - 8, x + 8] };
   });
-  return [{ kind: 'label', text, reply, at: from, width, left, anchor }, ...changes];
+  return [{ kind: 'label', text, reply, width, left, anchor }, ...changes];
 }
 
 function heightOf({ row, lines }: RowLayout, width: number): number {

@@ -25,19 +25,18 @@ export function drawRow(frame: Frame, { columns }: DiagramLayout, layout: RowLay
   const title = [formatTime(row.time), row.line && sourceLineText(row.line)].filter(Boolean).join(' · ');
   return html`<li class=${state.followsGap ? 'after-gap' : nothing}>
     <button class="row is-${row.kind} is-${row.status} ${row.role ? `has-role is-${row.role}` : ''}" title=${title}
-      aria-label="${state.number}. ${spokenText(frame, layout)}" aria-current=${state.isSelected ? 'step' : 'false'}
+      aria-description=${descriptionOf(frame, row)} aria-current=${state.isSelected ? 'step' : 'false'}
       tabindex=${state.isTabStop ? 0 : -1} @click=${state.select}
       @dblclick=${() => row.line && frame.act.post({ type: 'goto', line: row.line })}>
       ${state.impaired.map((id) => html`<span class="impaired" .style=${`left:${columns.get(id)}px`}></span>`)}
       <i>${state.number}</i>${labelLine(first)}${arrow(row, columns)}${others.map(labelLine)}
+      ${row.to.length === 0 ? html`<span class="note-pin" .style=${`left:${columns.get(row.from)}px`}></span>` : nothing}
     </button></li>`;
 }
 
-function spokenText(frame: Frame, { row, lines }: RowLayout): string {
-  const labels = lines.flat().toSorted((a, b) => Number(a.kind === 'change') - Number(b.kind === 'change'));
-  const route = say(frame, strings.route(row.from, row.to));
-  const parts = labels.map(({ kind, at, text, reply }) => `${kind === 'label' ? route : at}: ${text}${reply}`);
-  return [...(row.role ? [say(frame, roleLabels[row.role])] : []), ...parts].join('. ');
+/** Describes what a row shows only through its position and color. */
+function descriptionOf(frame: Frame, { role, from, to }: SequenceRow): string {
+  return [...(role ? [roleLabels[role]] : []), strings.route(from, to)].map((part) => say(frame, part)).join('. ');
 }
 
 /** Returns a label's position as CSS. Assign it to the `style` property, because the content policy blocks the attribute. */

@@ -13,7 +13,7 @@ export const strings = {
   storage: (stores: readonly string[]): Text => text(`Storage: ${stores.join(', ')}`, `存储：${stores.join('、')}`),
   neverSent: ({ en, 'zh-cn': zhCn }: Text): Text => text(`${en}: never sent`, `${zhCn}：从未发出`),
   fault: ({ en, 'zh-cn': zhCn }: Text): Text => text(`Fault: ${en}`, `故障：${zhCn}`),
-  finalState: text('Final state', '最终状态'),
+  result: text('Result', '结果'),
   columns: [text('Before', '之前'), text('After', '之后'), text('Expected', '预期')],
   wrong: text('Wrong', '错误'),
 } as const;
@@ -29,5 +29,5 @@ export const statusLabels: Readonly<Partial<Record<SequenceRow['status'], Text>>
 export const roleLabels: Readonly<Record<NonNullable<SequenceRow['role']>, Text>> = {
   cause: text('Cause', '起因'),
   damage: text('Damage', '损害'),
-  protection: text('Protection', '保护'),
+  protection: text('Decisive event', '决定性事件'),
 };

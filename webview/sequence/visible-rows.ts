@@ -19,7 +19,7 @@ export function keyRows(sequence: Sequence, height: number, options: LayoutOptio
   const shown: SequenceRow[] = [];
   for (const row of ranked.slice(0, maxRows.finished)) {
     const isOptional = row.priority < essential && shown.length > 0;
-    if (isOptional && layoutOf(participants, [...shown, row], options).height > height) break;
+    if (isOptional && (row.priority === 0 || layoutOf(participants, [...shown, row], options).height > height)) break;
     shown.push(row);
   }
   return shown.sort((a, b) => a.time - b.time);

@@ -51,9 +51,13 @@ export class Fit {
     const spare = innerHeight - bottom + (isComparison ? topOf('.tab-bar') : 0);
     const diagrams = [...picture.querySelectorAll('.sequence')];
     if (diagrams.length === 0) {
-      const next = spare < 0 ? fewer[this.lanes] : undefined;
+      // The playback controls may fall below the fold. Scroll past the scene's description before hiding any client.
+      const lanes = [...picture.querySelectorAll('.lanes')].at(-1) ?? picture;
+      const excess = lanes.getBoundingClientRect().bottom + scrollY - bottom - spare;
+      const scrollable = isComparison || this.lanes === 'story' ? 0 : topOf('.verdict');
+      const next = excess > scrollable ? fewer[this.lanes] : undefined;
       this.lanes = next ?? this.lanes;
-      this.needsScroll = isComparison || this.lanes === 'cramped';
+      this.needsScroll = isComparison || excess > 0;
       return next !== undefined;
     }
     const room = diagrams.reduce((sum, { clientHeight }) => sum + clientHeight, spare - bottomMargin) / diagrams.length;

@@ -13,14 +13,17 @@ export class Scrolling {
     if (model !== this.#shown?.model || tab !== this.#shown?.tab) this.#shown = undefined;
     if (this.#shown || !needsScroll) return;
     this.#shown = { model, tab };
-    for (const part of ['.picture', tab === 'compare' ? '.tab-bar' : '.verdict'])
+    for (const part of [
+      tab === 'timeline' ? '.picture .lanes' : '.picture',
+      tab === 'compare' ? '.tab-bar' : '.verdict',
+    ])
       root.querySelector(part)?.scrollIntoView({ block: 'nearest' });
   }
 
   /** Scrolls only the diagram, whereas `scrollIntoView` would also scroll the page. */
   #revealRow(list: Element): void {
     const row = list.querySelector<HTMLElement>('.row[tabindex="0"]');
-    const key = `${row?.ariaLabel} ${row?.offsetTop} ${list.clientHeight}`;
+    const key = `${row?.textContent} ${row?.offsetTop} ${list.clientHeight}`;
     if (!row || this.#rows.get(list) === key) return;
     this.#rows.set(list, key);
     list.scrollTop = Math.min(

@@ -54,7 +54,7 @@ function stepFor(model: RunModel, steps: readonly StoryEvent[], event: HistoryEv
   if (event.type === 'ok' && call && setsWatch(call)) return { ...common, describe: (t) => t.looksAgain(process) };
   if (event.type !== 'info' || !service) return undefined;
   const command = `\`${commandName(operation)}\``;
-  return { ...common, describe: (t) => t.hearsNothing(process, command, serverName(service), '') };
+  return { ...common, describe: (t) => t.hearsNothing(process, command, serverName(service)) };
 }
 
 function resultStep(steps: readonly StoryEvent[], op: number | undefined): StoryEvent | undefined {

@@ -187,14 +187,13 @@ export const en = {
   },
   answers: {
     title: 'Lookup results',
-    /** Column headings. The last column shows whether the response was correct and has no heading. */
-    columns: ['time', 'client', 'server', 'response', ''],
+    columns: ['time', 'client', 'server', 'response', 'result'],
     /** Labels for the role that each server reports. */
     roles: byName({ leader: 'leader', follower: 'follower', undecided: 'no leader' }),
     right: 'correct',
     outdated: (age: string) => `${age} stale`,
     /** Consecutive lookups that returned no address. */
-    unknown: (times: number) => (times > 1 ? `unavailable (×${times})` : 'unavailable'),
+    unknown: (times: number) => (times > 1 ? `unknown (×${times})` : 'unknown'),
   },
   masters: {
     title: (masters: number) => `Votes from ${masters} masters`,

@@ -160,11 +160,11 @@ export const zhCn: typeof en = {
   },
   answers: {
     title: '查询结果',
-    columns: ['时间', '客户端', '服务器', '响应', ''],
+    columns: ['时间', '客户端', '服务器', '响应', '结果'],
     roles: { leader: 'Leader', follower: 'Follower', undecided: '没有 Leader' },
     right: '正确',
     outdated: (age) => `已过期 ${age}`,
-    unknown: (times) => (times > 1 ? `不可用（${times} 次）` : '不可用'),
+    unknown: (times) => (times > 1 ? `未知（${times} 次）` : '未知'),
   },
   masters: {
     title: (masters) => `${masters} 个主节点的投票`,

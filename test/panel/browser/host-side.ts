@@ -167,7 +167,7 @@ async function timeToPaint(message: unknown, count: number): Promise<number> {
   const began = performance.now();
   window.postMessage(message, '*');
   do await afterPaint();
-  while (Number(document.querySelector('.timeline')?.getAttribute('data-events')) < count);
+  while (Number(document.querySelector('[data-events]')?.getAttribute('data-events')) < count);
   return performance.now() - began;
 }
 

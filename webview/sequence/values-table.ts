@@ -5,12 +5,12 @@ import { inline } from '../parts/markdown.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { strings } from './strings.ts';
 
-export function finalStateTable(frame: Frame, { verdict }: RunModel): TemplateResult | typeof nothing {
+export function valuesTable(frame: Frame, { verdict }: RunModel): TemplateResult | typeof nothing {
   const values = verdict?.summary?.values ?? [];
   if (values.length === 0) return nothing;
   const sign = html`<span role="img" aria-label=${say(frame, strings.wrong)}>✗&nbsp;</span>`;
-  return html`<table class="final-state">
-    <thead><tr>${[strings.finalState, ...strings.columns].map((name) => html`<th scope="col">${say(frame, name)}</th>`)}</tr></thead>
+  return html`<table class="values-table">
+    <thead><tr>${[strings.result, ...strings.columns].map((name) => html`<th scope="col">${say(frame, name)}</th>`)}</tr></thead>
     <tbody>${values.map(
       ({ label, before, after, expected, wrong }) =>
         html`<tr><th scope="row">${inline(say(frame, label))}</th><td>${say(frame, before)}</td>

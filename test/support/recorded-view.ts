@@ -1,0 +1,12 @@
+import { describeLab } from '../../src/course/catalogue.ts';
+import { findById } from '../../src/course/lookup.ts';
+import { labs } from '../../src/labs/index.ts';
+import type { View } from '../../src/protocol/panel-state.ts';
+import { viewOf } from './panel-views.ts';
+import { rechecked } from './recheck-recording.ts';
+
+/** Returns the panel's view of a recorded run, such as 'saga/naive/late-step'. */
+export async function recordedView(name: string): Promise<View> {
+  const lab = findById('lab', labs, name.slice(0, name.indexOf('/')));
+  return viewOf(rechecked(lab, name).run, { lab: await describeLab(lab) });
+}

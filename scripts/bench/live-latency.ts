@@ -3,7 +3,8 @@
  * of ten client processes, a real Redis server, the lab process and the panel in a real browser. The host-side code
  * runs in this process. The benchmark reports two runs, because the page's code has not been JIT-compiled yet in the
  * first run.
- * Usage: [CHROMIUM=/usr/bin/chromium] node scripts/bench/live-latency.ts
+ * Usage: [CHROMIUM=/usr/bin/chromium] node scripts/bench/live-latency.ts [lab] [scene] [client]
+ * The lab `busy-sequence` shows the same load as a sequence diagram. A built-in lab runs at its own event rate.
  *
  * Clients timestamp their events, and the page reports when each event is painted. All timestamps come from this
  * machine's clock. Messages reach the page as JSON over a socket, just like messages from VS Code's extension host.
@@ -24,6 +25,7 @@ import type { ViewMessage } from '../../src/protocol/panel-state.ts';
 import { PanelBrowser } from '../../test/support/panel-browser.ts';
 import { latencySummary, type Painted, paintLatencies } from './paint-latency.ts';
 
+const [labId = 'busy', scene = 'busy', client = 'naive'] = process.argv.slice(2);
 const entry = join(import.meta.dirname, '../../test/support/busy/lab-process.ts');
 const browser = await PanelBrowser.start();
 const panel = await browser.open({ connects: true });
@@ -70,7 +72,7 @@ const loop = monitorEventLoopDelay({ resolution: 5 });
 try {
   await lab.request({ method: 'configure', settings: { runtime: 'processes' } });
   await lab.request({ method: 'snapshot' });
-  await lab.request({ method: 'open', lab: 'busy' });
+  await lab.request({ method: 'open', lab: labId });
   await panel.page.evaluate('host.watch()');
   await waitUntilIdle();
   await measure('first');
@@ -100,7 +102,7 @@ async function measure(which: string): Promise<void> {
   [events.length, arrivals.length, zero, counting] = [0, 0, Number.POSITIVE_INFINITY, false];
   loop.reset();
   loop.enable();
-  await lab.request({ method: 'run', scene: 'busy', client: 'naive' });
+  await lab.request({ method: 'run', scene, client });
   loop.disable();
   await panel.until(`host.painted().seen.at(-1)?.[0] >= ${events.length}`);
   const { seen, longTasks, frames } = await panel.page.evaluate<Painted>('host.painted()');

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import { faultKinds, faults, targetKinds } from '../../src/protocol/faults.ts';
 import * as history from '../../src/protocol/history.ts';
+import { runSummary } from '../../src/protocol/run-summary.ts';
 import type { Text } from '../../src/protocol/text.ts';
 import { judge, labFile, scene, stepOptions } from '../../src/workspace-labs/schema.ts';
 import { sceneOnlyMistakes } from '../../test/fixtures/scene-only-mistakes.ts';
@@ -34,10 +35,12 @@ function typeOf(schema: Schema): string {
   return { custom: 'any', lazy: 'object', variant: 'object' }[type] ?? type;
 }
 
-const source = readFileSync(join(root, 'src/protocol/history.ts'), 'utf8');
+const source = ['history.ts', 'run-summary.ts']
+  .map((file) => readFileSync(join(root, 'src/protocol', file), 'utf8'))
+  .join('');
 
 /**
- * Builds a field table for the named schema in `history.ts`. Each field's doc comment becomes its description. Fields
+ * Builds a field table for the named history schema. Each field's doc comment becomes its description. Fields
  * that are common to all events are omitted.
  */
 function declared(name: string, schema: Schema): string {
@@ -100,6 +103,7 @@ export const schemaTables: Readonly<Record<string, Readonly<Record<string, strin
   },
   'docs/history.md': {
     ...Object.fromEntries(Object.entries(events).map(([name, schema]) => [name, declared(name, schema)])),
+    runSummary: declared('runSummary', runSummary),
     operationFields: declared('operationFields', history.invoke),
     faults: faultTable(behaviors),
   },

@@ -10,9 +10,8 @@ import { pathToFileURL } from 'node:url';
 import type { Browser } from 'playwright-core';
 import { describeLab } from '../../src/course/catalogue.ts';
 import type { Lab, Scene } from '../../src/course/lab.ts';
-import { findScene } from '../../src/course/lookup.ts';
+import { findById, findScene } from '../../src/course/lookup.ts';
 import { labs } from '../../src/labs/index.ts';
-import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { labsFolder } from '../../src/platform/package-paths.ts';
 import { byTrack, type LabInfo, trackTitles } from '../../src/protocol/catalogue.ts';
 import type { History, Verdict } from '../../src/protocol/history.ts';
@@ -97,7 +96,7 @@ class Photographer {
   }
 
   /**
-   * Captures the verdict, the steps and the timeline, with the step that caused the failure selected.
+   * Captures the verdict and the main diagram.
    * @param width viewport width in pixels
    */
   async take({ run, lab }: Shown, language: Language, picture: string, width = 760): Promise<void> {
@@ -107,13 +106,8 @@ class Photographer {
     const page = await this.#browser.newPage({ locale: language, viewport: { width, height: 1000 } });
     await page.goto(pathToFileURL(file).href);
     await page.locator('h2').waitFor();
-    const cause = page.locator('.story .cause');
-    if ((await cause.count()) > 0) {
-      await cause.first().getByRole('button').first().click();
-      await page.locator('.story .cause.now').waitFor();
-    }
-    const [title, end] = await Promise.all(['h2', '.timeline'].map((part) => page.locator(part).boundingBox()));
-    if (!title || !end) throw new Error(`The page for ${lab.id} has no title or no timeline.`);
+    const [title, end] = await Promise.all(['h2', '.picture'].map((part) => page.locator(part).boundingBox()));
+    if (!title || !end) throw new Error(`The page for ${lab.id} has no title or no diagram.`);
     const top = title.y - gap / 2;
     const clip = { x: 0, y: top, width, height: end.y + end.height + gap - top };
     await writeFile(picture, await asWebp(this.#browser, await page.screenshot({ fullPage: true, clip })));
@@ -152,10 +146,10 @@ function galleryOf(shown: readonly Shown[], language: Language): string {
 
 function entryOf({ lab, run, verdict }: Shown, language: Language): string {
   const { scene, client } = run.header;
-  const sentence = verdict.sentence[language];
+  const sentence = (verdict.summary?.consequence ?? verdict.sentence)[language];
   return [
     `### ${lab.card?.question[language] ?? lab.title[language]}`,
-    `**${sentence}** ${verdict.cause?.[language] ?? ''}`.trim(),
+    `**${sentence}** ${(verdict.summary?.explanation ?? verdict.cause)?.[language] ?? ''}`.trim(),
     `![${sentence}](gallery/${lab.id}${suffix(language)}.webp)`,
     `\`dlab run ${lab.id} --scene ${scene} --client ${client} --html run.html\``,
   ].join('\n\n');
@@ -175,6 +169,7 @@ async function takeGallery(photographer: Photographer, shown: readonly Shown[]):
 
 /** Captures a failing and a passing run of the `wrong-release` scene, sized for the walkthrough. */
 async function takeWalkthrough(photographer: Photographer): Promise<void> {
+  const redisLock = findById('lab', labs, 'redis-lock');
   const scene = findScene(redisLock, 'wrong-release');
   for (const [step, client] of [
     ['break', 'naive'],

@@ -1,6 +1,7 @@
 /** Formats everything that the history records about a command, without abbreviating it. */
 import { isStatement } from '../../src/protocol/command-classification.ts';
 import { commandName, replyState, sourceLineText } from '../model/format.ts';
+import { recordedValue } from '../model/money.ts';
 import type { Operation } from '../model/run-types.ts';
 
 export interface CommandDetails {
@@ -73,5 +74,5 @@ function plain(value: unknown): string {
 }
 
 function json(value: unknown): string {
-  return JSON.stringify(value) ?? '';
+  return JSON.stringify(recordedValue(value)) ?? '';
 }

@@ -2,13 +2,14 @@ import assert from 'node:assert/strict';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
 import { open, theServer } from '../support/editor.ts';
+import { guideAt } from '../support/editor-position.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import type { Window } from '../support/vscode.ts';
 
 /** Names and identifiers that are allowed to appear untranslated in the Chinese UI. */
 const names = new Set([
-  ...'Distributed Lab SET DEL processes lock order key naive ts TS us ms'.split(' '),
+  ...'Distributed Lab SET PX NX DEL processes lock order key naive ts TS us ms'.split(' '),
   ...(await catalogueOf(labs)).flatMap(({ title, services }) => [
     ...(title['zh-cn'].match(/[A-Z][A-Za-z]+/g) ?? []),
     ...services.flatMap(({ id, kind }) => [kind, ...id.split('-')]),
@@ -63,6 +64,7 @@ describe('the editor in Simplified Chinese', function () {
     assert.deepEqual(await englishIn(window), []);
     await (await panel.button('指南')).click();
     await window.tab('guide.zh-cn.md').waitFor();
+    await guideAt(window, '响应丢失');
   });
 
   it('explains that the exercise needs an open folder', async () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { begin } from '../support/editor.ts';
+import { guideAt } from '../support/editor-position.ts';
 import { redisCli } from '../support/inspector-editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
 
@@ -64,39 +65,22 @@ describe('commands, trees and messages', function () {
     await window.page.locator('.part.sidebar').getByText('No services are running').waitFor();
   });
 
-  it('asks an interview question, shows the typed answer, and runs the scene for a follow-up question', async () => {
-    const window = await begin();
-    await window.openView();
-    const question = window.treeRow(/How do you implement a distributed lock with Redis/);
-    await window.insist(() => window.treeRow('Interview questions').click(), question, 3_000);
-    await question.click();
-    const answer = window.page.locator('.quick-input-widget input[type="text"]');
-    await answer.fill('With *SETNX*');
-    await window.page.keyboard.press('Enter');
-    // The answer must appear as typed, not rendered as Markdown.
-    await window.frameWith('With *SETNX*');
-    await window.message('There are three follow-up questions').getByRole('button', { name: 'Watch a Demo' }).click();
-    await window.pick('Is there a deadlock if the lock holder crashes?');
-    await (await window.panel()).locator('.verdict h3').waitFor({ timeout: 120_000 });
-    // The editor opens the code that the scene runs.
-    await window.tab('redis-lock.ts').waitFor();
-    await window.screenshot('interview');
-    // Collapse the interview questions, so that they do not push the labs out of view in later tests.
-    await window.treeRow('Interview questions').click();
-    await question.waitFor({ state: 'detached' });
-  });
-
-  it('opens the guide as a preview in the first column', async () => {
+  it('opens the guide at the current scene, in the first column', async () => {
     const window = await begin();
     await window.command('Distributed Lab: Start Redis Lock');
-    await (await new PanelPage(window).button('Guide')).click();
+    const lab = new PanelPage(window);
+    await lab.scene(4);
+    await (await lab.button('Guide')).click();
     await window.tab('Preview guide.md').waitFor();
     const [guide, panel] = await Promise.all([
       window.tab('Preview guide.md').boundingBox(),
       window.tab('Distributed Lab').boundingBox(),
     ]);
     assert.ok(guide && panel && guide.x < panel.x);
-    await window.frameWith('Lost response');
+    await guideAt(window, 'Lost response');
+    await lab.scene(2);
+    await (await lab.button('Guide')).click();
+    await guideAt(window, "Releasing another client's lock");
     await window.screenshot('guide');
   });
 

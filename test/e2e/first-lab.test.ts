@@ -1,23 +1,39 @@
 import assert from 'node:assert/strict';
 import { labs } from '../../src/labs/index.ts';
-import { begin } from '../support/editor.ts';
+import { begin, open, theServer } from '../support/editor.ts';
+import { highlightAt, noHighlight } from '../support/editor-position.ts';
 import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
+import { wrongLock } from '../support/learner-code.ts';
 import { PanelPage } from '../support/panel-page.ts';
+import type { Window } from '../support/vscode.ts';
 
-describe('the first lab in VS Code', function () {
+describe('the first minutes in a new workspace', function () {
   this.timeout(300_000);
+  let window: Window;
+  let panel: PanelPage;
 
-  it('starts from the Command Palette, shows a verdict, and opens the line that caused the failure', async () => {
-    const window = await begin();
-    const panel = new PanelPage(window);
+  // The shared window has the results of earlier tests, so it cannot show what a first-time user sees.
+  before(async () => {
+    const longLock = `// My lock\n${'\n'.repeat(80)}${wrongLock}`;
+    window = await open((await theServer()).folder('first-lab'), { '.distributed-lab/redis-lock.ts': longLock });
+    panel = new PanelPage(window);
+  });
+  after(() => window?.close());
+
+  async function selectCommand(text: string): Promise<void> {
+    const frame = await window.panel();
+    await frame.getByRole('tab', { name: 'Commands' }).click();
+    await frame.locator('.command-row', { hasText: text }).first().click();
+  }
+
+  it("follows the sample workspace's README to a failure and its line", async () => {
     await window.command('Distributed Lab: Start a Lab…');
     await window.row('Redis lock').waitFor();
     await window.screenshot('choose-lab');
     const row = window.page.locator('.quick-input-list .monaco-list-row').first();
     assert.equal(await row.getAttribute('aria-setsize'), String(labs.length), 'the list should include every lab');
     await window.pick('Redis lock');
-    await window.status('Redis lock · ').waitFor();
-    await panel.choose('naive');
+    await window.status("Redis lock · Releasing another client's lock · ready").waitFor();
     await window.tab('naive.ts').waitFor();
     const [code, beside] = await Promise.all([
       window.tab('naive.ts').boundingBox(),
@@ -25,14 +41,24 @@ describe('the first lab in VS Code', function () {
     ]);
     assert.ok(code && beside && beside.x >= code.x + code.width, 'the panel should be beside the code');
 
-    await panel.scene(2);
     await panel.run();
     await (await panel.button('Stop')).waitFor();
     await panel.verdict('Failed');
     await window.status("Redis lock · Releasing another client's lock · failed").waitFor();
 
+    await highlightAt(window, '.del(');
+    await window.screenshot('first-failure');
+
     const frame = await window.panel();
-    const link = frame.locator('.verdict-links vscode-link').first();
+    await frame.locator('.story button').first().click();
+    await highlightAt(window, '.set(');
+    await selectCommand('DEL');
+    await highlightAt(window, '.del(');
+    // The key reaches the list only if the panel still has the focus.
+    await window.page.keyboard.press('Home');
+    await highlightAt(window, '.set(');
+
+    const link = frame.locator('.verdict vscode-link').first();
     const line = Number(/naive\.ts:(\d+)/.exec((await link.textContent()) ?? '')?.[1]);
     assert.ok(line > 0);
     await link.click();
@@ -43,12 +69,73 @@ describe('the first lab in VS Code', function () {
     await panel.choose('reference');
     await panel.chosenClient('reference');
     await window.page.locator('.tab.active', { hasText: 'redis-lock.ts' }).waitFor();
+    await window.line('function acquireRedisLock').waitFor();
     await panel.run();
     await panel.verdict('Passed');
     await window.status("Redis lock · Releasing another client's lock · passed").waitFor();
+    await highlightAt(window, '.eval(');
+    await frame.getByRole('tab', { name: 'Compare' }).click();
     await window.screenshot('held');
+    assert.equal(await window.tab(/\.ts/).count(), 1, 'source files should share one tab');
     assert.deepEqual(window.violations, []);
   });
+
+  it('runs the failing scene from the walkthrough, and leaves the walkthrough in view', async () => {
+    await panel.scene(1);
+    await window.tab('redis-lock.ts').click();
+    await window.command('Welcome: Open Walkthrough...', 'Get Started with Distributed Lab');
+    const step = window.page.locator('.getting-started-step', { hasText: 'Watch the naive lock fail' });
+    const button = step.getByText('Run the Naive Client');
+    await window.insist(() => step.locator('.step-title').click(), button);
+    await button.click();
+    await (await panel.button('Stop')).waitFor();
+    await panel.verdict('Failed');
+    await window.screenshot('walkthrough');
+    assert.ok(await step.isVisible());
+    await selectCommand('DEL');
+    await highlightAt(window, '.del(');
+  });
+
+  it("scrolls the learner's file only on request, and only while it matches the run", async () => {
+    await panel.choose('mine');
+    await window.line('My lock').waitFor();
+    await panel.run();
+    await (await panel.button('Stop')).waitFor();
+    await window.line('My lock').click();
+    await panel.verdict('Failed');
+    await window.screenshot('own-file');
+    assert.ok(await window.line('My lock').isVisible());
+    await selectCommand('DEL');
+    await highlightAt(window, '.del(');
+
+    await window.line('.del(').click();
+    await window.page.keyboard.type(' ');
+    await noHighlight(window);
+    await window.save();
+    await selectCommand('SET');
+    await window.status('The code has changed since this run').waitFor();
+    await noHighlight(window);
+  });
+
+  it('reopens a closed editor for a selection, but not for a run', async () => {
+    await panel.choose('naive');
+    await window.page.locator('.tab.active', { hasText: 'naive.ts' }).click();
+    await window.command('View: Close All Editors in Group');
+    await window.tab('naive.ts').waitFor({ state: 'detached' });
+    await panel.run();
+    await (await panel.button('Stop')).waitFor();
+    await panel.verdict('Failed');
+    await window.screenshot('panel-only');
+    assert.equal(await window.tab('naive.ts').count(), 0);
+    await selectCommand('DEL');
+    await highlightAt(window, '.del(');
+    await window.page.keyboard.press('Home');
+    await highlightAt(window, '.set(');
+  });
+});
+
+describe('the first lab in VS Code', function () {
+  this.timeout(300_000);
 
   // Only the full suite runs this test. In the default suite, `labs/library-build.test.ts` downloads and runs a
   // library, and `panel/controls.test.ts` tests library selection in the panel.

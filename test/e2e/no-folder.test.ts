@@ -34,7 +34,7 @@ describe('a window without a folder', function () {
     await window.page.keyboard.press('Escape');
     await setting.waitFor({ state: 'detached' });
     // VS Code notifies extensions some time after it saves a setting.
-    const ready = window.status('Redis lock · Mutual exclusion · ready');
+    const ready = window.status(/Redis lock · .* · ready/);
     await window.insist(() => window.command('Distributed Lab: Start Redis Lock'), ready, 15_000);
   });
 

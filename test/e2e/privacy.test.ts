@@ -31,6 +31,7 @@ describe('privacy and cleanup in the editor', function () {
     window = await open(folder, files);
     await window.openExercise();
     const panel = new PanelPage(window);
+    await panel.scene(1);
     await panel.run();
     await panel.verdict('Passed');
   });

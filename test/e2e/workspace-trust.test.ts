@@ -63,6 +63,7 @@ describe('an untrusted workspace', function () {
     assert.equal(await window.treeRow('Order lock').count(), 0);
     const panel = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');
+    await panel.scene(1);
     await panel.run();
     await panel.verdict('Passed');
     await window.treeRow(/^redis.*127\.0\.0\.1:\d{4,5}/).waitFor();

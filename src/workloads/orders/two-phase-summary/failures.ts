@@ -94,6 +94,7 @@ const splitBrain: Rule<TwoPhaseRun> = (run, order) => {
       rollbacks.some(({ invoke }) => invoke.service === one.invoke.service && invoke.time < endOf(one)),
   );
   if (!commit || !decision || order.said?.word !== 'done') return undefined;
+  const what = order.done.length > 0 ? text(`part of ${order.id}`, `${order.id} 的部分分支`) : text(order.id, order.id);
   const [log, reaction] =
     decision.outcome === 'abort'
       ? [text('and logged the abort', '并记录了回滚决定'), text('ignored that decision', '无视这个决定')]
@@ -101,8 +102,8 @@ const splitBrain: Rule<TwoPhaseRun> = (run, order) => {
   return {
     order,
     explanation: text(
-      `While the coordinator was still alive, the standby rolled back ${order.id} ${log.en}. The coordinator ${reaction.en}, and reported success although its \`${commit.verb}\` failed (split brain).`,
-      `协调者还活着，备用协调者就回滚了 ${order.id}，${log['zh-cn']}。协调者${reaction['zh-cn']}，\`${commit.verb}\` 失败后仍报告成功（脑裂）。`,
+      `While the coordinator was still alive, the standby rolled back ${what.en} ${log.en}. The coordinator ${reaction.en}, and reported success although its \`${commit.verb}\` failed (split brain).`,
+      `协调者还活着，备用协调者就回滚了 ${what['zh-cn']}，${log['zh-cn']}。协调者${reaction['zh-cn']}，\`${commit.verb}\` 失败后仍报告成功（脑裂）。`,
     ),
     decisive: order.said.by.completion,
     evidence: [pauseDuring(run, order.request), ...invokesOf(rollbacks), decision.state, commit.completion],

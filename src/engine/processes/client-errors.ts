@@ -50,6 +50,13 @@ function at({ line }: ClientFailure): Text {
   return text(` at ${location}`, `（${location}）`);
 }
 
+/** ioredis reports an unanswered command by citing its retry limit, which the lab sets and the learner cannot change. */
+function describeError({ error }: ClientFailure): Text {
+  return error.startsWith('MaxRetriesPerRequestError:')
+    ? text('the connection dropped before the response arrived.', '响应到达之前，连接就断开了。')
+    : text(error, error);
+}
+
 const messages: Readonly<Record<ClientFailureKind, (failure: ClientFailure) => { sentence: Text; next: Text }>> = {
   'does-not-compile': ({ error }) => ({
     sentence: text(`The code does not compile: ${error}`, `代码无法编译：${error}`),
@@ -65,12 +72,12 @@ const messages: Readonly<Record<ClientFailureKind, (failure: ClientFailure) => {
   threw: (failure) => ({
     sentence: failure.operation
       ? text(
-          `${failure.process}'s ${failure.operation} threw an error${at(failure).en}: ${failure.error}`,
-          `${failure.process} 的 ${failure.operation} 抛出了异常${at(failure)['zh-cn']}：${failure.error}`,
+          `${failure.process}'s ${failure.operation} threw an error${at(failure).en}: ${describeError(failure).en}`,
+          `${failure.process} 的 ${failure.operation} 抛出了异常${at(failure)['zh-cn']}：${describeError(failure)['zh-cn']}`,
         )
       : text(
-          `${failure.process}'s code threw an error${at(failure).en}: ${failure.error}`,
-          `${failure.process} 的代码抛出了异常${at(failure)['zh-cn']}：${failure.error}`,
+          `${failure.process}'s code threw an error${at(failure).en}: ${describeError(failure).en}`,
+          `${failure.process} 的代码抛出了异常${at(failure)['zh-cn']}：${describeError(failure)['zh-cn']}`,
         ),
     next: adviceFor(failure.error),
   }),

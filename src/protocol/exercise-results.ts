@@ -53,7 +53,8 @@ export function shownResults(results: readonly RunResult[], progress: ExercisePr
     if (result.client !== mine) return result;
     const saved = progress?.results?.[result.scene];
     const stale = isStale(result, progress);
-    if (saved && (stale ? !saved.stale : isCurrentFailure(saved))) return asShownResult(result.scene, saved);
+    const keepsFailure = saved?.outcome === 'failed' && saved.stale === stale;
+    if (saved && (keepsFailure || (stale && !saved.stale))) return asShownResult(result.scene, saved);
     return otherFileOf(result, progress) ? [] : { ...result, stale };
   });
 }

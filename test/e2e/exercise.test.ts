@@ -98,7 +98,7 @@ describe('the exercise in VS Code', function () {
     await window.screenshot('exercise-lost-response');
     const set = (await written('redis-lock.ts')).split('\n').findIndex((code) => code.includes('redis.set(')) + 1;
     assert.ok(report.includes(`redis-lock.ts:${set}`), report);
-    assert.match(report, /response.*(lost|dropped)|(lost|dropped).*response/);
+    assert.match(report, /dropped before the response arrived/);
     assert.doesNotMatch(report, /maxRetriesPerRequest/);
     await panel.scene(2);
 
@@ -175,11 +175,14 @@ describe('the exercise in VS Code', function () {
     await (await panel.button('Hide model answer')).waitFor();
     await window.tab('Distributed Lab').click({ button: 'middle' });
     await window.command('Distributed Lab: Open Panel');
-    const frame = await window.panel();
+    let frame = await window.panel();
     assert.equal(await frame.locator('.interview textarea').inputValue(), 'With *SETNX*\nand a lease');
     await window.screenshot('interview');
     await frame.getByRole('link', { name: /See It Happen: .*lock holder crashes/ }).click();
-    await frame.locator('.verdict h3').waitFor({ timeout: 120_000 });
+    await window.tab('redis-lock.ts').waitFor();
+    await window.lab.filter({ hasText: 'Lock holder crash · passed' }).waitFor({ timeout: 120_000 });
+    frame = await window.panel();
+    await frame.locator('.verdict h3').waitFor();
     await window.screenshot('interview-follow-up');
     await window.command('Distributed Lab: Ask Me an Interview Question');
     await frame.locator('.interview textarea').waitFor();

@@ -1,9 +1,11 @@
 /** Commands for browsing and practicing interview questions. */
+
 import { nextQuestion, questionsPage } from '../../protocol/interview-questions.ts';
 import type { FromPanel } from '../../protocol/panel-messages.ts';
+import { findLab } from '../labs/catalogue.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import type { Host, Target } from './host.ts';
-import { openPanel, startLab } from './lab-actions.ts';
+import { openPanel, showLab, startLab } from './lab-actions.ts';
 import { runScene } from './run-scene.ts';
 
 export async function showQuestions({ catalogue, viewer }: Host): Promise<void> {
@@ -46,10 +48,12 @@ export async function handleInterviewMessage(
       return startLab(host);
     case 'demonstrate': {
       const followUp = interview.question?.card.next[request.followUp];
+      if (!followUp) return;
       // Collapse the card so that the run is visible.
       panel.setInterview({ ...interview, collapsed: true });
       panel.scrollTo('interview');
-      return followUp && runScene(host, followUp);
+      await showLab(host, findLab(await host.catalogue(), followUp.lab), followUp.client);
+      return runScene(host, followUp);
     }
   }
 }

@@ -38,12 +38,12 @@ describe('exercise results by revision', () => {
   });
 
   it('counts an exception as a failure, but not an interruption or an unavoidable violation', () => {
-    const after = (more: Partial<Verdict>): string[] =>
+    const recorded = (more: Partial<Verdict>): string[] =>
       shown(withVerdict(untouched, first, 'a', { ...fail, ...more }), first);
-    assert.deepEqual(after({ outcome: 'aborted', reason: 'threw' }), ['a failed']);
+    assert.deepEqual(recorded({ outcome: 'aborted', reason: 'threw' }), ['a failed']);
     for (const reason of ['cancelled', 'starved', 'service-down'])
-      assert.deepEqual(after({ outcome: 'aborted', reason }), []);
-    assert.deepEqual(after({ expected: true }), []);
+      assert.deepEqual(recorded({ outcome: 'aborted', reason }), []);
+    assert.deepEqual(recorded({ expected: true }), []);
   });
 
   it("does not count one file's results for another", () => {

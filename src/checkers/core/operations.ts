@@ -148,3 +148,5 @@ export function mentionsTransaction({ invoke }: Operation, prepared: string): bo
   const args = JSON.stringify(invoke.value ?? '');
   return prepared.split(',').every((part) => args.includes(part));
 }
+
+export const succeeded = ({ completion }: Operation): boolean => completion?.type === 'ok';

@@ -98,3 +98,12 @@ function canWrite({ invoke, completion }: Operation, table: string): boolean {
   const { rowCount } = (completion?.value ?? {}) as { rowCount?: unknown };
   return rowCount !== 0 && /\b(insert|update|delete|merge)\b/i.test(statement) && statement.includes(table);
 }
+
+/** Returns when a row was written. The observer reports the row later, after the commit. */
+export function writtenAt({ since, time }: ServerState): number {
+  return since ?? time;
+}
+
+export function inSameTransaction(a: ServerState, b: ServerState): boolean {
+  return a.service === b.service && a.transaction === b.transaction;
+}

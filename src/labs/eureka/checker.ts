@@ -2,15 +2,21 @@
  * Checks that each payment reached exactly one instance, and that the instance came from a registry lookup. Every scene
  * has at least one live, registered instance.
  */
+
 import { blame } from '../../checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
 import { activeFaults, statesByService } from '../../checkers/core/history-indexes.ts';
 import { memoized } from '../../checkers/core/interval-index.ts';
-import { childrenOf, type Operation, type Operations, operationsOf } from '../../checkers/core/operations.ts';
+import {
+  childrenOf,
+  type Operation,
+  type Operations,
+  operationsOf,
+  succeeded,
+} from '../../checkers/core/operations.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 
-export const isOk = ({ completion }: Operation): boolean => completion?.type === 'ok';
 export const isCall = ({ invoke }: Operation): boolean => invoke.operation === 'call charge';
 
 /** Returns the attempts to make each payment. */
@@ -22,7 +28,7 @@ function attemptsOf(operations: Operations): Operation[][] {
 /** Returns the payments for which no instance has confirmed a charge. */
 export function unpaidIn(events: readonly HistoryEvent[]): unknown[] {
   const operations = operationsOf(events);
-  const isPaid = ({ invoke }: Operation): boolean => childrenOf(operations, invoke.op).filter(isCall).some(isOk);
+  const isPaid = ({ invoke }: Operation): boolean => childrenOf(operations, invoke.op).filter(isCall).some(succeeded);
   return attemptsOf(operations).flatMap((attempts) => (attempts.some(isPaid) ? [] : [attempts[0]?.invoke.value]));
 }
 
@@ -74,7 +80,7 @@ function checkAttempts(events: readonly HistoryEvent[], excused: ReadonlySet<num
       );
       return [broken('made-up-answer', sentence, guess)];
     }
-    const [charged, again] = commands.filter(isCall).filter(isOk);
+    const [charged, again] = commands.filter(isCall).filter(succeeded);
     if (again) return [broken('duplicate-effect', text(`${id} was charged twice.`, `${id} 扣了两次款。`), again)];
     const renamed = underAnotherId(operations, commands.filter(isCall));
     if (renamed) {
@@ -84,7 +90,7 @@ function checkAttempts(events: readonly HistoryEvent[], excused: ReadonlySet<num
       );
       return [broken('duplicate-effect', sentence, renamed)];
     }
-    const failed = commands.find((command) => !isOk(command));
+    const failed = commands.find((command) => !succeeded(command));
     const cause = failed && explainFailure(failed).cause;
     if (!charged) {
       if (excused.has(pay.op)) return [];
@@ -118,7 +124,7 @@ function checkAttempts(events: readonly HistoryEvent[], excused: ReadonlySet<num
  */
 function underAnotherId(operations: Operations, calls: readonly Operation[]): Operation | undefined {
   const charges = calls.flatMap((call) => {
-    const charge = childrenOf(operations, call.invoke.op).find(isOk);
+    const charge = childrenOf(operations, call.invoke.op).find(succeeded);
     const charged = charge?.completion?.value as { id?: unknown } | undefined;
     return charged ? [{ call, id: charged.id }] : [];
   });

@@ -1,7 +1,8 @@
 /** Summarizes the payment that failed, or the last payment that succeeded despite a failed command. */
+
 import { activeFaults, statesByService } from '../../checkers/core/history-indexes.ts';
 import { formatList } from '../../checkers/core/message-formatting.ts';
-import { childrenOf, type Operation, operationsOf } from '../../checkers/core/operations.ts';
+import { childrenOf, type Operation, operationsOf, succeeded } from '../../checkers/core/operations.ts';
 import type { CheckedRun, Summarizer } from '../../course/summarize-run.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import type { ComparedValue } from '../../protocol/run-summary.ts';
@@ -15,7 +16,7 @@ import {
   summaryOf,
 } from '../../workloads/services/run-explanation.ts';
 import { compared, none } from '../../workloads/summaries/compared-values.ts';
-import { type Failure, failureExplainer, isCall, isOk } from './checker.ts';
+import { type Failure, failureExplainer, isCall } from './checker.ts';
 import { instances, servers } from './harness.ts';
 
 interface Payment {
@@ -35,13 +36,13 @@ export const summarize: Summarizer = (run) => {
     if (request.invoke.operation !== 'pay' || !request.completion) return [];
     const commands = childrenOf(operations, request.invoke.op);
     const { id } = request.invoke.value as { id: string };
-    const lists = commands.filter((one) => !isCall(one) && isOk(one));
-    return [{ id, request, lists, calls: commands.filter(isCall), failed: commands.find((one) => !isOk(one)) }];
+    const lists = commands.filter((one) => !isCall(one) && succeeded(one));
+    return [{ id, request, lists, calls: commands.filter(isCall), failed: commands.find((one) => !succeeded(one)) }];
   });
   if (verdict.outcome === 'holds') {
-    const paid = payments.filter(({ calls }) => calls.some(isOk));
+    const paid = payments.filter(({ calls }) => calls.some(succeeded));
     const payment = paid.findLast(({ failed }) => failed) ?? paid.at(-1);
-    const charge = payment?.calls.find(isOk);
+    const charge = payment?.calls.find(succeeded);
     if (!payment || !charge) return undefined;
     const { service } = charge.invoke;
     const consequence = text(
@@ -54,7 +55,7 @@ export const summarize: Summarizer = (run) => {
   const payment = payments.find(({ request }) => verdict.operations.includes(request.invoke.op));
   if (payment && verdict.name === 'needless-refusal')
     return summaryOf(verdict.sentence, explainUnpaid(run, payment), valuesOf(events, payment, 0));
-  const charges = payment?.calls.filter(isOk) ?? [];
+  const charges = payment?.calls.filter(succeeded) ?? [];
   if (!payment || verdict.name !== 'duplicate-effect' || charges.length < 2) return undefined;
   const { en, 'zh-cn': zh } = formatList(charges.map(({ invoke }) => invoke.service ?? ''));
   const sentence = text(

@@ -1,12 +1,14 @@
 /** Explains where a duplicate request came from, and why it was or was not charged. */
+
 import { formatList } from '../../checkers/core/message-formatting.ts';
 import { type Operation, parentOf, statesOf } from '../../checkers/core/operations.ts';
+import { writtenAt } from '../../checkers/core/row-changes.ts';
 import { formatMoney } from '../../protocol/money.ts';
 import { text } from '../../protocol/text.ts';
 import { type Claim, claim, type Explanation } from '../../workloads/services/run-explanation.ts';
 import type { Payment } from './charge.ts';
 import { answerOf, type ChargedKey, crashOf, dataLossBefore, keyCommands } from './charged-keys.ts';
-import { changedAt, recordsOf } from './violation-causes.ts';
+import { recordsOf } from './violation-causes.ts';
 
 function rowsOf({ completion }: Operation): number | undefined {
   return (completion?.value as { readonly rows?: readonly unknown[] } | null | undefined)?.rows?.length;
@@ -67,7 +69,7 @@ export function explainSecondCharge(first: ChargedKey, second: ChargedKey): Clai
       ),
     );
   const records = recordsOf(events, key);
-  const stored = records.filter((state) => state.value !== null && changedAt(state) < time);
+  const stored = records.filter((state) => state.value !== null && writtenAt(state) < time);
   const isOnlyInRedis = stored.length > 0 && stored.every(({ service }) => service === 'redis');
   const loss = dataLossBefore(first, second.original);
   if (isOnlyInRedis && loss) {

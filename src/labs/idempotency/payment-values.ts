@@ -1,14 +1,14 @@
 /** Builds the table of values for a payment's summary. */
+
 import { statesOf } from '../../checkers/core/operations.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { formatMoney } from '../../protocol/money.ts';
 import type { ComparedValue } from '../../protocol/run-summary.ts';
 import { text } from '../../protocol/text.ts';
 import { type Cell, compared, none } from '../../workloads/summaries/compared-values.ts';
+import { totalOf } from '../../workloads/summaries/customer-orders.ts';
 import type { Answer } from './charge.ts';
-import { type Charge, chargesOf, moneyIn } from './payment-history.ts';
-
-export const totalOf = (charges: readonly Charge[]): number => charges.reduce((sum, { amount }) => sum + amount, 0);
+import { chargesOf, moneyIn } from './payment-history.ts';
 
 /** @param due the amount that should have been charged for `order`, in cents */
 export function moneyRows(events: readonly HistoryEvent[], order: string, due: number): ComparedValue[] {

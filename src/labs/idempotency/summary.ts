@@ -1,4 +1,5 @@
 /** Summarizes what Ann was charged, and what the idempotency key did about each duplicate. */
+
 import { formatTimes } from '../../checkers/core/message-formatting.ts';
 import { type Operations, operationsOf, parentOf } from '../../checkers/core/operations.ts';
 import type { CheckedRun, Summarizer } from '../../course/summarize-run.ts';
@@ -7,10 +8,11 @@ import type { RunSummary } from '../../protocol/run-summary.ts';
 import { text } from '../../protocol/text.ts';
 import { shop } from '../../workloads/orders/shop-databases.ts';
 import { checkerClaim, claim, summaryOf } from '../../workloads/services/run-explanation.ts';
+import { totalOf } from '../../workloads/summaries/customer-orders.ts';
 import { answerOf, type ChargedKey, chargedKeys, finalDuplicate } from './charged-keys.ts';
 import { describeDuplicate, explainDeduplication, explainSecondCharge } from './duplicate-explanations.ts';
 import { type CompletedRequest, chargesOf, completedRequests } from './payment-history.ts';
-import { moneyRows, responseRow, totalOf } from './payment-values.ts';
+import { moneyRows, responseRow } from './payment-values.ts';
 import { findAbandonedKey } from './violation-causes.ts';
 
 export const summarize: Summarizer = (run) => {

@@ -1,7 +1,7 @@
 /** Explains why a payment was charged twice or not at all, based on the evidence in the history. */
 
 import type { Operation, Operations } from '../../checkers/core/operations.ts';
-import { operationOf } from '../../checkers/core/row-changes.ts';
+import { operationOf, writtenAt } from '../../checkers/core/row-changes.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { Fault, HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
@@ -50,7 +50,7 @@ export function explainDoubleCharge(
   if (key === undefined) return undefined;
   // The second request may store the key itself, so only removals count once it has started.
   const record = recordsOf(events, key).findLast(
-    (state) => changedAt(state) < (state.value === null ? second.made : other.invoke.time),
+    (state) => writtenAt(state) < (state.value === null ? second.made : other.invoke.time),
   );
   if (!record) {
     return text(
@@ -59,7 +59,7 @@ export function explainDoubleCharge(
     );
   }
   if (record.value === null) {
-    const removed = formatDuration(changedAt(record));
+    const removed = formatDuration(writtenAt(record));
     return text(
       `The record of ${key} was removed at ${removed}, before ${b} charged the payment again.`,
       `${key} 的记录在 ${removed} 被清除，随后 ${b} 又扣了一次款。`,
@@ -127,10 +127,6 @@ export function wasInterrupted({ invoke, completion }: Operation, { target, time
 
 export function paymentKeyOf({ invoke }: Operation): string | undefined {
   return (invoke.value as { readonly key?: string } | undefined)?.key;
-}
-
-export function changedAt({ since, time }: ServerState): number {
-  return since ?? time;
 }
 
 /** Returns the changes to the rows and Redis keys that are named after an idempotency key. */

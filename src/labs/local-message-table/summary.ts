@@ -1,4 +1,5 @@
 /** Summarizes runs with a poison message, and leaves other runs to the shared rules. */
+
 import { formatTimes } from '../../checkers/core/message-formatting.ts';
 import { lastStates } from '../../checkers/core/row-changes.ts';
 import type { Summarizer } from '../../course/summarize-run.ts';
@@ -6,7 +7,6 @@ import type { Completion, ServerState } from '../../protocol/history.ts';
 import type { ComparedValue, RunSummary } from '../../protocol/run-summary.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { redisBroker } from '../../workloads/messaging/redis-broker.ts';
-import { orderName, toSummary } from '../../workloads/messaging/summaries/explanation.ts';
 import {
   consumer,
   type OrderTrace,
@@ -15,6 +15,8 @@ import {
 } from '../../workloads/messaging/summaries/order-traces.ts';
 import { summarizeOrders } from '../../workloads/messaging/summaries/summarize-orders.ts';
 import { compared, none } from '../../workloads/summaries/compared-values.ts';
+import { orderName } from '../../workloads/summaries/customer-orders.ts';
+import { toSummary } from '../../workloads/summaries/explanation.ts';
 import { parked } from './harness.ts';
 
 const [deducted, waiting, deadLettered] = [

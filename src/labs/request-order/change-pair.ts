@@ -1,12 +1,12 @@
 /** Collects what the history shows about an older and a newer change to the same cart item. */
+
 import { activeFaults } from '../../checkers/core/history-indexes.ts';
 import { childrenOf, type Operation, type Operations } from '../../checkers/core/operations.ts';
-import { changesOf } from '../../checkers/core/row-changes.ts';
+import { changesOf, writtenAt } from '../../checkers/core/row-changes.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { type Claim, claim } from '../../workloads/services/run-explanation.ts';
 import { changeIn, lineIn, sender } from './cart.ts';
-import { timeOf } from './checker.ts';
 import type { Change } from './naive.ts';
 
 export interface TracedChange extends Change {
@@ -58,7 +58,7 @@ export function pairOf(
       sends,
       deliveries,
       commands: deliveries.flatMap(children).flatMap(children),
-      write: writes.findLast((state) => lineIn(state)?.quantity === quantity && timeOf(state) >= sentAt({ sends })),
+      write: writes.findLast((state) => lineIn(state)?.quantity === quantity && writtenAt(state) >= sentAt({ sends })),
     };
   };
   return { events, operations, older: trace(older), newer: trace(newer) };

@@ -3,9 +3,9 @@
 import { blame } from '../../checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
 import { type Operation, type Operations, operationsOf } from '../../checkers/core/operations.ts';
-import { changesOf, commandOf, lastStates } from '../../checkers/core/row-changes.ts';
+import { changesOf, commandOf, lastStates, writtenAt } from '../../checkers/core/row-changes.ts';
 import { formatDuration } from '../../protocol/duration.ts';
-import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { changeIn, lineIn } from './cart.ts';
 import type { Change } from './naive.ts';
@@ -87,16 +87,16 @@ function lostChangeResult(
       : text(`the cart shows a quantity of ${actual}`, `购物车里却有 ${actual} 个`);
   const writes = changesOf(events).flatMap(({ state }) => (state.key === `entry/${key}` ? state : []));
   const late = writes.at(-1);
-  const madeAt = late ? timeOf(late) : 0;
+  const madeAt = late ? writtenAt(late) : 0;
   const acknowledged = sending?.completion?.time ?? 0;
   const stored = writes.findLast(
     (state) =>
       lineIn(state)?.quantity === quantity &&
-      timeOf(state) >= (sending?.invoke.time ?? 0) &&
+      writtenAt(state) >= (sending?.invoke.time ?? 0) &&
       state.transaction !== late?.transaction,
   );
   // A change can be stored and overwritten before its acknowledgment reaches the shop.
-  const done = stored && madeAt < acknowledged ? timeOf(stored) : acknowledged;
+  const done = stored && madeAt < acknowledged ? writtenAt(stored) : acknowledged;
   const command = late && commandOf(operations, late);
   const proof = {
     operations: [sending?.invoke.op, command?.invoke.parent].filter((op) => op !== undefined),
@@ -128,9 +128,4 @@ function lostChangeResult(
     `第 ${version} 次变更完成 ${after} 之后，${late.by} 又写下了第 ${older.version} 次变更：谁来得晚，谁就被当成最新的。`,
   );
   return { ...violated, cause, ...proof, ...(command ? blame(operations, command.invoke.op) : {}) };
-}
-
-/** Returns the time at which a row changed, as precisely as the server reports it. */
-export function timeOf({ since, time }: ServerState): number {
-  return since ?? time;
 }

@@ -3,13 +3,13 @@
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { allOf } from '../../checkers/core/combine-checks.ts';
 import { operationsOf } from '../../checkers/core/operations.ts';
-import { changesOf } from '../../checkers/core/row-changes.ts';
+import { changesOf, writtenAt } from '../../checkers/core/row-changes.ts';
 import { quantile } from '../../checkers/locks/waiting/polling-cost.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { lineIn } from './cart.ts';
-import { checkCart, sentChanges, timeOf } from './checker.ts';
+import { checkCart, sentChanges } from './checker.ts';
 
 /**
  * Checks the cart and measures the cost of its changes. Only keys with the prefix `measured` are included in the
@@ -21,7 +21,7 @@ export function checkWithCost(events: readonly HistoryEvent[], measured: string)
   const made = new Map<string, number>();
   for (const { state } of changesOf(events)) {
     const line = lineIn(state);
-    if (line) made.set(`${state.key} ${line.quantity}`, timeOf(state));
+    if (line) made.set(`${state.key} ${line.quantity}`, writtenAt(state));
   }
   const changes = [...sentChanges(operations)].flatMap(([key, sent]) =>
     key.startsWith(measured)

@@ -1,11 +1,12 @@
 /** Explains why an older change did or did not overwrite a newer one. */
+
 import { commandPhrase } from '../../checkers/core/message-formatting.ts';
 import { type Operation, statesOf, wasRefused } from '../../checkers/core/operations.ts';
+import { writtenAt } from '../../checkers/core/row-changes.ts';
 import type { Invoke, ServerState } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { type Claim, claim, type Explanation } from '../../workloads/services/run-explanation.ts';
 import { type ChangePair, describeDelay, isQueued, resendOf, sentAt, versionIn } from './change-pair.ts';
-import { timeOf } from './checker.ts';
 
 const isLockCommand = ({ invoke }: Operation): boolean => invoke.key?.startsWith('lock:') === true;
 const usesCart = ({ invoke }: Operation): boolean => /\bentry\b/.test(String(invoke.value));
@@ -17,7 +18,7 @@ export function explainOverwrite(pair: ChangePair): Explanation | undefined {
   const { older, newer } = pair;
   const late = older.write;
   const handled = newer.write ?? newer.commands.findLast(usesCart)?.invoke;
-  if (!late || !handled || (!newer.write && handled.time > timeOf(late))) return undefined;
+  if (!late || !handled || (!newer.write && handled.time > writtenAt(late))) return undefined;
   const overwrite = text(
     `${late.by} wrote change ${older.version} after ${newer.name.en}, and no version check rejected the stale write.`,
     `${late.by} 在${newer.name['zh-cn']}之后写入了第 ${older.version} 次变更，没有版本检查拦下这次过时的写入。`,
@@ -40,11 +41,11 @@ function explainFailedGuard({ events, older, newer }: ChangePair, late: ServerSt
         `第 ${newer.version} 次变更返回了成功，却没有被保存。`,
       ),
     );
-  const commands = older.commands.filter(({ invoke }) => invoke.process === late.by && invoke.time < timeOf(late));
+  const commands = older.commands.filter(({ invoke }) => invoke.process === late.by && invoke.time < writtenAt(late));
   const lock = commands.findLast(isLockCommand)?.invoke;
   if (lock) {
     const expired = statesOf(events, lock.key ?? '').find(
-      ({ cause, time }) => cause === 'expired' && time > lock.time && time < timeOf(late),
+      ({ cause, time }) => cause === 'expired' && time > lock.time && time < writtenAt(late),
     );
     return expired
       ? claim(text('Its lock had expired in the meantime.', '它的锁在此期间已经过期。'), lock, expired)
@@ -59,7 +60,7 @@ function explainFailedGuard({ events, older, newer }: ChangePair, late: ServerSt
       ? claim(text('The removal left no tombstone with its version.', '删除时没有留下带版本号的墓碑。'))
       : undefined;
   const read = commands.findLast((one) => usesCart(one) && commandPhrase(one.invoke) === 'SELECT')?.invoke;
-  if (!read || read.time > timeOf(newer.write)) return undefined;
+  if (!read || read.time > writtenAt(newer.write)) return undefined;
   return claim(
     text(
       'It had read the row before that change (a check-then-act race).',
@@ -81,7 +82,7 @@ function explainVersionCheck(pair: ChangePair): Explanation | undefined {
   const { older, newer } = pair;
   const check = older.commands.findLast(usesCart)?.completion;
   if (!newer.write || versionIn(newer.write) !== newer.version || check?.type !== 'ok') return undefined;
-  if (check.time < timeOf(newer.write) || (older.write && !resendOf(pair))) return undefined;
+  if (check.time < writtenAt(newer.write) || (older.write && !resendOf(pair))) return undefined;
   const row = newer.quantity === null ? text('a tombstone', '墓碑') : text('a row', '记录');
   const sentence = text(
     `The newer ${newer.name.en} had left ${row.en} with version ${newer.version}, so ${check.process}'s version check skipped the stale write.`,
@@ -106,7 +107,7 @@ function explainQueue(pair: ChangePair): Explanation | undefined {
     write,
   );
   const later = [...operations.values()].filter(
-    ({ invoke }) => invoke.service === 'carts' && invoke.time > timeOf(write),
+    ({ invoke }) => invoke.service === 'carts' && invoke.time > writtenAt(write),
   );
   const forItem = later.filter(({ invoke }) => Array.isArray(invoke.value) && invoke.value.includes(older.key));
   const resend = resendOf(pair)?.invoke;
@@ -140,9 +141,10 @@ function explainInOrder(pair: ChangePair): Explanation | undefined {
   const evidence = [...deliveriesOf(pair), older.write];
   const { en, 'zh-cn': zh } = newer.name;
   const wait =
-    newer.commands.find((one) => isLockCommand(one) && wasRefused(one) && one.invoke.time < timeOf(decisive))?.invoke ??
+    newer.commands.find((one) => isLockCommand(one) && wasRefused(one) && one.invoke.time < writtenAt(decisive))
+      ?.invoke ??
     statesOf(events, `waiting/${decisive.by}`).find(
-      ({ value, time }) => value && time > sentAt(newer) && time < timeOf(decisive),
+      ({ value, time }) => value && time > sentAt(newer) && time < writtenAt(decisive),
     );
   if (wait) {
     const sentence = text(
@@ -151,7 +153,7 @@ function explainInOrder(pair: ChangePair): Explanation | undefined {
     );
     return { claims: [claim(sentence, ...evidence, wait)], decisive };
   }
-  const overlapped = sentAt(newer) < timeOf(older.write);
+  const overlapped = sentAt(newer) < writtenAt(older.write);
   if (overlapped && newer.deliveries.length > 1) {
     const sentence = text(
       `The shop retried ${en}, which took effect only after change ${older.version}.`,

@@ -1,9 +1,10 @@
 /** Assembles the summary of a run in a service lab. */
-import { joinSentences } from '../../checkers/core/message-formatting.ts';
+
 import type { CheckedRun } from '../../course/summarize-run.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import type { ComparedValue, RunSummary } from '../../protocol/run-summary.ts';
 import type { Text } from '../../protocol/text.ts';
+import { checkerCause, toSummary } from '../summaries/explanation.ts';
 
 /** A part of an explanation, with the events that support it. */
 export interface Claim {
@@ -16,8 +17,8 @@ export function claim(text: Text, ...evidence: readonly (HistoryEvent | undefine
 }
 
 /** Returns the checker's own explanation, for findings that no specific rule covers. */
-export function checkerClaim({ verdict }: CheckedRun): Claim {
-  return claim(verdict.cause ?? verdict.sentence);
+export function checkerClaim(run: CheckedRun): Claim {
+  return claim(checkerCause(run));
 }
 
 /** Undefined claims and values are omitted from the summary. */
@@ -28,17 +29,14 @@ export interface Explanation extends Partial<Pick<RunSummary, 'lucky' | 'missing
 
 export function summaryOf(
   consequence: Text,
-  { claims, decisive, lucky, missing = [] }: Explanation,
+  { claims, ...rest }: Explanation,
   values: readonly (ComparedValue | undefined)[],
 ): RunSummary {
-  const evidence = claims.flatMap((one) => one?.evidence ?? []).flatMap((event) => event?.index ?? []);
-  return {
+  const sentences = claims.map((one) => one?.text);
+  const evidence = claims.flatMap((one) => one?.evidence ?? []);
+  return toSummary(
     consequence,
-    explanation: joinSentences(claims.flatMap((one) => one?.text ?? [])),
-    ...(lucky && { lucky }),
-    ...(decisive && { decisive: decisive.index }),
-    evidence: [...new Set(evidence)].filter((index) => index !== decisive?.index).sort((a, b) => a - b),
-    missing,
-    values: values.filter((value) => value !== undefined),
-  };
+    { ...rest, sentences, evidence },
+    values.filter((value) => value !== undefined),
+  );
 }

@@ -1,25 +1,21 @@
 /** Explains why an order disagrees with its payment, did not ship exactly once, or was notified too often. */
-import { type Operation, parentOf } from '../../../checkers/core/operations.ts';
-import { operationOf } from '../../../checkers/core/row-changes.ts';
+
+import { type Operation, parentOf, succeeded } from '../../../checkers/core/operations.ts';
+import { inSameTransaction, operationOf, writtenAt } from '../../../checkers/core/row-changes.ts';
 import { text } from '../../../protocol/text.ts';
-import {
-  checkerCause,
-  type Explanation,
-  inSameTransaction,
-  writtenAt,
-} from '../../../workloads/messaging/summaries/explanation.ts';
 import { faultOn, faultSentence } from '../../../workloads/messaging/summaries/faults.ts';
+import { checkerCause, type Explanation } from '../../../workloads/summaries/explanation.ts';
 import { receiver, sender } from '../harness.ts';
 import { orderIn } from '../tables.ts';
-import { failureOf, isAcknowledged, type PaymentTrace, type TracedRun } from './payment-traces.ts';
+import { failureOf, type PaymentTrace, type TracedRun } from './payment-traces.ts';
 
 export function explainDisagreement(run: TracedRun, payment: PaymentTrace): Explanation {
   const { id, row, status, updates, attempts, queries } = payment;
   if (updates.some((state) => orderIn(state)?.status === status)) return explainOverwrite(run, payment);
   const [first, last] = [attempts[0], attempts.at(-1)];
   if (!first || !last) return explainUnsent(run, payment);
-  const failure = isAcknowledged(first) ? undefined : failureOf(run, first);
-  const acknowledged = attempts.find(isAcknowledged);
+  const failure = succeeded(first) ? undefined : failureOf(run, first);
+  const acknowledged = attempts.find(succeeded);
   const decisive = (acknowledged ?? last).completion ?? last.invoke;
   const events = { decisive, evidence: [row, first.invoke, failure?.fault] };
   if (acknowledged) {
@@ -86,7 +82,7 @@ export function explainDuplicate(run: TracedRun, { shipments: [first, second], c
     return handler && calls.find(({ invoke }) => invoke.op === handler.invoke.parent);
   });
   const evidence = [original?.invoke, first, repeat?.invoke];
-  if (!original || !repeat || original.invoke.time >= repeat.invoke.time || isAcknowledged(original))
+  if (!original || !repeat || original.invoke.time >= repeat.invoke.time || succeeded(original))
     return { sentences: [checkerCause(run)], decisive: second, evidence };
   const { sentence, fault } = failureOf(run, original);
   const retried = text(
@@ -112,7 +108,7 @@ export function explainUnshipped(run: TracedRun, { row, updates, appliedBy, atte
 /** @param attempts the calls that carried one notification */
 export function explainRetries(run: TracedRun, attempts: readonly Operation[]): Explanation {
   const [first] = attempts;
-  const failure = first && !isAcknowledged(first) ? failureOf(run, first) : undefined;
+  const failure = first && !succeeded(first) ? failureOf(run, first) : undefined;
   const policy =
     run.verdict.name === 'no-backoff'
       ? text(

@@ -1,18 +1,15 @@
 /** Explains what protected a payment's notification, or why it got through only by luck. */
+
 import { formatCount } from '../../../checkers/core/message-formatting.ts';
-import { childrenOf } from '../../../checkers/core/operations.ts';
-import { operationOf } from '../../../checkers/core/row-changes.ts';
+import { childrenOf, succeeded } from '../../../checkers/core/operations.ts';
+import { inSameTransaction, operationOf, writtenAt } from '../../../checkers/core/row-changes.ts';
 import { type Text, text } from '../../../protocol/text.ts';
-import {
-  type Explanation,
-  inSameTransaction,
-  sqlOf,
-  writtenAt,
-} from '../../../workloads/messaging/summaries/explanation.ts';
 import { faultOn, faultSentence } from '../../../workloads/messaging/summaries/faults.ts';
+import type { Explanation } from '../../../workloads/summaries/explanation.ts';
+import { handlerOf, sqlOf } from '../../../workloads/summaries/history-queries.ts';
 import { receiver, sender } from '../harness.ts';
 import { attemptsOf } from '../retry-checker.ts';
-import { failureOf, handlerOf, isAcknowledged, type PaymentTrace, type TracedRun } from './payment-traces.ts';
+import { failureOf, type PaymentTrace, type TracedRun } from './payment-traces.ts';
 
 type Rule = (run: TracedRun, payment: PaymentTrace) => Explanation | undefined;
 
@@ -20,7 +17,7 @@ const reconciled: Rule = (run, { appliedBy, attempts, queries, updates, row }) =
   const [[first], update] = [attempts, updates.at(-1)];
   const query = update && queries.findLast(({ invoke }) => invoke.time < writtenAt(update));
   if (appliedBy?.invoke.operation !== 'reconcile' || !query) return undefined;
-  const failure = first && !attempts.some(isAcknowledged) ? failureOf(run, first) : undefined;
+  const failure = first && !attempts.some(succeeded) ? failureOf(run, first) : undefined;
   const gaveUp = text(
     `${sender} stopped after ${formatCount(attempts.length, 'attempt')}.`,
     `${sender} 发了 ${attempts.length} 次后停止。`,
@@ -61,7 +58,7 @@ const staleIgnored: Rule = (run, { id, status, calls, attempts, updates, shipmen
 
 const unacknowledged: Rule = (run, { attempts, appliedBy, updates, stored }) => {
   const [first, ...retries] = attempts;
-  if (!first?.completion || isAcknowledged(first) || !appliedBy) return undefined;
+  if (!first?.completion || succeeded(first) || !appliedBy) return undefined;
   const { sentence, fault } = failureOf(run, first);
   const evidence = [first.invoke, fault, first.completion, updates.at(-1)];
   if (retries.length === 0 && stored.length === 0) {
@@ -73,7 +70,7 @@ const unacknowledged: Rule = (run, { attempts, appliedBy, updates, stored }) => 
     return { lucky: true, sentences: [sentence, luck], decisive: first.completion, evidence, missing };
   }
   const applied = retries.find(({ invoke }) => invoke.op === appliedBy.invoke.parent);
-  const retry = applied ?? retries.find(isAcknowledged);
+  const retry = applied ?? retries.find(succeeded);
   const result = applied
     ? text(`${sender} retried until it got through.`, `${sender} 不断重试，直到通知送达。`)
     : text(
@@ -99,7 +96,7 @@ const sentAfterRestart: Rule = (run, { row, stored, attempts: [first], updates }
 };
 
 const firstAttempt: Rule = (run, { row, stored, attempts: [first], updates }) => {
-  if (!first || !isAcknowledged(first)) return undefined;
+  if (!first || !succeeded(first)) return undefined;
   const arrived = text('The notification was acknowledged on the first attempt.', '通知第一次发送就得到了确认。');
   const request = operationOf(run.operations, row);
   const writes = request

@@ -1,10 +1,11 @@
 /** Follows each payment through its notifications to the order and its shipments. */
-import { childrenOf, type Operation, type Operations, operationsOf } from '../../../checkers/core/operations.ts';
+import { type Operation, type Operations, operationsOf, succeeded } from '../../../checkers/core/operations.ts';
 import { changesOf, operationOf } from '../../../checkers/core/row-changes.ts';
 import type { CheckedRun } from '../../../course/summarize-run.ts';
 import type { Fault, ServerState } from '../../../protocol/history.ts';
 import { type Text, text } from '../../../protocol/text.ts';
 import { type FaultPeriod, faultClause, faultOn, faultPeriods } from '../../../workloads/messaging/summaries/faults.ts';
+import { handlerOf } from '../../../workloads/summaries/history-queries.ts';
 import { link, notifyCall, receiver, sender } from '../harness.ts';
 import type { Payment } from '../naive.ts';
 import { attemptsOf } from '../retry-checker.ts';
@@ -77,13 +78,6 @@ export function tracePayments(run: CheckedRun): TracedRun {
   };
 }
 
-export const isAcknowledged = ({ completion }: Operation): boolean => completion?.type === 'ok';
-
-/** Returns the receiver's side of a call, or undefined if the call never arrived. */
-export function handlerOf({ operations }: TracedRun, call: Operation): Operation | undefined {
-  return childrenOf(operations, call.invoke.op)[0];
-}
-
 /** Describes why a call was not acknowledged. */
 export function failureOf(
   run: TracedRun,
@@ -94,7 +88,7 @@ export function failureOf(
   const outgoing = run.faults.filter(({ begin }) => begin.target === link || begin.fault === 'kill');
   const fault = faultOn(run.faults, receiver, ...during) ?? faultOn(outgoing, sender, ...during);
   const handler = handlerOf(run, call);
-  if (handler && isAcknowledged(handler) && fault?.target === link)
+  if (handler && succeeded(handler) && fault?.target === link)
     return {
       fault,
       sentence: text(

@@ -1,6 +1,7 @@
 /** Explains why a saga was neither completed nor compensated. */
+
 import { formatCount, joinSentences } from '../../../checkers/core/message-formatting.ts';
-import { childrenOf } from '../../../checkers/core/operations.ts';
+import { childrenOf, succeeded } from '../../../checkers/core/operations.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
 import type { MissingCall } from '../../../protocol/run-summary.ts';
 import { text } from '../../../protocol/text.ts';
@@ -12,16 +13,14 @@ import {
   type Order,
   pauseDuring,
   recoveryAfter,
-  sqlOf,
-  succeeded,
 } from '../../../workloads/orders/summary/order-run.ts';
 import type { Rule } from '../../../workloads/orders/summary/order-summary.ts';
+import { handlerOf, sqlOf } from '../../../workloads/summaries/history-queries.ts';
 import {
   callsOf,
   charge,
   effectOf,
   failureOf,
-  handlerOf,
   nameOf,
   open,
   refusalOf,

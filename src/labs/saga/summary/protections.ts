@@ -1,7 +1,8 @@
 /** Explains what kept the sagas of a passing run consistent. */
+
 import { resultField } from '../../../checkers/core/contract.ts';
 import { formatList, joinSentences } from '../../../checkers/core/message-formatting.ts';
-import { childrenOf, isUnanswered } from '../../../checkers/core/operations.ts';
+import { childrenOf, isUnanswered, succeeded } from '../../../checkers/core/operations.ts';
 import { text } from '../../../protocol/text.ts';
 import {
   crashDuring,
@@ -9,16 +10,14 @@ import {
   endOf,
   isPlaced,
   pauseDuring,
-  sqlOf,
-  succeeded,
 } from '../../../workloads/orders/summary/order-run.ts';
 import type { Rule } from '../../../workloads/orders/summary/order-summary.ts';
+import { handlerOf, sqlOf } from '../../../workloads/summaries/history-queries.ts';
 import {
   callsOf,
   charge,
   effectOf,
   failureOf,
-  handlerOf,
   nameOf,
   recordOf,
   refusalOf,

@@ -1,6 +1,6 @@
 /** Reads the steps and compensations of each saga from a history. */
 import { resultField } from '../../../checkers/core/contract.ts';
-import { childrenOf, type Operation } from '../../../checkers/core/operations.ts';
+import type { Operation } from '../../../checkers/core/operations.ts';
 import type { CheckedRun } from '../../../course/summarize-run.ts';
 import type { ServerState } from '../../../protocol/history.ts';
 import { type Text, text } from '../../../protocol/text.ts';
@@ -52,11 +52,6 @@ export const nameOf = ({ invoke }: Operation): string => invoke.operation.replac
 /** Returns an order's calls, optionally only those with the given names. */
 export function callsOf({ calls }: SagaRun, { id }: Order, ...names: readonly string[]): Operation[] {
   return (calls.get(id) ?? []).filter((call) => names.length === 0 || names.includes(nameOf(call)));
-}
-
-/** Returns the service's side of a call, if the request arrived. */
-export function handlerOf({ operations }: SagaRun, call: Operation): Operation | undefined {
-  return childrenOf(operations, call.invoke.op)[0];
 }
 
 /** Returns the record that a service wrote when a step reached `state`. */

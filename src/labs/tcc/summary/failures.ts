@@ -1,8 +1,10 @@
 /** Explains how the account service mishandled a Try, Confirm or Cancel. */
+
 import { resultField } from '../../../checkers/core/contract.ts';
 import { formatTimes, joinSentences } from '../../../checkers/core/message-formatting.ts';
+import { succeeded } from '../../../checkers/core/operations.ts';
 import { text } from '../../../protocol/text.ts';
-import { disruptionOf, endOf, isPaid, succeeded } from '../../../workloads/orders/summary/order-run.ts';
+import { disruptionOf, endOf, isPaid } from '../../../workloads/orders/summary/order-run.ts';
 import type { Rule } from '../../../workloads/orders/summary/order-summary.ts';
 import { explainRepeat, raceEvidence, requestsOf, type TccRun } from './tcc-run.ts';
 

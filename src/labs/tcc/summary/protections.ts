@@ -1,10 +1,12 @@
 /** Explains what kept the reservations of a passing run correct. */
+
 import { resultField } from '../../../checkers/core/contract.ts';
 import { joinSentences } from '../../../checkers/core/message-formatting.ts';
-import { childrenOf } from '../../../checkers/core/operations.ts';
+import { childrenOf, succeeded } from '../../../checkers/core/operations.ts';
 import { text } from '../../../protocol/text.ts';
-import { endOf, sqlOf, succeeded } from '../../../workloads/orders/summary/order-run.ts';
+import { endOf } from '../../../workloads/orders/summary/order-run.ts';
 import type { Rule } from '../../../workloads/orders/summary/order-summary.ts';
+import { sqlOf } from '../../../workloads/summaries/history-queries.ts';
 import { explainRepeat, raceEvidence, requestsOf, type TccRun } from './tcc-run.ts';
 
 const blockedLateTry: Rule<TccRun> = (run, order) => {

@@ -1,5 +1,7 @@
 /** Reads the account service's requests, and the changes that each one made, from a history. */
+
 import type { Operation } from '../../../checkers/core/operations.ts';
+import { succeeded } from '../../../checkers/core/operations.ts';
 import { type Change, operationOf } from '../../../checkers/core/row-changes.ts';
 import type { CheckedRun } from '../../../course/summarize-run.ts';
 import type { HistoryEvent, ServerState } from '../../../protocol/history.ts';
@@ -11,7 +13,6 @@ import {
   type OrderRun,
   pauseDuring,
   readOrderRun,
-  succeeded,
 } from '../../../workloads/orders/summary/order-run.ts';
 import { rowOf } from '../../../workloads/services/table-rows.ts';
 import { transactions } from '../checker.ts';

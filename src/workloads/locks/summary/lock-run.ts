@@ -1,4 +1,5 @@
 /** The facts about a lock run that the summary rules share. */
+
 import { operationsByProcess } from '../../../checkers/core/history-indexes.ts';
 import { byLeader } from '../../../checkers/core/leader-view.ts';
 import {
@@ -15,6 +16,7 @@ import { asOneServer } from '../../../checkers/locks/quorum/majority-view.ts';
 import type { CheckedRun } from '../../../course/summarize-run.ts';
 import type { Fault, HistoryEvent, ServerState } from '../../../protocol/history.ts';
 import type { Text } from '../../../protocol/text.ts';
+import { injectedFaults } from '../../summaries/history-queries.ts';
 
 /** The servers that store the lock, if there are several. */
 export interface LockServers {
@@ -87,7 +89,7 @@ export function readLockRun(run: CheckedRun, { masters = [], replicated = [] }: 
     const next = holders[i + 1];
     return next && next.name !== previous.name && next.completion.time < previous.until ? { previous, next } : [];
   });
-  const faults = events.filter((event): event is Fault => event.type === 'fault' && event.phase === 'begin');
+  const faults = injectedFaults(events);
   return { ...run, key, masters, operations, unified, states: statesOf(events, key), faults, holders, takeovers };
 }
 

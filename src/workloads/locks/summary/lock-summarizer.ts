@@ -1,6 +1,7 @@
 /** Summarizes the runs of all lock labs. */
-import { joinSentences } from '../../../checkers/core/message-formatting.ts';
+
 import type { Summarizer } from '../../../course/summarize-run.ts';
+import { toSummary } from '../../summaries/explanation.ts';
 import { crashedHolder, lostResponse, renewedLease, stoppedInTime, survivingSession } from './client-faults.ts';
 import { replicatedLock, unacknowledgedLock } from './failover.ts';
 import { failure } from './failures.ts';
@@ -37,16 +38,7 @@ export function lockSummarizer(servers: LockServers = {}): Summarizer {
     const finding = run && (run.verdict.outcome === 'violated' ? failure(run) : protection(run));
     const sentences = finding?.explanation.filter((sentence) => sentence !== undefined) ?? [];
     if (!finding || sentences.length === 0) return undefined;
-    const { consequence, decisive, evidence = [], lucky } = finding;
-    return {
-      consequence,
-      explanation: joinSentences(sentences),
-      ...(lucky ? { lucky } : {}),
-      ...(decisive ? { decisive: decisive.index } : {}),
-      evidence: [...new Set(evidence.flatMap((event) => (event && event !== decisive ? event.index : [])))],
-      missing: [],
-      values: [],
-    };
+    return toSummary(finding.consequence, { evidence: [], ...finding, sentences }, []);
   };
 }
 

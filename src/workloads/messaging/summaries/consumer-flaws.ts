@@ -1,6 +1,7 @@
 /** Recognizes consumer flaws from the consumer's statements and the rows that it committed. */
+import { inSameTransaction } from '../../../checkers/core/row-changes.ts';
 import type { Invoke, ServerState } from '../../../protocol/history.ts';
-import { inSameTransaction, sqlOf } from './explanation.ts';
+import { sqlOf } from '../../summaries/history-queries.ts';
 import { consumer, type OrderTrace, type TracedRun } from './order-traces.ts';
 
 /** Returns the inbox row that committed together with the order's first deduction. */

@@ -1,9 +1,11 @@
 /** Explains why stock was deducted the wrong number of times for an order, or why its half message is unresolved. */
+
 import { formatCount } from '../../../checkers/core/message-formatting.ts';
+import { writtenAt } from '../../../checkers/core/row-changes.ts';
 import { text } from '../../../protocol/text.ts';
 import { rowOf } from '../../services/table-rows.ts';
+import { checkerCause, type Explanation } from '../../summaries/explanation.ts';
 import { earlyAcknowledgment, inboxFlaw } from './consumer-flaws.ts';
-import { checkerCause, type Explanation, writtenAt } from './explanation.ts';
 import { faultOn, faultSentence } from './faults.ts';
 import { consumer, isBeforeCommit, type OrderTrace, producer, type TracedRun } from './order-traces.ts';
 import { duplicateOf, interruption, wrongRollback } from './triggers.ts';

@@ -1,8 +1,9 @@
 /** Recognizes passing runs that the same code would have failed with different timing. */
+import { inSameTransaction } from '../../../checkers/core/row-changes.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
 import { type Text, text } from '../../../protocol/text.ts';
+import type { Explanation } from '../../summaries/explanation.ts';
 import { earlyAcknowledgment, inboxFlaw } from './consumer-flaws.ts';
-import { type Explanation, inSameTransaction } from './explanation.ts';
 import { consumer, isBeforeCommit, type OrderTrace, producer, type TracedRun } from './order-traces.ts';
 import { foundNoRow } from './status-checks.ts';
 import { duplicateOf, interruption, wrongRollback } from './triggers.ts';

@@ -1,10 +1,11 @@
 /** Follows each order from the producer to the consumer, through a Redis stream, the lab's broker or RocketMQ. */
+
 import { childrenOf, type Operation, type Operations, operationsOf } from '../../../checkers/core/operations.ts';
 import { changesOf } from '../../../checkers/core/row-changes.ts';
 import type { CheckedRun } from '../../../course/summarize-run.ts';
 import type { Completion, Fault, Invoke, ServerState } from '../../../protocol/history.ts';
+import { sqlOf } from '../../summaries/history-queries.ts';
 import type { Order } from '../stock-withdrawals.ts';
-import { sqlOf } from './explanation.ts';
 import { type FaultPeriod, faultOn, faultPeriods } from './faults.ts';
 import { type Decision, decisionsIn, type StatusCheck, statusChecksIn } from './status-checks.ts';
 

@@ -1,8 +1,9 @@
 /** Names the mechanism that protected an order. Each rule returns undefined if its mechanism did not act. */
+import { inSameTransaction, writtenAt } from '../../../checkers/core/row-changes.ts';
 import { type Text, text } from '../../../protocol/text.ts';
 import { rowOf } from '../../services/table-rows.ts';
+import type { Explanation } from '../../summaries/explanation.ts';
 import { inboxRowOf } from './consumer-flaws.ts';
-import { type Explanation, inSameTransaction, writtenAt } from './explanation.ts';
 import { faultClause, faultOn, faultSentence } from './faults.ts';
 import { fragileConsumer } from './lucky-passes.ts';
 import { consumer, isBeforeCommit, type OrderTrace, producer, type TracedRun } from './order-traces.ts';

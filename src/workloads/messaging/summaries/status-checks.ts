@@ -1,7 +1,8 @@
 /** Reads the status checks and decisions for a half message, from calls to the lab's broker or RocketMQ commands. */
+
 import { cachedIndex, childrenOf, type Operation, type Operations } from '../../../checkers/core/operations.ts';
 import type { Completion, Invoke } from '../../../protocol/history.ts';
-import { sqlOf } from './explanation.ts';
+import { sqlOf } from '../../summaries/history-queries.ts';
 
 export interface StatusCheck {
   readonly command: Operation;

@@ -1,11 +1,13 @@
 /** Summarizes a run in which each committed order must cause exactly one stock deduction. */
+
 import { formatCount, formatTimes } from '../../../checkers/core/message-formatting.ts';
 import { statesOf } from '../../../checkers/core/operations.ts';
 import type { ComparedValue, RunSummary } from '../../../protocol/run-summary.ts';
 import { type Text, text } from '../../../protocol/text.ts';
 import { rowOf } from '../../services/table-rows.ts';
 import { compared, none } from '../../summaries/compared-values.ts';
-import { type Explanation, orderName, toSummary } from './explanation.ts';
+import { orderName } from '../../summaries/customer-orders.ts';
+import { type Explanation, toSummary } from '../../summaries/explanation.ts';
 import { explainDuplicate, explainMissing, explainUnresolved, explainUnwanted } from './failures.ts';
 import { deliveredAfterRollback, fragileConsumer, guessedStatus, separateWrites } from './lucky-passes.ts';
 import type { OrderTrace, TracedRun } from './order-traces.ts';

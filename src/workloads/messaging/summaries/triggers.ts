@@ -1,8 +1,9 @@
 /** Describes what put an order at risk. Passing and failing runs share these sentences. */
+
 import { formatTimes } from '../../../checkers/core/message-formatting.ts';
+import { writtenAt } from '../../../checkers/core/row-changes.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
 import { type Text, text } from '../../../protocol/text.ts';
-import { writtenAt } from './explanation.ts';
 import { faultClause, faultOn, faultSentence } from './faults.ts';
 import { consumer, isBeforeCommit, type OrderTrace, producer, type TracedRun } from './order-traces.ts';
 import { type Decision, foundNoRow } from './status-checks.ts';

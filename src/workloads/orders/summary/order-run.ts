@@ -1,5 +1,12 @@
 /** Reads a run's orders, rows and faults for the summaries of the bookshop labs. */
-import { childrenOf, type Operation, type Operations, operationsOf } from '../../../checkers/core/operations.ts';
+
+import {
+  childrenOf,
+  type Operation,
+  type Operations,
+  operationsOf,
+  succeeded,
+} from '../../../checkers/core/operations.ts';
 import { type Change, changesOf } from '../../../checkers/core/row-changes.ts';
 import {
   type TransactionOutcome,
@@ -9,6 +16,8 @@ import {
 import type { CheckedRun } from '../../../course/summarize-run.ts';
 import type { Fault, ServerState } from '../../../protocol/history.ts';
 import { formatMoney } from '../../../protocol/money.ts';
+import { customerName } from '../../summaries/customer-orders.ts';
+import { injectedFaults } from '../../summaries/history-queries.ts';
 import type { ShopOrder } from '../order-inputs.ts';
 
 export interface Order extends ShopOrder, TransactionOutcome {
@@ -37,7 +46,7 @@ export function readOrderRun({ events, verdict }: CheckedRun, transactions: Tran
     const request = outcome.asked.at(-1);
     if (!request) return [];
     const input = request.invoke.value as ShopOrder;
-    const buyer = input.customer.charAt(0).toUpperCase() + input.customer.slice(1);
+    const buyer = customerName(input.customer);
     return [{ ...input, ...outcome, request, buyer, price: formatMoney(input.amount) }];
   });
   return {
@@ -50,7 +59,7 @@ export function readOrderRun({ events, verdict }: CheckedRun, transactions: Tran
       events.filter((event) => event.type === 'state'),
       ({ key }) => key,
     ),
-    faults: events.filter((event): event is Fault => event.type === 'fault' && event.phase === 'begin'),
+    faults: injectedFaults(events),
     recoveries: childrenOf(operations, undefined).filter(({ invoke }) => invoke.operation === 'recover'),
   };
 }
@@ -68,8 +77,6 @@ export function statusOf({ states }: OrderRun, { id }: Order): string | undefine
 /** Returns whether the order took effect in the orders database, in which case the customer owes its amount. */
 export const isPlaced = ({ done }: Order): boolean => done.includes('orders');
 export const isPaid = ({ done }: Order): boolean => done.includes('accounts');
-export const totalOf = (orders: readonly Order[]): number => orders.reduce((sum, { amount }) => sum + amount, 0);
-export const succeeded = ({ completion }: Operation): boolean => completion?.type === 'ok';
 export const endOf = ({ completion }: Operation): number => completion?.time ?? Number.POSITIVE_INFINITY;
 
 /** Returns the faults that began while an operation was running. */
@@ -102,9 +109,4 @@ export function disruptionOf(run: OrderRun, call: Operation): Fault | undefined 
 /** Returns the first recovery that started after `time` and completed. */
 export function recoveryAfter({ recoveries }: OrderRun, time: number): Operation | undefined {
   return recoveries.find((recovery) => recovery.invoke.time > time && succeeded(recovery));
-}
-
-/** Returns a command's SQL text, or '' for any other operation. */
-export function sqlOf({ invoke }: Operation): string {
-  return Array.isArray(invoke.value) ? String(invoke.value[0]) : '';
 }

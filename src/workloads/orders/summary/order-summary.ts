@@ -1,22 +1,20 @@
 /** Assembles a summary, and describes the results that all bookshop labs have in common. */
+
 import { formatCount } from '../../../checkers/core/message-formatting.ts';
 import { childrenOf } from '../../../checkers/core/operations.ts';
 import { firstNonAtomic } from '../../../checkers/transactions/atomicity.ts';
-import type { HistoryEvent } from '../../../protocol/history.ts';
 import { formatMoney } from '../../../protocol/money.ts';
-import type { ComparedValue, MissingCall, RunSummary } from '../../../protocol/run-summary.ts';
+import type { ComparedValue, RunSummary } from '../../../protocol/run-summary.ts';
 import { type Text, text } from '../../../protocol/text.ts';
-import { isPaid, type Order, type OrderRun, totalOf } from './order-run.ts';
+import { totalOf } from '../../summaries/customer-orders.ts';
+import { type Explanation, toSummary } from '../../summaries/explanation.ts';
+import { isPaid, type Order, type OrderRun } from './order-run.ts';
 import type { OutcomeNames } from './order-values.ts';
 
 /** The reason for a run's result, with the events that support it. */
-export interface Finding {
+export interface Finding extends Omit<Explanation, 'sentences'> {
   readonly order: Order;
   readonly explanation: Text;
-  readonly decisive: HistoryEvent | undefined;
-  readonly evidence: readonly (HistoryEvent | undefined)[];
-  readonly missing?: readonly MissingCall[];
-  readonly lucky?: true;
 }
 
 /** Explains an order's result, or returns undefined if the history does not match the rule. */
@@ -41,20 +39,11 @@ export function firstFinding<Run extends OrderRun>(
 export function buildSummary(
   { verdict }: OrderRun,
   consequence: Text | undefined,
-  { explanation, decisive, evidence, missing = [], lucky }: Finding,
+  finding: Finding,
   values: ComparedValue[],
 ): RunSummary | undefined {
   if (!consequence || values.some(({ wrong }) => wrong) !== (verdict.outcome === 'violated')) return undefined;
-  const indexes = evidence.flatMap((event) => (event && event !== decisive ? event.index : []));
-  return {
-    consequence,
-    explanation,
-    ...(lucky ? { lucky } : {}),
-    ...(decisive ? { decisive: decisive.index } : {}),
-    evidence: [...new Set(indexes)].sort((a, b) => a - b),
-    missing: [...missing],
-    values,
-  };
+  return toSummary(consequence, { ...finding, sentences: [finding.explanation] }, values);
 }
 
 /** Returns the order that failed the atomicity check or was refused needlessly. */

@@ -1,10 +1,12 @@
 /** Builds the table of values for the summaries of the bookshop labs. */
+
 import { isContradicted } from '../../../checkers/transactions/atomicity.ts';
 import { formatMoney } from '../../../protocol/money.ts';
 import type { ComparedValue } from '../../../protocol/run-summary.ts';
 import { type Text, text } from '../../../protocol/text.ts';
 import { compared, none } from '../../summaries/compared-values.ts';
-import { isPaid, isPlaced, numberIn, type Order, type OrderRun, totalOf } from './order-run.ts';
+import { totalOf } from '../../summaries/customer-orders.ts';
+import { isPaid, isPlaced, numberIn, type Order, type OrderRun } from './order-run.ts';
 
 /** A lab's names for the two final states of an order. */
 export interface OutcomeNames {

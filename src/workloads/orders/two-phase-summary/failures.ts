@@ -1,10 +1,12 @@
 /** Explains why a two-phase commit stayed in doubt, committed partially or reported the wrong outcome. */
+
 import { formatList, joinSentences } from '../../../checkers/core/message-formatting.ts';
-import { childrenOf } from '../../../checkers/core/operations.ts';
+import { childrenOf, succeeded } from '../../../checkers/core/operations.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
 import type { MissingCall } from '../../../protocol/run-summary.ts';
 import { text } from '../../../protocol/text.ts';
-import { crashDuring, endOf, type Order, pauseDuring, recoveryAfter, sqlOf, succeeded } from '../summary/order-run.ts';
+import { sqlOf } from '../../summaries/history-queries.ts';
+import { crashDuring, endOf, type Order, pauseDuring, recoveryAfter } from '../summary/order-run.ts';
 import type { Rule } from '../summary/order-summary.ts';
 import { describeCrash, describeVeto, invokesOf, isKill, isUnknownXid, type TwoPhaseRun } from './two-phase-run.ts';
 

@@ -1,17 +1,10 @@
 /** Explains what kept the two-phase commits of a passing run atomic. */
+
 import { joinSentences } from '../../../checkers/core/message-formatting.ts';
-import { childrenOf } from '../../../checkers/core/operations.ts';
+import { childrenOf, succeeded } from '../../../checkers/core/operations.ts';
 import { text } from '../../../protocol/text.ts';
-import {
-  crashDuring,
-  endOf,
-  faultsDuring,
-  isPlaced,
-  pauseDuring,
-  recoveryAfter,
-  sqlOf,
-  succeeded,
-} from '../summary/order-run.ts';
+import { sqlOf } from '../../summaries/history-queries.ts';
+import { crashDuring, endOf, faultsDuring, isPlaced, pauseDuring, recoveryAfter } from '../summary/order-run.ts';
 import type { Rule } from '../summary/order-summary.ts';
 import {
   type BranchCommand,

@@ -1,13 +1,15 @@
 /** Summarizes a two-phase commit run, on Postgres or with XA, in terms of orders and the requests that they block. */
+
 import { formatCount, formatList } from '../../../checkers/core/message-formatting.ts';
 import type { Operation } from '../../../checkers/core/operations.ts';
+import { succeeded } from '../../../checkers/core/operations.ts';
 import { isPartial } from '../../../checkers/transactions/atomicity.ts';
 import type { Summarizer } from '../../../course/summarize-run.ts';
 import { formatMoney } from '../../../protocol/money.ts';
 import type { ComparedValue } from '../../../protocol/run-summary.ts';
 import { type Text, text } from '../../../protocol/text.ts';
 import { compared, none } from '../../summaries/compared-values.ts';
-import { isPaid, isPlaced, type Order, succeeded } from '../summary/order-run.ts';
+import { isPaid, isPlaced, type Order } from '../summary/order-run.ts';
 import {
   buildSummary,
   checkerFinding,

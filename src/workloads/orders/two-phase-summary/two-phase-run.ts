@@ -1,12 +1,13 @@
 /** Reads each order's prepare, decision, commit and rollback commands from a Postgres or XA history. */
-import { childrenOf, type Operation, parentOf } from '../../../checkers/core/operations.ts';
+import { childrenOf, type Operation, parentOf, succeeded } from '../../../checkers/core/operations.ts';
 import { lastStates } from '../../../checkers/core/row-changes.ts';
 import { type Wait, waitsOf } from '../../../checkers/transactions/row-lock-waits.ts';
 import type { CheckedRun } from '../../../course/summarize-run.ts';
 import type { HistoryEvent, ServerState } from '../../../protocol/history.ts';
 import { type Text, text } from '../../../protocol/text.ts';
+import { sqlOf } from '../../summaries/history-queries.ts';
 import { orderTransactions } from '../order-checker.ts';
-import { type Order, type OrderRun, readOrderRun, sqlOf, succeeded } from '../summary/order-run.ts';
+import { type Order, type OrderRun, readOrderRun } from '../summary/order-run.ts';
 
 /** A command that prepares, commits or rolls back a named branch. */
 export interface BranchCommand extends Operation {

@@ -3,11 +3,13 @@ import { formatDuration } from '../../src/protocol/duration.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { type Text, text } from '../../src/protocol/text.ts';
 import { describeTimeSkip } from '../../src/protocol/time-skips.ts';
+import { isPreparedKey } from '../model/database-lanes.ts';
 import { replyText, rowText, shorten } from '../model/format.ts';
 import { isLockRun, lockEffect } from '../model/lock-effects.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Operation } from '../model/run-types.ts';
 import { pauseLabel, type Strings, stopLabel, withErrorCode } from '../strings/strings.ts';
+import { strings } from '../timeline/strings.ts';
 import { operationTitle } from './tooltip-content.ts';
 
 /** Returns the client or server that an event is about. */
@@ -63,7 +65,10 @@ export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): 
     }
     case 'state':
       if (event.value === null) return `${event.key}: ${t.ends[event.cause] ?? t.free}`;
-      if (model.holdsRows(event.service)) return `${event.key}: ${rowText(event.key, event.value)}`;
+      if (model.holdsRows(event.service)) {
+        const withoutColumns = isPreparedKey(event.key) ? strings.prepared : strings.exists;
+        return `${event.key}: ${rowText(event.key, event.value) || t.story.say(withoutColumns)}`;
+      }
       return `${event.key} = ${event.owner ?? shorten(event.value, 24)}${event.left === null ? '' : ` · ${formatDuration(event.left)}`}`;
     case 'life':
       return event.phase === 'exit'

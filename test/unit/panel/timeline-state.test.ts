@@ -2,9 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
+import { eventText } from '../../../webview/descriptions/event-text.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { keyAt } from '../../../webview/model/state-at-time.ts';
 import { sceneLanes } from '../../../webview/story/relevant-lanes.ts';
+import { stringsOf } from '../../../webview/strings/strings.ts';
 import { followingPlayhead, panned, shortestRange, zoomed } from '../../../webview/timeline/zoom.ts';
 import { drawTimeline } from '../../support/drawn-timeline.ts';
 import { recorded } from '../../support/read-recording.ts';
@@ -90,6 +92,13 @@ describe('the timeline', () => {
       [...rows].map(({ key }) => key),
       ['waiting/stock-service', 'prepared/order-1:inventory'],
     );
+  });
+
+  it('describes a prepared transaction, which has no columns to show', () => {
+    const { header, events } = recorded('two-phase-commit/naive/in-doubt');
+    const prepared = events.find((event) => event.type === 'state' && event.key === 'prepared/order-1:inventory');
+    assert.ok(prepared);
+    assert.match(eventText(new RunModel(header, events), stringsOf('en'), prepared), /inventory: prepared$/);
   });
 
   it('omits marks outside the zoomed interval', () => {

@@ -5,16 +5,26 @@ import { emptyView, type View } from '../src/protocol/panel-state.ts';
 import { App } from './app.ts';
 import { page } from './page.ts';
 import { Folds } from './state/collapsed-cards.ts';
+import { defaultTab, type Tab } from './state/tabs.ts';
 
-let isWarm = false;
+const warmTabs = new Set<Tab>();
+
+const lockTopology = { processes: ['A'], links: ['A>redis'], services: [{ id: 'redis', kind: 'redis', version: '' }] };
+const serviceTopology = {
+  processes: ['A', 'B'],
+  parts: { A: 'caller', B: 'callee' },
+  links: ['A>B', 'A>redis', 'B>db'],
+  services: [...lockTopology.services, { id: 'db', kind: 'postgres', version: '' }],
+};
 
 /**
- * Warms up the rendering code once, before a lab's first run. The warm-up is synchronous, so the browser never paints
+ * Warms up each diagram's code once, before a lab's first run. The warm-up is synchronous, so the browser never paints
  * its output.
  */
 export function warmUp({ lab, run }: View): void {
-  if (isWarm || !lab) return;
-  isWarm = true;
+  const tab = defaultTab(lab);
+  if (!lab || warmTabs.has(tab)) return;
+  warmTabs.add(tab);
   if (run) return;
   const root = document.body.appendChild(document.createElement('div'));
   const app = new App(root, page, () => {}, new Folds({ getState() {}, setState() {} }));
@@ -23,9 +33,9 @@ export function warmUp({ lab, run }: View): void {
   const chosen = { scene: lab.scenes[0]?.id, client: '' };
   const header = {
     ...{ type: 'run', format: 1, run: '', lab: lab.id, ...chosen, runtime: '', startedAt: new Date().toISOString() },
-    ...{ processes: ['A'], links: ['A>redis'], services: [{ id: 'redis', kind: 'redis', version: '' }] },
+    ...(tab === 'sequence' ? serviceTopology : lockTopology),
   };
-  const events = Array.from({ length: 20 }, (_, i) => turn(3 * i))
+  const events = Array.from({ length: 20 }, (_, i) => (tab === 'sequence' ? order : turn)(10 * i))
     .flat()
     .map((event, index) => ({ key: 'lock', process: 'A', ...event, time: index * 1e7, index }));
   show({ ...emptyView, lab, ...chosen, phase: 'running', run: { header, events } }, 1);
@@ -48,4 +58,26 @@ function turn(op: number): object[] {
     { ...state, owner: null, value: null },
     { type: 'ok', operation: 'release', op: op + 2 },
   ];
+}
+
+/** Returns the events for a request that writes to Redis and calls a service, which commits a transaction. */
+function order(op: number): object[] {
+  const value = { id: `order-${op}` };
+  const around = (operation: object, ...inner: object[]): object[] => [
+    { type: 'invoke', value, ...operation },
+    ...inner,
+    { type: 'ok', ...operation },
+  ];
+  const statements = ['BEGIN', 'INSERT INTO orders VALUES ($1)', 'COMMIT'].flatMap((sql, i) =>
+    around({ operation: 'postgres.query', op: op + 4 + i, parent: op + 3, process: 'B', service: 'db', value: [sql] }),
+  );
+  const state = { type: 'state', owner: null, left: null, value: JSON.stringify(value) };
+  const handler = around({ operation: 'open', op: op + 3, parent: op + 2, process: 'B' }, ...statements);
+  return around(
+    { operation: 'order', op },
+    ...around({ operation: 'redis.set', op: op + 1, parent: op, service: 'redis', value: ['lock', state.value] }),
+    { ...state, service: 'redis', cause: 'set' },
+    ...around({ operation: 'call open', op: op + 2, parent: op, service: 'B' }, ...handler),
+    { ...state, service: 'db', key: `orders/${value.id}`, cause: 'insert', by: 'B' },
+  );
 }

@@ -3,31 +3,33 @@
  * late and can miss a prepared transaction entirely. Each change is dated by the earliest evidence that it happened.
  */
 import type { ServerState } from '../../src/protocol/history.ts';
+import { confirmedAt } from './cause-matching.ts';
+import type { ChangeCauses } from './change-causes.ts';
 import { applyState, type DatedState } from './key-spans.ts';
-import { confirmedAt, dateByCommits } from './row-commits.ts';
 import type { KeyLane, Operation } from './run-types.ts';
-import { insertSorted, lastIndex } from './sorted-lists.ts';
-import { type Branch, type ParsedStatement, parseStatements, transactionsOf } from './sql-transactions.ts';
+import { insertSorted, lastIndex, recentAt, startTime } from './sorted-lists.ts';
+import { type Branch, endingOf } from './sql-transactions.ts';
 
 export const isPreparedKey = (key: string): boolean => key.startsWith('prepared/');
 export const isWaitKey = (key: string): boolean => key.startsWith('waiting/');
 
-const sentAt = ({ command }: ParsedStatement): number => command.from;
 /** Number of recent statements that are searched for a blocked one. */
 const reach = 64;
 
 export class DatabaseLanes {
   readonly #service: string;
-  readonly #statements: ParsedStatement[] = [];
+  readonly #causes: ChangeCauses;
+  readonly #statements: Operation[] = [];
   readonly #states: ServerState[] = [];
   #lanes: KeyLane[] | undefined;
 
-  constructor(service: string) {
+  constructor(service: string, causes: ChangeCauses) {
+    this.#causes = causes;
     this.#service = service;
   }
 
   sent(command: Operation): void {
-    for (const statement of parseStatements(command)) insertSorted(this.#statements, statement, sentAt);
+    insertSorted(this.#statements, command, startTime);
     this.invalidate();
   }
 
@@ -47,10 +49,13 @@ export class DatabaseLanes {
   }
 
   #build(): KeyLane[] {
-    const { writes, branches } = transactionsOf(this.#statements);
-    const observed = this.#states.map((state): DatedState => ({ state, time: state.time }));
+    const branches = this.#causes.transactions?.branches ?? [];
+    const observed = this.#states.map((state): DatedState => {
+      const cause = this.#causes.causeOf(state);
+      const by = cause?.isReliable ? cause.command : undefined;
+      return { state, time: Math.min(state.time, confirmedAt(by)), by };
+    });
     const rows = Map.groupBy(observed, ({ state }) => state.key);
-    dateByCommits(rows, writes);
     const commits = new Set(observed.map(({ by }) => by));
     for (const [key, uses] of Map.groupBy(branches, ({ gid }) => `prepared/${gid}`)) {
       // An ID can be used again after its transaction has ended.
@@ -59,7 +64,8 @@ export class DatabaseLanes {
       rows.set(key, [...(seen.get(-1) ?? []), ...states]);
     }
     for (const [key, states] of rows) if (isWaitKey(key)) this.#dateWaits(key.slice(key.indexOf('/') + 1), states);
-    alignTransactions([...rows.values()]);
+    // The first pass can move a change back to keep its key in order. The second moves the rest of its commit too.
+    for (let pass = 0; pass < 2; pass++) alignTransactions([...rows.values()]);
     const lanes = [...rows].map(([key, states]) => {
       const lane: KeyLane = { service: this.#service, key, spans: [] };
       for (const state of states) applyState(lane, state);
@@ -76,7 +82,7 @@ export class DatabaseLanes {
    */
   #branchStates(key: string, branch: Branch, seen: readonly DatedState[], commits: ReadonlySet<unknown>): DatedState[] {
     const { gid, prepare } = branch;
-    const { end } = branch.transaction;
+    const end = endingOf(branch.transaction);
     const first = seen.find(({ state }) => state.value !== null)?.state;
     const gone = first && seen.findLast(({ state }) => state.value === null && state.time > first.time)?.state;
     // If the response to PREPARE was lost, a successful COMMIT PREPARED still proves that it took effect.
@@ -103,11 +109,9 @@ export class DatabaseLanes {
       if (!previous?.state.value) {
         dated.time = Math.max(previous?.time ?? 0, Math.min(dated.time, dated.state.since ?? dated.time));
       } else if (dated.state.value === null) {
-        const end = lastIndex(this.#statements, previous.state.time, sentAt) + 1;
-        const returned = this.#statements
-          .slice(Math.max(0, end - reach), end)
-          .filter(({ command }) => command.process === process)
-          .map(({ command }) => (command.outcome === 'info' ? undefined : command.to) ?? dated.time);
+        const returned = recentAt(this.#statements, previous.state.time, reach)
+          .filter((command) => command.process === process)
+          .map((command) => (command.outcome === 'info' ? undefined : command.to) ?? dated.time);
         const last = Math.max(...returned);
         if (last > previous.time) dated.time = Math.min(dated.time, last);
       }

@@ -35,3 +35,20 @@ export function fieldOf(row: unknown, name: string): string {
   const field = asRow(row)?.[name];
   return typeof field === 'string' || typeof field === 'number' || typeof field === 'boolean' ? String(field) : '';
 }
+
+export const argumentsOf = ({ args }: { readonly args: unknown }): readonly unknown[] =>
+  Array.isArray(args) ? args : [];
+
+export const isStreamEntry = (key: string): boolean => /\/\d{10,}-\d+$/.test(key);
+
+/** Returns whether a value describes a Redis stream and its consumer groups. */
+export const isStreamSummary = (value: string | null): boolean => /^\{"length":\d+,"last":/.test(value ?? '');
+
+/** Returns the IDs of the stream entries in a command's arguments or response. */
+export const entryIdsIn = (value: unknown): string[] => JSON.stringify(value ?? '').match(/\d{10,}-\d+/g) ?? [];
+
+/** Returns the address of an instance in Consul's catalog. Other values are returned unchanged. */
+export function addressOf(entry: unknown): unknown {
+  const port = fieldOf(entry, 'ServicePort');
+  return port ? `${fieldOf(entry, 'ServiceAddress')}:${port}` : entry;
+}

@@ -1,98 +1,125 @@
-/** Finds the command that committed each row change. */
-import { parseRow, tableOf } from './json-rows.ts';
-import type { DatedState } from './key-spans.ts';
+/** Finds the SQL command that committed a change to a database. */
+import type { ServerState } from '../../src/protocol/history.ts';
+import type { TableWrite } from '../../src/protocol/sql-statements.ts';
+import {
+  type Cause,
+  cheapest,
+  confirmedAt,
+  type KnownChanges,
+  maxCandidates,
+  type ObservedChange,
+  reportDelay,
+} from './cause-matching.ts';
+import { argumentsOf, parseRow, rowIdOf, tableOf } from './json-rows.ts';
+import { gidOf, isWrite, sqlOf, writesOf } from './parsed-sql.ts';
 import type { Operation } from './run-types.ts';
-import { lastIndex } from './sorted-lists.ts';
-import type { Write } from './sql-transactions.ts';
+import { insertInto, recentAt, startTime } from './sorted-lists.ts';
+import { commitsOf, SqlTransactions } from './sql-transactions.ts';
 
-/** Maximum delay between a write's response and the time that the observer reports for it, in nanoseconds. */
-const reportDelay = 250e6;
-const usualDelay = 10e6;
-/** Number of recent writes to a table that are considered for each change. */
-const reach = 16;
+/** How much later than the write a journal's timestamp usually is at most, in nanoseconds. */
+const journalSkew = 30e6;
+/** A write that ended more than this many nanoseconds before the journal's timestamp is only a guess. */
+const maxJournalSkew = 250e6;
+/** The cost of each mismatch, expressed as a distance in nanoseconds from the journal's timestamp. */
+const costs = {
+  noRowCount: 2e6,
+  otherValues: 5e6,
+  unconfirmed: 10e6,
+  otherRow: 20e6,
+  otherTable: 150e6,
+  noCommit: 300e6,
+  taken: 500e6,
+} as const;
 
-/** Returns the time by which a command had certainly taken effect, or Infinity if its outcome is unknown. */
-export function confirmedAt(command: Operation | undefined): number {
-  return (command?.outcome === 'ok' ? command.to : undefined) ?? Number.POSITIVE_INFINITY;
-}
+export class RowCommits {
+  readonly transactions = new SqlTransactions();
+  /** The statements that may write, by process. */
+  readonly #statements = new Map<string | undefined, Operation[]>();
+  /** The steps of two-phase commit, by the key of their prepared transaction. */
+  readonly #steps = new Map<string, Operation[]>();
 
-/**
- * Moves each change back to its commit. A change without a matching write stays where it was observed.
- * @param rows the states of each row, in order
- */
-export function dateByCommits(rows: ReadonlyMap<string, readonly DatedState[]>, writes: readonly Write[]): void {
-  const effective = writes.filter((write) => !changedNothing(write));
-  const byWriter = Map.groupBy(effective, ({ command, table }) => `${command.process} ${table}`);
-  const names = new Set([...rows.keys()].map((key) => key.split(',')[0]));
-  for (const states of rows.values()) {
-    const used = new Set<Write>();
-    let next = Number.POSITIVE_INFINITY;
-    for (const dated of states.toReversed()) {
-      const { by, owner, key, cause } = dated.state;
-      dated.time = Math.min(dated.time, next);
-      const own = cause === 'seen' ? undefined : byWriter.get(`${by ?? owner} ${tableOf(key)}`);
-      const write = own && writeOf(dated, own, used, names);
-      if (write) used.add(write);
-      dated.by = write && commitOf(write, dated.time);
-      dated.time = Math.min(dated.time, confirmedAt(dated.by));
-      next = dated.time;
-    }
+  add(command: Operation): void {
+    const sql = sqlOf(command);
+    if (!sql) return;
+    this.transactions.add(command, sql);
+    if (sql.isTwoPhase) insertInto(this.#steps, `prepared/${gidOf(command)}`, command, startTime);
+    if (sql.writes.length > 0 || sql.steps.every((step) => step === 'none'))
+      insertInto(this.#statements, command.process, command, startTime);
   }
-  // No statement names a table that a trigger writes to, but the change shares its transaction with one that does.
-  const changes = [...rows.values()].flat().filter(({ state }) => state.by && state.transaction);
-  for (const together of Map.groupBy(changes, ({ state }) => state.transaction).values()) {
-    const commit = together.find(({ by }) => by)?.by;
-    for (const dated of together) if (commit && commit.from <= dated.time) dated.by ??= commit;
+
+  /** @param group all the changes of the transaction that `event` belongs to */
+  find({ event }: ObservedChange, known: KnownChanges, group: readonly ServerState[]): Cause | undefined {
+    const { by, key, value, cause, time } = event;
+    if (by) return this.#findCommit(event, known, group);
+    const step = value !== null ? 'prepare' : cause === 'committed' ? 'commit' : 'rollback';
+    const command = this.#steps
+      .get(key)
+      ?.findLast((one) => one.from <= time && one.outcome !== 'fail' && sqlOf(one)?.ends === step);
+    return command && { command, isReliable: false };
+  }
+
+  #findCommit(event: ServerState, known: KnownChanges, group: readonly ServerState[]): Cause | undefined {
+    const { by, key, time, since = time } = event;
+    const isTaken = (command: Operation): boolean =>
+      known(command).some((other) => (other.event.by && event.transaction !== undefined) || other.event.key === key);
+    const commitOf = (statement: Operation): Operation | undefined => {
+      const transaction = this.transactions.of(statement);
+      // Among concurrent transactions, a lone change cannot be told from a statement that committed by itself.
+      if (!transaction || (group.length === 1 && transaction.begun > 1)) return statement;
+      const commits = commitsOf(transaction).filter(({ from }) => from >= statement.from && from <= time);
+      return commits.find((commit) => commit.outcome === 'ok' && !isTaken(commit)) ?? commits.at(-1);
+    };
+    // No statement names a table that a trigger writes to, but the change shares its transaction with one that does.
+    const writesTable = (statement: Operation): boolean =>
+      writesOf(statement).some((write) => group.some((state) => canCause(write, state)));
+    const ids = new Set(group.map((state) => rowIdOf(state.key).split(',')[0]));
+    // An inserted row can have a generated ID, so it is also recognized by its other columns.
+    const inserted = event.cause === 'insert' ? Object.values(parseRow(event.value ?? '') ?? {}) : [];
+    const latest = Math.min(time, (group.at(-1)?.since ?? time) + journalSkew);
+    const write = cheapest(recentAt(this.#statements.get(by) ?? [], latest, maxCandidates), (one) => {
+      if (since - confirmedAt(one) > reportDelay) return Infinity;
+      const [commit, writes, values] = [commitOf(one), writesTable(one), valuesIn(one)];
+      const early = (this.transactions.of(one)?.statements[0] ?? one).from - since;
+      const late = since - (one.to ?? one.from) - (writes ? journalSkew : 0);
+      return (
+        Math.max(0, early * 10, late) +
+        (writes ? 0 : costs.otherTable) +
+        (values.some((value) => ids.has(value)) ? 0 : costs.otherRow) +
+        (values.some((value) => inserted.includes(value)) ? 0 : costs.otherValues) +
+        (commit ? 0 : costs.noCommit) +
+        ((writes ? isWrite(one) : one.outcome === 'ok') ? 0 : costs.unconfirmed) +
+        (sqlOf(one)?.hasRowCount ? 0 : costs.noRowCount) +
+        (isTaken(commit ?? one) ? costs.taken : 0)
+      );
+    });
+    if (!write) return undefined;
+    const commit = commitOf(write);
+    const isRecent = since - confirmedAt(event.since === undefined ? commit : write) <= maxJournalSkew;
+    const { begun = 1, prepare, endings = [] } = this.transactions.of(write) ?? {};
+    // A write that is visible while its transaction is still open must have run on another connection.
+    const isOutside = !prepare && endings.every(({ command }) => command.from > time);
+    return {
+      command: commit ?? write,
+      write,
+      isReliable: (!!commit || isOutside) && isRecent && begun === 1 && writesTable(write),
+    };
   }
 }
 
-/** Returns the command that committed a write, if it is known and was sent by `time`. */
-function commitOf({ transaction: { end, isAmbiguous } }: Write, time: number): Operation | undefined {
-  return end?.commits && !isAmbiguous && end.command.from <= time ? end.command : undefined;
+const statementValues = new WeakMap<Operation, string[]>();
+
+/** Returns a statement's string parameters and literals. */
+function valuesIn(statement: Operation): string[] {
+  const cached = statementValues.get(statement);
+  if (cached) return cached;
+  const [sql = '', ...parameters] = argumentsOf(statement).filter((value) => typeof value === 'string');
+  const values = [...parameters, ...sql.split("'").filter((_, i) => i % 2 === 1)];
+  statementValues.set(statement, values);
+  return values;
 }
 
-/** The row count describes only the main command, so it says nothing about a write in a WITH clause. */
-function changedNothing({ command: { reply, args } }: Write): boolean {
-  return (reply as { rowCount?: unknown } | undefined)?.rowCount === 0 && !/^\s*with\b|;/i.test(String(args));
-}
-
-/**
- * Prefers the writes that fit the row best, and among those the latest commit, so that no change is dated too early.
- * @param names the table and the first key column of every row, such as 'orders/order-1'
- */
-function writeOf(
-  { state, time }: DatedState,
-  writes: readonly Write[],
-  used: ReadonlySet<Write>,
-  names: ReadonlySet<unknown>,
-): Write | undefined {
-  const written = state.since ?? state.time;
-  const end = lastIndex(writes, written, ({ command }) => command.from) + 1;
-  const candidates = writes.slice(Math.max(0, end - reach), end).filter((write) => {
-    const commit = write.transaction.end?.command;
-    const isRecent = confirmedAt(state.since === undefined ? commit : write.command) >= written - reportDelay;
-    return isRecent && !used.has(write) && canCause(write, state.cause);
-  });
-  if (candidates.length < 2) return candidates[0];
-  const id = state.key.slice(state.key.indexOf('/') + 1).split(',');
-  const inserted = state.cause === 'insert' ? Object.values(parseRow(state.value ?? undefined) ?? {}) : [];
-  const ranked = candidates.map((write) => {
-    const [sql = '', ...parameters] = (write.command.args as unknown[]).map(String);
-    const values = [...parameters, ...sql.split("'").filter((_, i) => i % 2 === 1)];
-    const mentions = (field: unknown): boolean => values.includes(String(field));
-    // An inserted row can have a generated ID, so it is recognized by its other columns.
-    const fit =
-      inserted.length > 0
-        ? inserted.filter((field) => typeof field === 'string' && mentions(field)).length
-        : Number(id.every(mentions) || !values.some((value) => names.has(`${write.table}/${value}`)));
-    const commit = commitOf(write, time);
-    const onTime = Number(confirmedAt(write.command) >= written - usualDelay);
-    return { write, fit, onTime, commit: commit ? (commit.to ?? time) : 0 };
-  });
-  return ranked.sort((a, b) => a.fit - b.fit || a.onTime - b.onTime || a.commit - b.commit).at(-1)?.write;
-}
-
-function canCause({ action }: Write, cause: string): boolean {
+function canCause({ action, table }: TableWrite, { key, cause }: ServerState): boolean {
+  if (table !== tableOf(key)) return false;
   const mayUpsert = action === 'INSERT INTO' && cause === 'update';
   return mayUpsert || action === 'MERGE INTO' || action.startsWith(cause.toUpperCase());
 }

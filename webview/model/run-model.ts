@@ -17,9 +17,13 @@ import type {
 import type { DataAnnotations } from '../../src/protocol/lab-data-annotations.ts';
 import { isDatabase } from '../../src/protocol/server-kinds.ts';
 import { ChangeAttribution } from './change-attribution.ts';
+import { ChangeCauses } from './change-causes.ts';
+import { ChangeDating } from './change-dating.ts';
 import { DatabaseLanes } from './database-lanes.ts';
 import { applyState } from './key-spans.ts';
+import { KeyWrites } from './key-writes.ts';
 import { skipLeases, updateHolds } from './leases.ts';
+import { RowCommits } from './row-commits.ts';
 import type { ClientLane, FaultSpan, KeyLane, Operation, ServiceLane } from './run-types.ts';
 import { insertSorted } from './sorted-lists.ts';
 
@@ -35,13 +39,22 @@ export class RunModel {
    * All events except the verdict, sorted by time. This list is used to move the playhead from one event to the next.
    */
   readonly events: HistoryEvent[] = [];
+  /** All events in the order in which they were added, so that readers can process only the new ones. */
+  readonly received: HistoryEvent[] = [];
+  /** The causes of each server's changes. */
+  readonly causes = new Map<string | undefined, ChangeCauses>();
   verdict: Verdict | undefined;
+  /** Time of the first operation in nanoseconds. */
+  start = Number.POSITIVE_INFINITY;
   /** Time of the last event in nanoseconds. */
   end = 0;
   /** Number of events added. */
   size = 0;
   readonly #effects = new ChangeAttribution();
   readonly #databases = new Map<string | undefined, DatabaseLanes>();
+  readonly #datings = new Map<string | undefined, ChangeDating>();
+  /** The lanes of the servers that are not databases. Reading them from here does not trigger dating. */
+  readonly #keys = new Map<string, KeyLane[]>();
   /** The servers that are not databases, and can therefore hold leases. */
   readonly #lockServers: readonly ServiceLane[];
 
@@ -63,15 +76,24 @@ export class RunModel {
       links: [],
     }));
     this.services = header.services.map(({ id, kind, group }) => {
-      const database = isDatabase(kind) ? new DatabaseLanes(id) : undefined;
-      if (database) this.#databases.set(id, database);
+      const causes = new ChangeCauses(
+        isDatabase(kind) ? new RowCommits() : new KeyWrites(this.faults),
+        () => this.start,
+      );
+      const database = isDatabase(kind) ? new DatabaseLanes(id, causes) : undefined;
+      const dating = !database && header.parts ? new ChangeDating(causes) : undefined;
       const keys: KeyLane[] = [];
+      this.causes.set(id, causes);
+      if (database) this.#databases.set(id, database);
+      else this.#keys.set(id, keys);
+      if (dating) this.#datings.set(id, dating);
       return {
         service: id,
         kind,
         grouped: group !== undefined,
         down: [],
         get keys() {
+          dating?.apply(keys);
           return database?.lanes ?? keys;
         },
       };
@@ -105,6 +127,7 @@ export class RunModel {
   /** Adds an event. Events may arrive slightly out of order and are inserted by time. */
   add(event: HistoryEvent): void {
     this.size++;
+    this.received.push(event);
     if (event.time > this.end) this.end = event.time;
     if (event.type === 'verdict') this.verdict = event;
     else insertSorted(this.events, event, (e) => e.time);
@@ -143,6 +166,8 @@ export class RunModel {
       error: undefined,
     };
     this.operations.set(event.op, operation);
+    this.start = Math.min(this.start, event.time);
+    this.causes.get(operation.service)?.sent(operation);
     this.#databases.get(operation.service)?.sent(operation);
     const lane = this.client(event.process);
     if (!lane) return;
@@ -164,6 +189,8 @@ export class RunModel {
     operation.token = event.token;
     operation.fence = event.fence;
     operation.error = event.error;
+    this.causes.get(operation.service)?.completed(operation);
+    this.#datings.get(operation.service)?.completed(operation);
     this.#databases.get(operation.service)?.invalidate();
     const lane = this.client(event.process);
     if (lane && event.operation === 'acquire' && event.type === 'ok') {
@@ -251,23 +278,22 @@ export class RunModel {
   }
 
   #state(event: ServerState): void {
-    const lane = this.service(event.service);
+    this.causes.get(event.service)?.observed(event);
     // Skip the individual znodes in a queue. The timeline draws the whole queue as a single key, with the first client
     // as its owner. Also skip cluster roles, which are shown in a separate diagram.
-    if (!lane || event.queue !== undefined || event.key === 'replication' || event.key === 'standing') return;
-    const database = this.#databases.get(event.service);
-    if (database) {
-      database.observed(event);
-      return;
-    }
-    let row = lane.keys.find((k) => k.key === event.key);
+    if (event.queue !== undefined || event.key === 'replication' || event.key === 'standing') return;
+    this.#databases.get(event.service)?.observed(event);
+    const keys = this.#keys.get(event.service);
+    if (!keys) return;
+    let row = keys.findLast((k) => k.key === event.key);
     if (!row) {
       row = { service: event.service, key: event.key, spans: [] };
-      lane.keys.push(row);
+      keys.push(row);
     }
     const previous = row.spans.at(-1);
     const change = applyState(row, { state: event, time: event.time });
     if (change) this.#effects.changed(change);
+    if (change) this.#datings.get(event.service)?.changed(change, event);
     if (change?.cause === 'closeSession' && previous?.end === change)
       this.#sessionEnded(previous.owner, event.key, event.time);
     this.#updateHolds(this.client(row.spans.at(-1)?.owner ?? ''));

@@ -66,8 +66,8 @@ export interface FaultSpan {
 
 /** A change that a server reported, and the command that caused it, if known. */
 export interface Change {
-  /** When the change took effect. For a database row, this is the time of the commit, if known. */
-  readonly time: number;
+  /** When the change took effect. Except for locks, this is the time of the command that caused it, if known. */
+  time: number;
   /** When the observer reported the change. */
   readonly observed: number;
   readonly service: string;
@@ -86,7 +86,7 @@ export interface Change {
 export interface Span {
   readonly value: string;
   owner: string | null;
-  readonly from: number;
+  from: number;
   to: number | undefined;
   readonly begin: Change;
   end: Change | undefined;

@@ -30,3 +30,18 @@ export const startTime = ({ from }: { readonly from: number }): number => from;
 export function latestAt<T extends { readonly from: number }>(list: readonly T[], at: number): T | undefined {
   return list[lastIndex(list, at, startTime)];
 }
+
+export const timeOf = ({ time }: { readonly time: number }): number => time;
+
+/** Inserts `item` into the list for `key`, creating the list if necessary. */
+export function insertInto<K, T>(lists: Map<K, T[]>, key: K, item: T, time: (item: T) => number): void {
+  const list = lists.get(key);
+  if (list) insertSorted(list, item, time);
+  else lists.set(key, [item]);
+}
+
+/** Returns the last `count` items that started at or before `at`. */
+export function recentAt<T extends { readonly from: number }>(list: readonly T[], at: number, count: number): T[] {
+  const end = lastIndex(list, at, startTime) + 1;
+  return list.slice(Math.max(0, end - count), end);
+}

@@ -2,21 +2,19 @@
  * Groups the statements sent to one database into transactions. A history does not identify connections, so statements
  * with the same parent operation are assumed to share one.
  */
-import { dialectOf, statementsOf, type TableWrite, writesIn } from '../../src/protocol/sql-statements.ts';
+import { dialectOf } from '../../src/protocol/sql-statements.ts';
+import { gidOf, type ParsedSql, sqlOf } from './parsed-sql.ts';
 import type { Operation } from './run-types.ts';
 
+/** Transactions that one operation runs concurrently cannot be told apart, so they form one with several endings. */
 export interface Transaction {
-  /** The command that ended the transaction. Its outcome may be unknown. */
-  end?: { readonly command: Operation; readonly commits: boolean };
-  /** Whether an error has aborted the transaction. Postgres then treats COMMIT and PREPARE as a rollback. */
-  isAborted?: boolean;
-  /** Set if one operation ran transactions in parallel, so that their statements cannot be told apart. */
-  isAmbiguous?: boolean;
-}
-
-export interface Write extends TableWrite {
-  readonly command: Operation;
-  transaction: Transaction;
+  readonly statements: Operation[];
+  /** The number of overlapping transactions that this object represents, and how many of them have ended. */
+  begun: number;
+  ended: number;
+  prepare?: Operation;
+  /** Every attempt to commit or roll back, including those that failed or have no response. */
+  readonly endings: { readonly command: Operation; readonly commits: boolean }[];
 }
 
 export interface Branch {
@@ -25,83 +23,106 @@ export interface Branch {
   readonly transaction: Transaction;
 }
 
-export interface ParsedStatement {
-  readonly command: Operation;
-  readonly verb: string;
-  readonly gid: string | undefined;
-  readonly writes: readonly TableWrite[];
+/** Returns whether an error aborted a transaction. Postgres then treats COMMIT and PREPARE as a rollback. */
+export function isAborted({ statements, begun }: Transaction): boolean {
+  if (begun > 1) return false;
+  const last = statements.findLast((one) =>
+    one.outcome === 'fail' ? !sqlOf(one)?.ends : sqlOf(one)?.steps.includes('rollback-to-savepoint'),
+  );
+  return last?.outcome === 'fail' && dialectOf(last.name) === 'postgres';
 }
 
-export function parseStatements(command: Operation): ParsedStatement[] {
-  const [sql, ...parameters]: unknown[] = Array.isArray(command.args) ? command.args : [];
-  if (typeof sql !== 'string') return [];
-  return statementsOf(sql, dialectOf(command.name)).map(({ verb, shape }) => ({
-    command,
-    verb: verb === 'ROLLBACK' && /\bto\b/i.test(shape) ? 'ROLLBACK TO' : verb,
-    gid: /^XA |PREPARE/.test(verb) ? gidOf(sql, verb, parameters) : undefined,
-    writes: writesIn(shape),
-  }));
+/** Returns the commands that may have committed a transaction. */
+export function commitsOf(transaction: Transaction): Operation[] {
+  if (isAborted(transaction)) return [];
+  return transaction.endings
+    .filter(({ command, commits }) => commits && command.outcome !== 'fail')
+    .map(({ command }) => command);
 }
 
-const idPart = String.raw`([ex]?'(?:[^']|'')*'|"[^"]*"|0x[\da-f]*|\?)`;
-
-/** Returns a transaction's ID as the observer reports it, with a comma between the two parts of an XA ID. */
-function gidOf(sql: string, verb: string, parameters: readonly unknown[]): string | undefined {
-  const pattern = new RegExp(String.raw`${verb.replace(' ', '\\s+')}\s*${idPart}(?:\s*,\s*${idPart})?`, 'i');
-  let next = 0;
-  const decode = (part = ''): string => {
-    if (part === '?') return String(parameters[next++]);
-    if (!/^0?x/i.test(part)) return part.replace(/^e/i, '').slice(1, -1).replaceAll("''", "'");
-    const bytes = part.slice(2).match(/[\da-f]{2}/gi) ?? [];
-    return new TextDecoder().decode(Uint8Array.from(bytes, (byte) => Number.parseInt(byte, 16)));
-  };
-  return pattern.exec(sql)?.slice(1).map(decode).filter(Boolean).join(',');
+/** Returns the ending that succeeded, or else the last one whose outcome is unknown. */
+export function endingOf({ endings }: Transaction): Transaction['endings'][number] | undefined {
+  return (
+    endings.find(({ command }) => command.outcome === 'ok') ??
+    endings.findLast(({ command }) => command.outcome !== 'fail')
+  );
 }
+
+const mayBePrepared = ({ prepare, transaction }: Branch): boolean =>
+  prepare.outcome !== 'fail' && !isAborted(transaction);
+const newTransaction = (): Transaction => ({ statements: [], endings: [], begun: 1, ended: 0 });
 
 interface Session {
-  readonly open: Transaction[];
+  open?: Transaction | undefined;
   /** Writes without a BEGIN. They commit immediately, unless a later COMMIT shows that autocommit was off. */
-  readonly implicit: Write[];
+  implicit: Operation[];
 }
 
-/** @param statements sorted by start time */
-export function transactionsOf(statements: readonly ParsedStatement[]): { writes: Write[]; branches: Branch[] } {
-  const writes: Write[] = [];
-  const branches: Branch[] = [];
-  const sessions = new Map<number | undefined, Session>();
-  const prepared = new Map<string | undefined, Transaction>();
-  for (const { command, verb, gid, writes: tables } of statements) {
-    const session = sessions.get(command.parent) ?? { open: [], implicit: [] };
-    sessions.set(command.parent, session);
-    const open = session.open.at(-1);
-    if (command.outcome === 'fail') {
-      if (open && dialectOf(command.name) === 'postgres') open.isAborted = true;
-      if (verb === 'COMMIT' || verb === 'PREPARE TRANSACTION') session.open.pop();
-    } else if (/^(BEGIN|XA START|XA BEGIN)$/.test(verb)) {
-      if (open) open.isAmbiguous = true;
-      session.open.push({ isAmbiguous: open !== undefined });
-      session.implicit.length = 0;
-    } else if (verb === 'ROLLBACK TO') {
-      if (open) open.isAborted = false;
-    } else if (verb === 'PREPARE TRANSACTION' || verb === 'XA PREPARE') {
-      session.open.pop();
-      if (gid === undefined || open?.isAborted || (!open && verb !== 'XA PREPARE')) continue;
-      const transaction = open ?? {};
-      prepared.set(gid, transaction);
-      branches.push({ gid, prepare: command, transaction });
-    } else if (/COMMIT|ROLLBACK/.test(verb)) {
-      const transaction = prepared.get(gid) ?? (verb.endsWith('PREPARED') ? undefined : open) ?? {};
-      transaction.end = { command, commits: verb.includes('COMMIT') && !transaction.isAborted };
-      if (command.outcome === 'ok') prepared.delete(gid);
-      if (transaction === open) session.open.pop();
-      else if (verb === 'COMMIT') for (const write of session.implicit.splice(0)) write.transaction = transaction;
-    } else {
-      for (const table of tables) {
-        const write = { ...table, command, transaction: open ?? { end: { command, commits: true } } };
-        writes.push(write);
-        if (!open) session.implicit.push(write);
-      }
-    }
+export class SqlTransactions {
+  readonly #transactions = new Map<Operation, Transaction>();
+  readonly #sessions = new Map<number | undefined, Session>();
+  /** An ID can be used again after its transaction has ended. */
+  readonly #branches = new Map<string | undefined, Branch[]>();
+
+  /** Returns a statement's transaction, or undefined if the statement ran in autocommit mode. */
+  of(statement: Operation): Transaction | undefined {
+    return this.#transactions.get(statement);
   }
-  return { writes, branches };
+
+  /** The transactions that may have been prepared. */
+  get branches(): Branch[] {
+    return [...this.#branches.values()].flat().filter(mayBePrepared);
+  }
+
+  /** Adds commands in the order in which they were sent. A command may still be pending. */
+  add(command: Operation, sql: ParsedSql): void {
+    const session = this.#sessions.get(command.parent) ?? { implicit: [] };
+    this.#sessions.set(command.parent, session);
+    const gid = gidOf(command);
+    for (const step of sql.steps) {
+      const resolves = step === 'commit' || step === 'rollback';
+      if (step === 'begin') this.#begin(session, command, sql);
+      if (step === 'prepare' && sql.label === 'XA PREPARE') session.open ??= newTransaction();
+      if (step === 'commit' && !sql.isTwoPhase && !session.open && session.implicit.length > 0) {
+        session.open = newTransaction();
+        for (const write of session.implicit.splice(0)) this.#join(session.open, write);
+      }
+      const prepared = resolves ? this.#branches.get(gid)?.findLast(mayBePrepared)?.transaction : undefined;
+      const isInDoubt = prepared?.endings.every((one) => outcomeAt(one.command, command.from) !== 'ok');
+      const own = resolves && sql.label.endsWith('PREPARED') ? undefined : session.open;
+      const transaction = isInDoubt ? prepared : (own ?? prepared);
+      if (!transaction) continue;
+      this.#join(transaction, command);
+      if (resolves) transaction.endings.push({ command, commits: step === 'commit' });
+      else if (step === 'prepare') this.#prepare(transaction, command, gid);
+      else continue;
+      if (transaction === session.open && ++transaction.ended === transaction.begun) session.open = undefined;
+    }
+    if (sql.writes.length > 0 && !this.of(command)) session.implicit.push(command);
+  }
+
+  /** A BEGIN after an error starts a retry. Otherwise, it starts a transaction in parallel with the open one. */
+  #begin(session: Session, { from }: Operation, { label }: ParsedSql): void {
+    const { open } = session;
+    const isHealthy = open?.statements
+      .slice(-open.begun)
+      .every((one) => ['ok', 'pending'].includes(outcomeAt(one, from)));
+    if (open && isHealthy && label === 'BEGIN') open.begun++;
+    else session.open = newTransaction();
+    session.implicit = [];
+  }
+
+  #prepare(transaction: Transaction, prepare: Operation, gid: string | undefined): void {
+    transaction.prepare = prepare;
+    if (gid !== undefined) this.#branches.set(gid, [...(this.#branches.get(gid) ?? []), { gid, prepare, transaction }]);
+  }
+
+  #join(transaction: Transaction, statement: Operation): void {
+    if (this.of(statement) !== transaction) transaction.statements.push(statement);
+    this.#transactions.set(statement, transaction);
+  }
+}
+
+function outcomeAt({ outcome, to = Infinity }: Operation, time: number): Operation['outcome'] {
+  return to <= time ? outcome : 'pending';
 }

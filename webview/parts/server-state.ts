@@ -52,7 +52,7 @@ function linesCard(frame: Frame, model: RunModel, alike: readonly ServiceLane[])
 }
 
 function line(frame: Frame, model: RunModel, service: ServiceLane, key: string | undefined): TemplateResult {
-  const lane = service.keys.find((one) => one.key === key);
+  const lane = key === undefined ? undefined : service.keys.find((one) => one.key === key);
   const now = lane && keyAt(lane, frame.at);
   return html`<li class="server ${colourClass(model, now?.owner)}">
     <span class="mono server-name">${service.service}</span>

@@ -4,23 +4,23 @@ import { guard } from 'lit/directives/guard.js';
 import { repeat } from 'lit/directives/repeat.js';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan } from '../model/run-types.ts';
-import { lastIndex } from '../model/sorted-lists.ts';
+import { lastIndex, timeOf } from '../model/sorted-lists.ts';
 import { moveSelection } from '../parts/arrow-keys.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { colourClass } from '../timeline/drawing-context.ts';
 import { pageFonts, textWidth } from '../timeline/text-width.ts';
 import { type DiagramLayout, type LayoutOptions, layoutOf } from './layout.ts';
+import { liveSequenceOf } from './model/live-sequence.ts';
 import { sequenceOf } from './model/sequence.ts';
-import type { SequenceRow } from './model/sequence-types.ts';
+import type { Sequence, SequenceRow } from './model/sequence-types.ts';
 import { drawRow, positionOf } from './row.ts';
 import { strings } from './strings.ts';
-import { decisiveRow, keyRows, latestRows, pageAt } from './visible-rows.ts';
+import { decisiveRow, keyRows, pageAt } from './visible-rows.ts';
 
 /** The storage key for the user's choice to show every row. */
 const allRowsFold = 'all rows';
 /** The width reserved for the scrollbar, in pixels. */
 const scrollbar = 10;
-const timeOf = ({ time }: SequenceRow): number => time;
 
 function optionsOf({ width, language }: Frame): LayoutOptions {
   const { font, bold } = pageFonts();
@@ -49,9 +49,8 @@ export function allRowsToggle(frame: Frame, model: RunModel): TemplateResult | t
     @change=${() => frame.act.fold(allRowsFold, !showsAll)}>${say(frame, strings.showAll(length))}</label>`;
 }
 
-function shownRows(frame: Frame, model: RunModel, selected: number): SequenceRow[] {
-  const sequence = sequenceOf(model);
-  if (frame.live) return latestRows(sequence);
+function shownRows(frame: Frame, sequence: Sequence, selected: number): readonly SequenceRow[] {
+  if (frame.live) return sequence.rows;
   if (frame.folds.isOpen(allRowsFold)) return pageAt(sequence, selected);
   const rows = keyRows(sequence, frame.diagramHeight, optionsOf(frame));
   const current = sequence.rows[selected];
@@ -59,9 +58,9 @@ function shownRows(frame: Frame, model: RunModel, selected: number): SequenceRow
 }
 
 function content(frame: Frame, model: RunModel, selected: number): TemplateResult {
-  const sequence = sequenceOf(model);
-  const { rows, participants } = sequence;
-  const shown = shownRows(frame, model, selected);
+  const sequence = frame.live ? liveSequenceOf(model) : sequenceOf(model);
+  const { rows, participants, omitted } = sequence;
+  const shown = shownRows(frame, sequence, selected);
   const layout = layoutOf(participants, shown, optionsOf(frame));
   const indexes = shown.map(({ time }) => lastIndex(rows, time, timeOf));
   const tabStop = [rows[selected], decisiveRow(sequence), shown[0]].find((row) => row && shown.includes(row));
@@ -83,8 +82,8 @@ function content(frame: Frame, model: RunModel, selected: number): TemplateResul
         ({ row }) => row.id,
         (one, i) =>
           drawRow(frame, layout, one, {
-            number: (indexes[i] ?? 0) + 1,
-            followsGap: indexes[i] !== (indexes[i - 1] ?? -1) + 1,
+            number: omitted + (indexes[i] ?? 0) + 1,
+            followsGap: indexes[i] !== (indexes[i - 1] ?? -1 - omitted) + 1,
             isSelected: indexes[i] === selected,
             isTabStop: one.row === tabStop,
             impaired: faults

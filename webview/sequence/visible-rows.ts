@@ -2,8 +2,8 @@
 import { type LayoutOptions, layoutOf } from './layout.ts';
 import { essential, type Sequence, type SequenceRow } from './model/sequence-types.ts';
 
-/** The maximum number of rows in the page at once. A live run has fewer, because it is redrawn for each batch of events. */
-const maxRows = { finished: 300, live: 30 } as const;
+/** The maximum number of rows in the page at once. */
+const maxRows = 300;
 
 /** Returns the row that did or prevented the damage, or else the blamed row. */
 export function decisiveRow({ rows }: Sequence): SequenceRow | undefined {
@@ -17,7 +17,7 @@ export function keyRows(sequence: Sequence, height: number, options: LayoutOptio
   const distance = ({ time }: SequenceRow): number => Math.abs(time - center);
   const ranked = rows.toSorted((a, b) => b.priority - a.priority || distance(a) - distance(b));
   const shown: SequenceRow[] = [];
-  for (const row of ranked.slice(0, maxRows.finished)) {
+  for (const row of ranked.slice(0, maxRows)) {
     const isOptional = row.priority < essential && shown.length > 0;
     if (isOptional && (row.priority === 0 || layoutOf(participants, [...shown, row], options).height > height)) break;
     shown.push(row);
@@ -25,12 +25,8 @@ export function keyRows(sequence: Sequence, height: number, options: LayoutOptio
   return shown.sort((a, b) => a.time - b.time);
 }
 
-export function latestRows({ rows }: Sequence): SequenceRow[] {
-  return rows.slice(-maxRows.live);
-}
-
 /** Returns the page of consecutive rows that contains the row at `index`. */
 export function pageAt({ rows }: Sequence, index: number): SequenceRow[] {
-  const start = Math.floor(Math.max(0, index) / maxRows.finished) * maxRows.finished;
-  return rows.slice(start, start + maxRows.finished);
+  const start = Math.floor(Math.max(0, index) / maxRows) * maxRows;
+  return rows.slice(start, start + maxRows);
 }

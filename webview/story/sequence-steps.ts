@@ -21,7 +21,7 @@ function rankOf({ role, kind, status, changes, priority }: SequenceRow): number 
 export function sequenceSteps(model: RunModel): StoryStep[] {
   const all = sequenceOf(model).rows;
   const rows = all
-    .filter(({ kind, role }) => kind !== 'recovery' || role)
+    .filter(({ kind, role, priority }) => priority > 0 && (kind !== 'recovery' || role))
     .sort((a, b) => rankOf(b) - rankOf(a) || b.time - a.time)
     .slice(0, maxSteps)
     .sort((a, b) => a.time - b.time);

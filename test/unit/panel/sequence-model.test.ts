@@ -68,27 +68,28 @@ describe('the sequence diagram model', () => {
     assert.doesNotMatch(rows, /not enough money/);
   });
 
-  it('lets a very large live run lag behind, but not once it has a verdict', () => {
-    const { header, events } = recorded('saga/naive/late-step');
-    const request = (op: number): HistoryEvent => ({
-      type: 'invoke',
-      index: op,
-      time: op,
-      op,
-      process: 'coordinator',
-      operation: 'order',
-      value: { id: `order-${op}` },
-    });
-    const model = new RunModel(
-      header,
-      Array.from({ length: 10_000 }, (_, op) => request(op)),
-    );
-    const before = sequenceOf(model);
-    model.add(request(10_000));
-    assert.ok(sequenceOf(model) === before);
-    for (const event of events) if (event.type === 'verdict') model.add({ ...event, time: 10_001, summary: undefined });
-    assert.equal(sequenceOf(model).rows.length, 10_001);
+  it('gives the scene’s reference queries priority 0', () => {
+    const { rows } = sequenceOf(modelOf('split-system/naive/split'));
+    const joins = rows.filter(({ label }) => /truth|SELECT orders/.test(label.en));
+    assert.ok(joins.some(({ from }) => from === 'dba'));
+    for (const { id, from, priority } of joins) assert.equal(priority === 0, from === 'dba', id);
+    assert.ok(rows.every(({ label, priority }) => priority > 0 || !label.en.startsWith('ALTER')));
   });
+
+  for (const file of ['/home/ann/report.py', 'C:/labs/Report.java', '~/labs/report.go']) {
+    it(`treats ${file} as the code under test in a passing run`, () => {
+      const reference = modelOf('split-system/reference/split');
+      const events = reference.received.map((event) =>
+        event.type === 'invoke' && event.line && /\/(solution|reference)\.ts$/.test(event.line.file)
+          ? { ...event, line: { ...event.line, file } }
+          : event,
+      );
+      const own = new RunModel({ ...reference.header, client: 'mine' }, events, reference.annotations);
+      const priorities = (model: RunModel): number[] => sequenceOf(model).rows.map(({ priority }) => priority);
+      assert.ok(sequenceOf(own).rows.some(({ line }) => line?.file === file));
+      assert.deepEqual(priorities(own), priorities(reference));
+    });
+  }
 
   const samples = [
     'two-phase-commit/reference/in-doubt',

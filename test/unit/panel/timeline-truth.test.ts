@@ -64,6 +64,25 @@ function commitOf(run: Run, write: Command): Command | undefined {
   return end && /COMMIT/i.test(end.sql) ? end : undefined;
 }
 
+/**
+ * Returns whether a write between BEGIN and COMMIT ran on another connection. The journal then shows that the same
+ * request wrote in another transaction before it sent the COMMIT, and that this other transaction committed later.
+ */
+function isOutside({ events, commands }: Run, write: Command, commit: Command, change: ServerState): boolean {
+  const { service, by, transaction, index } = change;
+  const isOtherTransaction = (other: ServerState): boolean =>
+    other.service === service &&
+    other.by === by &&
+    other.transaction !== transaction &&
+    other.index > index &&
+    (other.since ?? Infinity) < commit.time;
+  const overlaps = ({ time, to }: Command): boolean => time < commit.time && to > write.time - 50e6;
+  return (
+    events.some((other) => other.type === 'state' && isOtherTransaction(other)) &&
+    !commands.some((one) => one.sql && one.process === by && one.parent !== write.parent && overlaps(one))
+  );
+}
+
 function* checkPrepares(run: Run, { lane, pixel }: DrawnTimeline): Generator<string> {
   for (const prepare of run.commands.filter((one) => one.ok && isPrepare(one))) {
     const drawn = lane(`${prepare.service} prepared/${gidOf(prepare)}`);
@@ -89,13 +108,19 @@ function* checkCommits(run: Run, { lane, pixel }: DrawnTimeline): Generator<stri
     const commits = new Map(writes.map((write) => [write, commitOf(run, write)]));
     const causes: number[] = [];
     const edges = lane(name).times('span-edge');
-    for (const { by, since = 0, time, index } of changes) {
+    for (const change of changes) {
+      const { by, since = 0, time, index } = change;
       // The journal's timestamp is late if the observer was slow to receive it.
       const earlier = writes.filter((write) => write.process === by && write.time <= since);
       const own = earlier.filter(
         (write) => write.to > since - 50e6 || (write === earlier.at(-1) && write.to > since - 250e6),
       );
-      const possible = own.flatMap((write) => commits.get(write) ?? []).filter((commit) => commit.time <= time);
+      const possible = own
+        .flatMap((write) => {
+          const commit = commits.get(write);
+          return commit?.sql === 'COMMIT' && isOutside(run, write, commit, change) ? write : (commit ?? []);
+        })
+        .filter((commit) => commit.time <= time);
       // Versions that are less than 3 pixels apart share an edge.
       const isAtCommit = (at: number): boolean => possible.some((commit) => isDuring(at, commit, 3 * pixel));
       // If no commit was recorded, as for a service's background work, only the observation limits the time.
@@ -107,6 +132,72 @@ function* checkCommits(run: Run, { lane, pixel }: DrawnTimeline): Generator<stri
     const written = edges.slice(states[0]?.by ? 0 : 1);
     causes.sort((a, b) => a - b);
     if (written.some((at, i) => at < (causes[i] ?? 0) - pixel)) yield `${name} changes before its commit`;
+  }
+}
+
+/** Returns whether a command stored, delivered or returned a new state. Its response then proves that the state exists. */
+function proves({ operation, value: args, result }: Command, { key, value, cause }: ServerState): boolean {
+  const [, stream, entry] = /(.*)\/(\d+-\d+)$/.exec(key) ?? [];
+  if (entry)
+    return (
+      /xadd|xread/.test(operation) &&
+      (args as unknown[]).includes(stream) &&
+      JSON.stringify(result ?? '').includes(`"${entry}"`)
+    );
+  if (operation.startsWith('rocketmq.')) {
+    const isAbout = (message: unknown): boolean =>
+      (message as { key?: string } | null)?.key === JSON.parse(value ?? '{}').key;
+    if (cause === 'prepared') return operation === 'rocketmq.prepare' && isAbout(args);
+    if (cause === 'checked') return operation === 'rocketmq.check' && JSON.stringify(result) === value;
+    return cause === 'delivered' && operation === 'rocketmq.receive' && isAbout(result);
+  }
+  if (/^(eureka\.register|zookeeper\.set)$/.test(operation)) return (args as unknown[])[1] === value;
+  if (operation === 'consul.put') return JSON.stringify(args).includes(`"${value?.split(':')[0]}","Port"`);
+  if (operation === 'consul.get') return JSON.stringify(result).includes(`"ServiceAddress":"${value?.split(':')[0]}"`);
+  return /^(eureka|zookeeper)\.get$/.test(operation) && String(result) === value;
+}
+
+/** Returns whether a command commits the half message from which a message was copied. */
+function commitsMessage(
+  { keys }: Run,
+  { operation, value: args }: Command,
+  { service, value, cause }: ServerState,
+): boolean {
+  if (operation === 'rocketmq.commit')
+    return cause === 'delivered' && (args as { key: string }).key === JSON.parse(value ?? '{}').key;
+  if (operation !== 'redis.eval' || !Array.isArray(args)) return false;
+  return args.includes('commit') && args.some((id) => keys.get(`${service} ${args[2]}/${id}`)?.[0]?.value === value);
+}
+
+function* checkMessagesAndRegistrations(run: Run, { lane, pixel }: DrawnTimeline): Generator<string> {
+  if (!run.header.parts) return;
+  const known = new Set<string>();
+  for (const [name, states] of run.keys) {
+    for (const state of states) {
+      const { service, key, value, by, time, index } = state;
+      // A duplicate message cannot be told from the original.
+      const content = `${service} ${key.replace(/\/\d+$/, '')} ${value}`;
+      if (!value || by || key.startsWith('overdue/') || known.has(content)) continue;
+      known.add(content);
+      const own = run.commands.filter((command) => command.service === service);
+      const proofs = own.filter((command) => command.ok && proves(command, state));
+      if (proofs.length === 0) continue;
+      const write =
+        proofs.find(({ operation }) => /xadd|prepare|register|set|put/.test(operation)) ??
+        own.find((command) => commitsMessage(run, command, state));
+      const latest = Math.min(time, ...proofs.map(({ to }) => to));
+      const earliest = write && write.time <= latest ? write.time : latest;
+      // A Consul follower can answer with its leader's value before it has that value itself.
+      const isForwarded =
+        !write && proofs.some((one) => one.operation === 'consul.get' && !/stale/.test(`${one.value}`));
+      const limit = isForwarded ? time : latest;
+      if (
+        !lane(name)
+          .times('span-edge')
+          .some((at) => at >= earliest - 3 * pixel && at <= limit + 3 * pixel)
+      )
+        yield `${name}: change ${index} is not drawn between its command and the first response that shows it`;
+    }
   }
 }
 
@@ -225,7 +316,9 @@ describe('the timeline matches the history', () => {
         );
         const [wide, usual, narrow] = [drawTimeline(model, 2000), drawTimeline(model, 463), drawTimeline(model, 250)];
         return [
-          ...[checkPrepares, checkCommits, checkReleases, checkLeases].flatMap((check) => [...check(run, wide)]),
+          ...[checkPrepares, checkCommits, checkMessagesAndRegistrations, checkReleases, checkLeases].flatMap(
+            (check) => [...check(run, wide)],
+          ),
           ...[usual, narrow].flatMap((drawn) => [...checkPrepares(run, drawn), ...checkLabels(run, drawn)]),
         ].map((problem) => `${name}: ${problem}`);
       });

@@ -3,12 +3,12 @@ import { formatMoney } from '../../../src/protocol/money.ts';
 import { type Text, text } from '../../../src/protocol/text.ts';
 import { asRow, fieldOf } from '../../model/json-rows.ts';
 import { formatAmounts } from '../../model/money.ts';
+import { isWrite, sqlOf } from '../../model/parsed-sql.ts';
 import type { Operation } from '../../model/run-types.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { errorText, responseRows, statusOf, wasInterrupted } from './outcomes.ts';
 import { phrase, responseText, scalarText } from './phrases.ts';
 import { isCall, type RunIndex } from './run-index.ts';
-import { isWrite, sqlOf } from './sql-transactions.ts';
 
 /** Returns whether an operation is a service's main loop rather than a request. */
 export const isBackground = (operation: Operation | undefined): boolean => operation?.name === 'run';
@@ -32,7 +32,7 @@ export function versionText(request: unknown): Text {
 /** Names a request or call, such as 'charge order-1'. */
 export function requestLabel(run: RunIndex, { name, op, args }: Operation): Text {
   const verb = scalarText(name.replace(/^call /, ''));
-  const id = run.requestIdOf(op);
+  const id = run.requests.of(op);
   return phrase(
     !id.startsWith(`${verb}-`) && (verb || text('call', '调用')),
     id,
@@ -49,12 +49,9 @@ function amountOf(run: RunIndex, { args }: Operation): string | undefined {
 
 export function callRows(run: RunIndex): DraftRow[] {
   // A call's amount matters only if the callee keeps balances.
-  const start = run.operations[0]?.from ?? 0;
   const hasMoney = (value: string | null): boolean =>
     (run.model.annotations.money ?? []).some((name) => value?.includes(`"${name}"`));
-  const ledgers = new Set(
-    run.states.filter(({ time, value }) => time <= start && hasMoney(value)).map(({ service }) => service),
-  );
+  const ledgers = new Set(run.initialStates.filter(({ value }) => hasMoney(value)).map(({ service }) => service));
   return run.operations.flatMap((operation) => {
     const { parent, service } = operation;
     if (service === undefined) return parent === undefined ? requestRows(run, operation) : [];
@@ -70,7 +67,7 @@ export function callRows(run: RunIndex): DraftRow[] {
 
 function requestRows(run: RunIndex, request: Operation): DraftRow[] {
   const { op, process, from } = request;
-  const requestId = run.requestIdOf(op);
+  const requestId = run.requests.of(op);
   const start = draftRow({
     id: `op-${op}`,
     time: from,
@@ -95,7 +92,7 @@ function requestRows(run: RunIndex, request: Operation): DraftRow[] {
 
 /** Returns whether a request's guarded writes, such as `INSERT … ON CONFLICT DO NOTHING`, all affected no rows. */
 function skippedWrites(run: RunIndex, request: Operation): boolean {
-  const writes = run.childrenOf(request).filter((command) => sqlOf(command)?.tables.length);
+  const writes = run.childrenOf(request).filter((command) => sqlOf(command)?.writes.length);
   return writes.length > 0 && writes.every((write) => write.outcome === 'ok' && !isWrite(write));
 }
 
@@ -152,7 +149,7 @@ function rowsOfCall(run: RunIndex, call: Operation, showsAmount: boolean): Draft
     status: statusOf(run, call),
     events: run.startOf(call),
     line,
-    requestId: run.requestIdOf(op),
+    requestId: run.requests.of(op),
     weight: weights.message,
   });
   const isAcknowledgment =

@@ -1,10 +1,11 @@
 /** Describes changes to rows, keys and messages, such as 'ann: balance 100.00 → 75.00'. */
 import { isDatabase } from '../../../src/protocol/server-kinds.ts';
 import { type Text, text } from '../../../src/protocol/text.ts';
-import { fieldOf, parseRow, type Row, rowIdOf, tableOf } from '../../model/json-rows.ts';
-import { type ObservedChange, weights } from './draft-row.ts';
+import type { ObservedChange } from '../../model/cause-matching.ts';
+import { fieldOf, isStreamEntry, parseRow, type Row, rowIdOf, tableOf } from '../../model/json-rows.ts';
+import { weights } from './draft-row.ts';
 import { listOf, phrase, responseText, scalarText, statusFields, verbatim, withColon } from './phrases.ts';
-import { isStreamEntry, type RunIndex } from './run-index.ts';
+import type { RunIndex } from './run-index.ts';
 
 /** Tables in which the patterns in `src/patterns/` record a decision, a message or a processed request. */
 const logTables = new Set([
@@ -97,7 +98,7 @@ function rowChangeText(run: RunIndex, { event, before }: ObservedChange, row: Ro
   const id = scalarText(rowIdOf(event.key));
   const isPattern = isPatternTable(table);
   const requestId = scalarText(fieldOf(row, 'order_id'));
-  const subject = table === 'outbox' ? run.requestIdMentioned(event.value ?? '') : isPattern ? '' : requestId || id;
+  const subject = table === 'outbox' ? run.requests.mentionedIn(event.value ?? '') : isPattern ? '' : requestId || id;
   // An ID such as 'order-1' already names its table.
   const name = id.startsWith(`${table.replace(/s$/, '')}-`)
     ? id

@@ -2,13 +2,14 @@
 import { isPreparation } from '../../../src/protocol/command-classification.ts';
 import { type Text, text } from '../../../src/protocol/text.ts';
 import { commandName } from '../../model/format.ts';
-import { fieldOf, parseRow } from '../../model/json-rows.ts';
+import { addressOf, argumentsOf, entryIdsIn, fieldOf, parseRow } from '../../model/json-rows.ts';
 import type { Operation } from '../../model/run-types.ts';
 import { isBackground, requestLabel, versionText } from './call-rows.ts';
 import { keyName } from './change-text.ts';
 import { weights } from './draft-row.ts';
 import { listOf, phrase, responseText, scalarText } from './phrases.ts';
-import { argumentsOf, type RunIndex, requestIdIn } from './run-index.ts';
+import { requestIdIn } from './request-ids.ts';
+import type { RunIndex } from './run-index.ts';
 
 export interface CommandLabel {
   readonly label: Text;
@@ -22,12 +23,11 @@ export interface CommandLabel {
   readonly requestId?: string;
 }
 
-/** @param delivered the messages that have been delivered so far. This function adds to the set. */
-export function commandLabel(run: RunIndex, command: Operation, delivered: Set<string>): CommandLabel {
+export function commandLabel(run: RunIndex, command: Operation): CommandLabel {
   const [server, verb = ''] = command.name.split('.');
-  if (server === 'rocketmq') return brokerLabel(command, verb, delivered);
+  if (server === 'rocketmq') return brokerLabel(run, command, verb);
   if (server !== 'redis') return registryLabel(run, command, verb);
-  return verb.startsWith('x') ? streamLabel(run, command, verb, delivered) : redisLabel(run, command, verb);
+  return verb.startsWith('x') ? streamLabel(run, command, verb) : redisLabel(run, command, verb);
 }
 
 function messageList(messages: readonly Text[]): Text {
@@ -36,21 +36,22 @@ function messageList(messages: readonly Text[]): Text {
     : listOf(messages);
 }
 
-function delivery(messages: readonly Text[], { process }: Operation, delivered: Set<string>): CommandLabel {
-  const described = messages.map((message) => {
-    const isRepeat = message.en !== '' && delivered.has(`${process} ${message.en}`);
-    delivered.add(`${process} ${message.en}`);
+function delivery({ deliveries }: RunIndex, messages: readonly Text[], { process, op }: Operation): CommandLabel {
+  const described = messages.map((message, i) => {
+    const [key, occurrence] = [`${process} ${message.en}`, `${op} ${i}`];
+    if (!deliveries.has(key)) deliveries.set(key, occurrence);
+    const isRepeat = message.en !== '' && deliveries.get(key) !== occurrence;
     return phrase(message, isRepeat && text('again', '（重复）'));
   });
   return { label: phrase(text('deliver', '投递'), messageList(described)), weight: weights.message, isDelivery: true };
 }
 
-function brokerLabel(command: Operation, verb: string, delivered: Set<string>): CommandLabel {
+function brokerLabel(run: RunIndex, command: Operation, verb: string): CommandLabel {
   const key = scalarText(fieldOf(command.args, 'key') || fieldOf(command.reply, 'key'));
   const weight = weights.message;
   switch (verb) {
     case 'receive':
-      return key ? delivery([phrase(key)], command, delivered) : { label: text('wait for a message', '等待消息') };
+      return key ? delivery(run, [phrase(key)], command) : { label: text('wait for a message', '等待消息') };
     case 'check':
       return key
         ? { label: phrase(text('status check', '回查'), key), weight, isDelivery: true }
@@ -68,17 +69,16 @@ function brokerLabel(command: Operation, verb: string, delivered: Set<string>): 
   }
 }
 
-function streamLabel(run: RunIndex, command: Operation, verb: string, delivered: Set<string>): CommandLabel {
+function streamLabel(run: RunIndex, command: Operation, verb: string): CommandLabel {
   const args = argumentsOf(command);
   const label = phrase(commandName(command.name));
   const messageText = (payload: unknown): Text => phrase(requestIdIn(payload), versionText(payload));
-  const messagesIn = (value: unknown): Text[] =>
-    Array.from(JSON.stringify(value ?? '').matchAll(/(\d{10,}-\d+)/g), ([id]) => messageText(run.payloads.get(id)));
+  const messagesIn = (value: unknown): Text[] => entryIdsIn(value).map((id) => messageText(run.requests.payloadOf(id)));
   if (args.some((argument) => run.isHalfMessage(argument))) return { label, ignoresErrors: true };
   if (verb === 'xadd') {
     const payload = args.map((one) => (typeof one === 'string' ? parseRow(one) : undefined)).find(Boolean);
     return {
-      label: phrase(text('publish', '发布'), payload ? messageText(payload) : run.requestIdOf(command.op)),
+      label: phrase(text('publish', '发布'), payload ? messageText(payload) : run.requests.of(command.op)),
       weight: weights.message,
     };
   }
@@ -87,9 +87,7 @@ function streamLabel(run: RunIndex, command: Operation, verb: string, delivered:
   if (!/read|claim/.test(verb)) return { label, ignoresErrors: true };
   // The first element of an XAUTOCLAIM reply is a cursor.
   const messages = messagesIn(verb === 'xautoclaim' && Array.isArray(command.reply) ? command.reply[1] : command.reply);
-  return messages.length > 0
-    ? delivery(messages, command, delivered)
-    : { label, reply: text('no messages', '没有消息') };
+  return messages.length > 0 ? delivery(run, messages, command) : { label, reply: text('no messages', '没有消息') };
 }
 
 function redisLabel(run: RunIndex, command: Operation, verb: string): CommandLabel {
@@ -102,7 +100,7 @@ function redisLabel(run: RunIndex, command: Operation, verb: string): CommandLab
       : args.includes('rollback')
         ? text('roll back message', '回滚消息')
         : text('update half message', '更新半消息');
-    return { label: phrase(decision, run.requestIdOf(op)) };
+    return { label: phrase(decision, run.requests.of(op)) };
   }
   const isConditional = args.includes('NX');
   const isRoutine = isPreparation(name) || isBackground(run.parentOf(command)) || verb === 'hgetall';
@@ -132,8 +130,6 @@ function registryLabel(run: RunIndex, command: Operation, verb: string): Command
   if (verb === 'cancel') return { label: text('deregister', '注销'), weight };
   if (verb === 'create' && !value) return { label: phrase(verb, subject), ignoresErrors: true };
   if (verb === 'get') {
-    const addressOf = (entry: unknown): unknown =>
-      fieldOf(entry, 'ServicePort') ? `${fieldOf(entry, 'ServiceAddress')}:${fieldOf(entry, 'ServicePort')}` : entry;
     const label = phrase(text('read', '读取'), subject, scalarText(query) && `(${query})`);
     return { label, reply: responseText(Array.isArray(reply) ? reply.map(addressOf) : reply), weight };
   }

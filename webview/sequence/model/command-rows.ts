@@ -1,52 +1,39 @@
 /** Builds the rows for commands sent to servers, with the changes that they caused. */
 import { text } from '../../../src/protocol/text.ts';
-import { rowIdOf, tableOf } from '../../model/json-rows.ts';
+import type { ObservedChange } from '../../model/cause-matching.ts';
+import { argumentsOf } from '../../model/json-rows.ts';
+import { sqlOf } from '../../model/parsed-sql.ts';
 import type { Operation } from '../../model/run-types.ts';
 import { isBackground, requestLabel } from './call-rows.ts';
-import type { ChangesByCause } from './change-causes.ts';
 import { weightOfChange } from './change-text.ts';
 import { commandLabel } from './command-labels.ts';
-import { type DraftRow, draftRow, type ObservedChange, weights } from './draft-row.ts';
+import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { responseRows, statusOf, wasInterrupted } from './outcomes.ts';
 import { phrase } from './phrases.ts';
-import { argumentsOf, isCall, type RunIndex } from './run-index.ts';
+import { isCall, type RunIndex } from './run-index.ts';
 import { sqlLabel } from './sql-labels.ts';
-import { sqlOf, type Transaction } from './sql-transactions.ts';
 
 /** @param calls the rows of requests and calls, by ID */
-export function commandRows(
-  run: RunIndex,
-  transactions: ReadonlyMap<Operation, Transaction>,
-  causes: ChangesByCause,
-  calls: ReadonlyMap<string, DraftRow>,
-): DraftRow[] {
-  const delivered = new Set<string>();
-  const waits = run.states.filter(({ key, value }) => value !== null && tableOf(key) === 'waiting');
+export function commandRows(run: RunIndex, calls: ReadonlyMap<string, DraftRow>): DraftRow[] {
   return run.operations.flatMap((command) => {
     const { op, process, service, from, to, line, outcome } = command;
     if (service === undefined || isCall(command)) return [];
     const sql = sqlOf(command);
-    const transaction = transactions.get(command);
+    const causes = run.model.causes.get(service);
+    const changes = causes?.changesBy(command) ?? [];
     const described = sql
-      ? sqlLabel(run, command, sql, transaction, causes.has(command))
-      : commandLabel(run, command, delivered);
-    const changes = causes.get(command) ?? [];
+      ? sqlLabel(run, command, sql, causes?.transactions?.of(command), changes.length > 0)
+      : commandLabel(run, command);
     const hasFailed =
       (outcome === 'fail' || outcome === 'info') && !described.ignoresErrors && !wasInterrupted(run, command);
-    const wait = waits.find(
-      (one) =>
-        one.service === service &&
-        rowIdOf(one.key) === process &&
-        one.time > from &&
-        Math.min(one.since ?? Infinity, one.time) < (to ?? Infinity),
-    );
+    const wait = run.wasBlocked(command);
     if (described.weight === undefined && changes.length === 0 && !hasFailed && !wait && !run.isCited(command))
       return [];
 
     const {
       label,
       reply,
-      requestId = run.requestIdOf(op),
+      requestId = run.requests.of(op),
       weight = wait ? weights.message : weights.detail,
     } = described;
     const row = draftRow({
@@ -69,7 +56,7 @@ export function commandRows(
 
     // A background loop can commit its work on several requests at once.
     if (sql?.label === 'COMMIT' && isBackground(run.parentOf(command))) {
-      const ids = [...new Set(changes.map(({ event }) => run.requestIdMentioned(event.value ?? '')))].filter(Boolean);
+      const ids = [...new Set(changes.map(({ event }) => run.requests.mentionedIn(event.value ?? '')))].filter(Boolean);
       if (ids[0]) [row.label, row.requestId] = [phrase(sql.label, ids.length === 1 && ids[0]), ids[0]];
     }
 
@@ -80,7 +67,7 @@ export function commandRows(
     if (handler?.parent !== undefined) {
       row.origin = calls.get(`op-${handler.op}`);
       const isCommit = sql?.ends === 'commit' || changes.length > 0;
-      if (isPrivate && outcome === 'ok' && sql?.gid === undefined && isCommit && !(sql?.ends && reply)) {
+      if (isPrivate && outcome === 'ok' && !sql?.isTwoPhase && isCommit && !(sql?.ends && reply)) {
         row.adds = 'effect';
         if (sql) row.label = phrase(requestLabel(run, handler), text('commits', '提交'));
       }

@@ -1,13 +1,8 @@
 /** A row under construction. Each request, effect and response starts as its own draft, and drafts are then merged. */
-import type { ServerState, SourceLine } from '../../../src/protocol/history.ts';
+import type { SourceLine } from '../../../src/protocol/history.ts';
 import type { Text } from '../../../src/protocol/text.ts';
+import type { ObservedChange } from '../../model/cause-matching.ts';
 import type { SequenceRow } from './sequence-types.ts';
-
-/** A change that an observer reported. */
-export interface ObservedChange {
-  readonly event: ServerState;
-  readonly before: string | null;
-}
 
 export interface DraftRow {
   id: string;

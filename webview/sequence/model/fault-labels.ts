@@ -5,10 +5,10 @@ import { faultBehavior } from '../../../src/protocol/faults.ts';
 import type { CommandBoundary } from '../../../src/protocol/history.ts';
 import { type Text, text } from '../../../src/protocol/text.ts';
 import { commandName } from '../../model/format.ts';
+import { parseSql } from '../../model/parsed-sql.ts';
 import type { FaultSpan } from '../../model/run-types.ts';
 import { phrase } from './phrases.ts';
 import type { RunIndex } from './run-index.ts';
-import { parseSql } from './sql-transactions.ts';
 
 const commandNames = new Map([
   ['redis.xadd', text('publishing', '发布消息')],

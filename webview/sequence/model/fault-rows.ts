@@ -37,12 +37,8 @@ export function faultRows(run: RunIndex): DraftRow[] {
   const { faults, events } = run.model;
   const lastActivity =
     events.findLast((event) => 'op' in event || (event.type === 'state' && event.cause !== 'seen'))?.time ?? 0;
-  const faultEvents = Map.groupBy(
-    events.filter((event) => event.type === 'fault'),
-    ({ id }) => id,
-  );
   const indexesOf = ({ id }: FaultSpan, phase?: string): number[] =>
-    (faultEvents.get(id) ?? []).filter((event) => event.phase === (phase ?? event.phase)).map(({ index }) => index);
+    (run.faultEvents.get(id) ?? []).filter((event) => event.phase === (phase ?? event.phase)).map(({ index }) => index);
   const groups = Map.groupBy(faults, (fault) => {
     const main = mainFault(fault, faults);
     return main ? (mainFault(main, faults) ?? main) : fault;
@@ -67,7 +63,7 @@ export function faultRows(run: RunIndex): DraftRow[] {
       label,
       events: group.flatMap((one) => indexesOf(one, one === fault && recovery ? 'begin' : undefined)),
       line: ((point?.side === 'before' && next) || previous)?.line,
-      requestId: run.requestIdOf((previous ?? request)?.op),
+      requestId: run.requests.of((previous ?? request)?.op),
       weight: weights.fault,
     });
     const restart = kind === 'kill' && run.model.client(target) ? addExit(run, row) : undefined;

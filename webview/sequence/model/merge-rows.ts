@@ -10,9 +10,23 @@ const keysOf = ({ changes }: DraftRow): string[] => changes.map(({ event }) => `
 /** The maximum number of rows in one iteration of a retry loop. */
 const maxLoopLength = 6;
 
-/** @param drafts sorted by time */
-export function mergeRows(run: RunIndex, drafts: readonly DraftRow[]): DraftRow[] {
-  return mergeFanOut(run, mergeRetries(run, mergeForwardedRequests(run, mergeResults(run, drafts))));
+/** One repetition of a retry loop. Each of its rows is paired with the row that it was merged into. */
+export type Iteration = readonly { readonly first: DraftRow; readonly repeat: DraftRow }[];
+
+/**
+ * Merges the drafts that describe the same request or command.
+ * @param drafts sorted by time
+ */
+export function mergeDrafts(run: RunIndex, drafts: readonly DraftRow[]): DraftRow[] {
+  return mergeForwardedRequests(run, mergeResults(run, drafts));
+}
+
+/**
+ * Merges rows that repeat earlier rows.
+ * @param iterations receives the retries that were merged
+ */
+export function mergeRepeats(run: RunIndex, rows: readonly DraftRow[], iterations: Iteration[] = []): DraftRow[] {
+  return mergeFanOut(run, mergeRetries(run, rows, iterations));
 }
 
 /** Merges a request with its arrival, effects and response, unless something else happened to the receiver meanwhile. */
@@ -80,10 +94,10 @@ function mergeForwardedRequests(run: RunIndex, rows: readonly DraftRow[]): Draft
   const byId = new Map(rows.map((row) => [row.id, row]));
   const faults = rows.filter(isFault);
   const faultBefore = ({ time }: DraftRow): number => lastIndex(faults, time, (fault) => fault.time);
-  for (const request of run.operations) {
-    if (request.parent !== undefined) continue;
+  const children = Map.groupBy(run.operations, ({ parent }) => parent);
+  for (const request of children.get(undefined) ?? []) {
     const [start, end] = [byId.get(`op-${request.op}`), byId.get(`end-${request.op}`)];
-    const steps = run.childrenOf(request).filter(({ op }) => byId.has(`op-${op}`));
+    const steps = (children.get(request.op) ?? []).filter(({ op }) => byId.has(`op-${op}`));
     const first = byId.get(`op-${steps[0]?.op}`);
     const last = byId.get(`end-${steps.at(-1)?.op}`) ?? byId.get(`op-${steps.at(-1)?.op}`);
     if (!start || !first || !last) continue;
@@ -108,7 +122,7 @@ function isDecisive({ model }: RunIndex, { events }: DraftRow): boolean {
 }
 
 /** Merges the iterations of a retry loop, which may consist of several rows, into the first iteration. */
-function mergeRetries(run: RunIndex, rows: readonly DraftRow[]): DraftRow[] {
+function mergeRetries(run: RunIndex, rows: readonly DraftRow[], iterations: Iteration[]): DraftRow[] {
   const loops = new Map<string, { readonly row: DraftRow; readonly signature: string }[]>();
   for (const row of rows) {
     if (isFault(row)) {
@@ -127,12 +141,15 @@ function mergeRetries(run: RunIndex, rows: readonly DraftRow[]): DraftRow[] {
     for (let length = 1; length <= maxLoopLength && 2 * length <= recent.length; length++) {
       if (!recent.slice(-length).every(({ signature }, i) => signature === recent.at(i - 2 * length)?.signature))
         continue;
-      for (const [i, repeat] of recent.splice(-length).entries()) {
+      const iteration = recent.splice(-length).flatMap(({ row: repeat }, i) => {
         const first = recent.at(i - length)?.row;
-        if (!first) continue;
-        absorb(first, repeat.row);
-        first.count += repeat.row.count;
+        return first ? { first, repeat } : [];
+      });
+      for (const { first, repeat } of iteration) {
+        absorb(first, repeat);
+        first.count += repeat.count;
       }
+      iterations.push(iteration);
       break;
     }
   }

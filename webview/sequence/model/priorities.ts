@@ -1,5 +1,6 @@
 /** Ranks rows by how much they help to explain the verdict. */
 import { type DraftRow, rowFor, weights } from './draft-row.ts';
+import { probeEvents } from './probes.ts';
 import type { RunIndex } from './run-index.ts';
 import { essential } from './sequence-types.ts';
 
@@ -25,8 +26,8 @@ export function prioritiesOf(run: RunIndex, rows: readonly DraftRow[]): Map<Draf
     const isUnrelated = requestId !== '' && affected.size > 0 && !affected.has(requestId);
     // A row without a request ID is judged by whether it falls within the period that the verdict describes.
     const relevance = isUnrelated ? 0.4 : requestId !== '' ? 1 : time < first ? 0.5 : time > last ? 0.8 : 1;
-    // The scene's own probes and reference queries belong to no request and change nothing.
-    const isProbe =
+    // The scene's other activity matters only if it belongs to a request or changes something.
+    const isSceneActivity =
       requestId === '' &&
       time > first &&
       weight < weights.dataChange &&
@@ -39,18 +40,21 @@ export function prioritiesOf(run: RunIndex, rows: readonly DraftRow[]): Map<Draf
     occurrences.add(content);
     priorities.set(
       row,
-      cited.has(row) ? essential : Math.round(weight * relevance * (isProbe ? 0.2 : isRepeat ? 0.7 : 1)),
+      cited.has(row) ? essential : Math.round(weight * relevance * (isSceneActivity ? 0.2 : isRepeat ? 0.7 : 1)),
     );
   }
 
+  const probes = probeEvents(run, testedProcesses);
+  for (const row of rows) if (!cited.has(row) && probes.has(row.events[0] ?? -1)) priorities.set(row, 0);
+
   const columns = new Set<string>();
-  for (const row of rows.toSorted((a, b) => priorityOf(b) - priorityOf(a))) {
+  for (const row of rows.filter(priorityOf).sort((a, b) => priorityOf(b) - priorityOf(a))) {
     const added = new Set(
       [row.from, ...row.to].map((name) => run.columns.of(name, row.from)).filter((id) => !columns.has(id)),
     );
     if (cited.has(row) || added.size === 0 || columns.size + added.size <= maxColumns)
       for (const id of added) columns.add(id);
-    else priorities.set(row, Math.round(priorityOf(row) / 10));
+    else priorities.set(row, Math.max(1, Math.round(priorityOf(row) / 10)));
   }
 
   const raise = (row: DraftRow, priority: number): void => {
@@ -67,7 +71,7 @@ export function prioritiesOf(run: RunIndex, rows: readonly DraftRow[]): Map<Draf
   }
   for (const row of rows.toReversed()) {
     const origin = row.origin && rowFor(row.origin);
-    if (!origin) continue;
+    if (!origin || priorityOf(row) === 0) continue;
     // A response or a late commit makes no sense without its request, and a killed process must be seen to restart.
     if (origin.kind !== 'note' || origin.origin) raise(origin, priorityOf(row) + 1);
     if (row.kind === 'recovery' && row.weight > weights.recovery) raise(row, priorityOf(origin) - 1);

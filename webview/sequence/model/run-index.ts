@@ -1,67 +1,91 @@
-/** Lookup tables over a run's history, which keep the construction of the diagram linear in the number of events. */
-import type { ServerState } from '../../../src/protocol/history.ts';
-import { asRow, fieldOf, parseRow, rowIdOf, tableOf } from '../../model/json-rows.ts';
+/**
+ * Lookup tables over a run's whole history, and the selection of events for which rows are built. The tables grow with
+ * the run, so the cost of building rows depends only on the size of the selection.
+ */
+import { mine } from '../../../src/protocol/catalogue.ts';
+import type { Fault, HistoryEvent, ServerState } from '../../../src/protocol/history.ts';
+import { tableOf } from '../../model/json-rows.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import type { Operation } from '../../model/run-types.ts';
+import { insertInto, lastIndex, latestAt, startTime, timeOf } from '../../model/sorted-lists.ts';
 import { type Columns, columnsOf } from './columns.ts';
+import { RequestIds } from './request-ids.ts';
 
 export const isCall = ({ name }: Operation): boolean => name.startsWith('call ');
-export const argumentsOf = ({ args }: Operation): readonly unknown[] => (Array.isArray(args) ? args : []);
-export const isStreamEntry = (key: string): boolean => /\/\d{10,}-\d+$/.test(key);
 
-/** Returns the order or request ID in a request or message, or '' if it has none. */
-export function requestIdIn(request: unknown): string {
-  const fields = asRow(request);
-  const ids = fields ? ['order', 'id', 'transaction', 'branch', 'key'].map((name) => fields[name]) : [];
-  return ids.find((id): id is string => typeof id === 'string' && id.length <= 40) ?? '';
-}
+/** A lab's files have relative paths. The learner's file has an absolute path, or starts with '~' in a stored history. */
+const isLearnerFile = (path: string): boolean => /^(~|[a-z]:)?[\\/]/i.test(path);
 
-function testedFileOf({ header, verdict }: RunModel, operations: readonly Operation[]): string | undefined {
+function testedFileOf({ header, verdict }: RunModel, files: readonly string[]): string | undefined {
   const stemOf = (path: string): string => path.replace(/^.*[\\/]|\.\w+$/g, '');
-  const files = new Set(operations.map(({ line }) => line?.file ?? ''));
-  return [...files].find((file) => [stemOf(header.client), 'solution'].includes(stemOf(file))) ?? verdict?.line?.file;
+  const blamed = verdict?.line?.file;
+  const own = [blamed ?? '', ...files].find(isLearnerFile);
+  const named = (stem: string): string | undefined => files.find((file) => stemOf(file) === stem);
+  return named(stemOf(header.client)) ?? (header.client === mine ? own : undefined) ?? named('solution') ?? blamed;
 }
 
 export class RunIndex {
   readonly model: RunModel;
   readonly columns: Columns;
-  /** All operations, sorted by start time. */
-  readonly operations: Operation[] = [];
-  readonly states: ServerState[] = [];
+  readonly requests = new RequestIds();
+  /** The selected operations, sorted by start time. */
+  operations: readonly Operation[] = [];
+  /** The selected states, sorted by time. */
+  states: readonly ServerState[] = [];
+  /** The states that were observed before the first operation. */
+  readonly initialStates: ServerState[] = [];
+  /** The events of each fault, by fault ID. */
+  readonly faultEvents = new Map<number, Fault[]>();
+  /** The servers that report a role in a consensus cluster. */
+  readonly clusterMembers = new Set<string>();
+  /** The first delivery of each message to each process. It is recorded when the delivery is labeled. */
+  readonly deliveries = new Map<string, string>();
   /** The `index` of each event that must have a row. */
   readonly cited = new Set<number>();
   /** The `index` of the event that the verdict blames. */
-  readonly blamed: number | undefined;
+  blamed: number | undefined;
   /** The file that contains the code under test, if any command came from it. */
-  readonly testedFile: string | undefined;
-  /** The payload of each stream entry, by entry ID. */
-  readonly payloads = new Map<string, unknown>();
+  testedFile: string | undefined;
+  readonly #byIndex = new Map<number, HistoryEvent>();
   readonly #events = new Map<number, number[]>();
-  readonly #children: ReadonlyMap<number | undefined, Operation[]>;
-  /** Maps request IDs, and the IDs of the messages about those requests, to request IDs. */
-  readonly #knownIds = new Map<string, string>();
-  readonly #requestIds = new Map<number | undefined, string>();
+  readonly #children = new Map<number | undefined, Operation[]>();
+  readonly #waits = new Map<string, ServerState[]>();
+  readonly #files = new Set<string>();
+  #size = 0;
 
   constructor(model: RunModel) {
     this.model = model;
     this.columns = columnsOf(model);
-    for (const event of model.events) {
-      if (event.type === 'state') this.states.push(event);
-      else if ('op' in event) {
-        const indexes = this.#events.get(event.op) ?? [];
-        indexes[event.type === 'invoke' ? 0 : 1] = event.index;
-        this.#events.set(event.op, indexes);
-        const operation = event.type === 'invoke' && model.operations.get(event.op);
-        if (operation) this.operations.push(operation);
-      }
+  }
+
+  /** Indexes the run's new events. Then selects `events`, with their operations, causes and enclosing requests. */
+  select(events: Iterable<HistoryEvent>): void {
+    const { model } = this;
+    for (const event of model.received.slice(this.#size)) this.#add(event);
+    this.#size = model.size;
+    const operations = new Set<Operation>();
+    const states: ServerState[] = [];
+    for (const event of events) {
+      if (event.type === 'state') states.push(event);
+      for (let one = this.operationOf(event); one && !operations.has(one); one = this.parentOf(one))
+        operations.add(one);
     }
-    this.#children = Map.groupBy(this.operations, ({ parent }) => parent);
-    this.#findRequestIds();
-    // If a whole request is blamed, its result is at fault rather than its arrival.
-    const guilty = model.operations.get(model.verdict?.guilty ?? -1);
-    this.blamed = guilty && this.#events.get(guilty.op)?.at(guilty.service === undefined ? -1 : 0);
-    this.testedFile = testedFileOf(model, this.operations);
-    this.#findCitations();
+    this.operations = [...operations].sort((a, b) => a.from - b.from);
+    this.states = states.sort((a, b) => a.time - b.time || a.index - b.index);
+    for (const one of this.operations)
+      this.requests.assign(one, latestAt(this.#children.get(one.parent) ?? [], one.from - 1));
+    this.testedFile = testedFileOf(model, [...this.#files]);
+    if (model.verdict) this.#findCitations();
+  }
+
+  eventAt(index: number): HistoryEvent | undefined {
+    return this.#byIndex.get(index);
+  }
+
+  /** Returns the operation that an event belongs to, or the command that caused a state. */
+  operationOf(event: HistoryEvent | undefined): Operation | undefined {
+    if (event?.type === 'state') return this.model.causes.get(event.service)?.causeOf(event)?.command;
+    return event && 'op' in event ? this.model.operations.get(event.op) : undefined;
   }
 
   /** Returns the `index` of an operation's invocation, as a list. */
@@ -86,18 +110,11 @@ export class RunIndex {
     return this.#children.get(op) ?? [];
   }
 
-  /** Returns the ID of the order or request that an operation works on, or '' if it is unknown. */
-  requestIdOf(op: number | undefined): string {
-    return this.#requestIds.get(op) ?? '';
-  }
-
-  /** Returns the first request that a text refers to, or '' if there is none. */
-  requestIdMentioned(words: string): string {
-    const known = words
-      .slice(0, 600)
-      .match(/[\w-]+/g)
-      ?.find((word) => this.#knownIds.has(word));
-    return this.#knownIds.get(known ?? '') ?? '';
+  /** Returns whether a statement had to wait for a lock. */
+  wasBlocked({ service, process, from, to = Infinity }: Operation): boolean {
+    const waits = this.#waits.get(`${service} waiting/${process}`) ?? [];
+    const wait = waits[lastIndex(waits, from, timeOf) + 1];
+    return wait !== undefined && Math.min(wait.since ?? Infinity, wait.time) < to;
   }
 
   /** Returns whether a key is a stream of half messages or an entry in one. */
@@ -106,39 +123,27 @@ export class RunIndex {
     return typeof key === 'string' && streams.some(({ stream }) => stream === key || stream === tableOf(key));
   }
 
-  #findRequestIds(): void {
-    for (const { args } of this.#children.get(undefined) ?? []) {
-      const id = requestIdIn(args);
-      if (id) this.#knownIds.set(id, id);
+  #add(event: HistoryEvent): void {
+    const operation = 'op' in event ? this.model.operations.get(event.op) : undefined;
+    this.#byIndex.set(event.index, event);
+    this.requests.add(event, operation);
+    if (event.type === 'fault') insertInto(this.faultEvents, event.id, event, timeOf);
+    if (event.type === 'state') {
+      const { service, key, value, time } = event;
+      if (time <= this.model.start) this.initialStates.push(event);
+      if (key === 'standing') this.clusterMembers.add(service);
+      if (value !== null && tableOf(key) === 'waiting') insertInto(this.#waits, `${service} ${key}`, event, timeOf);
     }
-    if (this.#knownIds.size === 0) return;
-    const addEntry = (entry: string, json: string): void => {
-      if (this.payloads.has(entry)) return;
-      this.payloads.set(entry, parseRow(json));
-      this.#knownIds.set(entry, this.requestIdMentioned(json));
-    };
-    for (const { key, value } of this.states) {
-      if (value && isStreamEntry(key)) addEntry(rowIdOf(key), fieldOf(parseRow(value), 'payload') || value);
-    }
-    for (const command of this.operations) {
-      const last = argumentsOf(command).at(-1);
-      if (command.name === 'redis.xadd' && typeof command.reply === 'string' && typeof last === 'string')
-        addEntry(command.reply, last);
-    }
-    // A background loop works on one request after another, so a command without an ID continues the previous one.
-    const latest = new Map<number | undefined, string>();
-    for (const { op, parent, args, reply } of this.operations) {
-      const own = requestIdIn(args);
-      const id =
-        parent === undefined || this.#knownIds.has(own)
-          ? own
-          : this.requestIdOf(parent) || this.requestIdMentioned(JSON.stringify([args, reply])) || latest.get(parent);
-      this.#requestIds.set(op, id ?? '');
-      latest.set(parent, id ?? '');
-    }
+    if (!operation) return;
+    this.#events.set(operation.op, [...this.startOf(operation), event.index]);
+    if (event.type === 'invoke') insertInto(this.#children, operation.parent, operation, startTime);
+    if (operation.line) this.#files.add(operation.line.file);
   }
 
   #findCitations(): void {
+    // If a whole request is blamed, its result is at fault rather than its arrival.
+    const guilty = this.model.operations.get(this.model.verdict?.guilty ?? -1);
+    this.blamed = guilty && this.#events.get(guilty.op)?.at(guilty.service === undefined ? -1 : 0);
     const { summary, operations = [], interval } = this.model.verdict ?? {};
     const bounds = [interval?.from ?? -1, interval?.to ?? -1];
     const changes = this.states.filter(({ cause }) => cause !== 'seen');

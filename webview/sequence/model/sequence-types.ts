@@ -57,7 +57,7 @@ export interface SequenceRow {
   readonly role?: 'cause' | 'damage' | 'protection' | undefined;
   /**
    * The row's importance, from 0 to {@link essential}. If a finished run does not fit in the window, the least important
-   * rows are collapsed first.
+   * rows are collapsed first. Rows with priority 0 are always collapsed.
    */
   readonly priority: number;
 }
@@ -68,4 +68,6 @@ export const essential = 100;
 export interface Sequence {
   readonly participants: readonly Participant[];
   readonly rows: readonly SequenceRow[];
+  /** The number of rows that precede `rows`. Only a live diagram omits rows. */
+  readonly omitted: number;
 }

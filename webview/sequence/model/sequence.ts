@@ -1,48 +1,41 @@
 /** Derives a run's sequence diagram from its history: one row per meaningful event, in causal order. */
 import type { SourceLine } from '../../../src/protocol/history.ts';
 import { type Text, text } from '../../../src/protocol/text.ts';
-
+import { memoizeByRun } from '../../model/memoize.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { callRows } from './call-rows.ts';
-import { changesByCause } from './change-causes.ts';
 import { changeText, displayedChanges } from './change-text.ts';
 import { citedRows, withMissingCalls } from './cited-rows.ts';
 import { commandRows } from './command-rows.ts';
 import type { DraftRow } from './draft-row.ts';
 import { faultRows } from './fault-rows.ts';
-import { mergeRows } from './merge-rows.ts';
+import { mergeDrafts, mergeRepeats } from './merge-rows.ts';
 import { listOf, phrase, withColon } from './phrases.ts';
 import { prioritiesOf } from './priorities.ts';
 import { RunIndex } from './run-index.ts';
 import type { Sequence, SequenceRow, StateChange } from './sequence-types.ts';
-import { transactionsOf } from './sql-transactions.ts';
 import { unattributedRows } from './state-rows.ts';
 
-const cache = new WeakMap<RunModel, { readonly size: number; readonly end: number; readonly sequence: Sequence }>();
-/** A live run with more events than this is not rebuilt for every batch. */
-const largeRun = 1500;
-/** How far the diagram of a large live run may lag behind, in nanoseconds per event. */
-const lagPerEvent = 100e3;
-
-/** Returns a run's sequence diagram. The result is cached until the run has new events. */
-export function sequenceOf(model: RunModel): Sequence {
-  const { size, end, verdict } = model;
-  const cached = cache.get(model);
-  const canLag = cached && !verdict && cached.size > largeRun && end - cached.end < size * lagPerEvent;
-  if (cached && (cached.size === size || canLag)) return cached.sequence;
-  const sequence = buildSequence(model);
-  cache.set(model, { size, end, sequence });
-  return sequence;
-}
-
-function buildSequence(model: RunModel): Sequence {
+/** Returns a run's complete sequence diagram. The result is cached until the run has new events. */
+export const sequenceOf = memoizeByRun((model: RunModel): Sequence => {
   const run = new RunIndex(model);
-  const drafts = withMissingCalls(run, mergeRows(run, draftsOf(run)));
-  const priorities = prioritiesOf(run, drafts);
-  const lineOf = lineFinder(run);
-  const { summary, outcome, line } = model.verdict ?? {};
+  run.select(model.events);
+  const drafts = withMissingCalls(run, mergeRepeats(run, draftsOf(run)));
+  return {
+    participants: run.columns.participants,
+    rows: finishRows(run, drafts, prioritiesOf(run, drafts)),
+    omitted: 0,
+  };
+});
+
+export function finishRows(
+  run: RunIndex,
+  drafts: readonly DraftRow[],
+  priorities?: ReadonlyMap<DraftRow, number>,
+): SequenceRow[] {
+  const { summary, outcome, line } = run.model.verdict ?? {};
   let time = -1;
-  const rows = drafts.map((draft): SequenceRow => {
+  return drafts.map((draft): SequenceRow => {
     const { id, kind, status, count, events, requestId } = draft;
     const from = run.columns.of(draft.from, draft.to[0]);
     const to = [...new Set(draft.to.map((name) => run.columns.of(name, draft.from)))].filter((name) => name !== from);
@@ -62,29 +55,25 @@ function buildSequence(model: RunModel): Sequence {
       changes: changesOf(run, draft),
       count,
       events,
-      line: (isBlamed && line) || lineOf(draft),
+      line: (isBlamed && line) || lineOf(run, draft),
       requestId,
       involved: [draft.from, ...draft.to],
       role: isDecisive ? (outcome === 'holds' ? 'protection' : 'damage') : isBlamed ? 'cause' : undefined,
-      priority: priorities.get(draft) ?? 0,
+      priority: priorities?.get(draft) ?? draft.weight,
     };
   });
-  return { participants: run.columns.participants, rows };
 }
 
-function draftsOf(run: RunIndex): DraftRow[] {
-  const transactions = transactionsOf(run);
-  const causes = changesByCause(run, transactions);
+/** Returns the rows for the selected events, before repetitions are merged. */
+export function draftsOf(run: RunIndex): DraftRow[] {
   const calls = callRows(run);
-  const commands = commandRows(run, transactions, causes, new Map(calls.map((row) => [row.id, row])));
-  const drafts = [
-    ...calls,
-    ...commands,
-    ...unattributedRows(run, causes.get(undefined) ?? [], commands),
-    ...faultRows(run),
-  ];
+  const commands = commandRows(run, new Map(calls.map((row) => [row.id, row])));
+  const drafts = [...calls, ...commands, ...unattributedRows(run, commands), ...faultRows(run)];
   keepJournalOrder(drafts);
-  return [...drafts, ...citedRows(run, drafts)].sort((a, b) => a.time - b.time);
+  return mergeDrafts(
+    run,
+    [...drafts, ...citedRows(run, drafts)].sort((a, b) => a.time - b.time),
+  );
 }
 
 /** Delays effects where necessary, so that concurrent writes to a row appear in the order in which they committed. */
@@ -135,14 +124,10 @@ function changesOf(run: RunIndex, { changes, label, requestId }: DraftRow): Stat
   return at && omitted > 0 ? [...lines, { at, text: text(`and ${omitted} more`, `另有 ${omitted} 处改动`) }] : lines;
 }
 
-/** Returns a function that finds a row's source line. It prefers the code under test to the lab's other services. */
-function lineFinder({ model, testedFile: tested }: RunIndex): (draft: DraftRow) => SourceLine | undefined {
-  const lines = new Map<number, SourceLine>();
-  for (const event of model.events) {
-    if (event.type === 'invoke' && event.line && event.line.file === tested) lines.set(event.index, event.line);
-  }
-  return ({ events, line, origin }) => {
-    const candidates = [line, ...events.map((index) => lines.get(index)), origin?.line];
-    return candidates.find((one) => one && one.file === tested) ?? line;
-  };
+/** Finds a row's source line. It prefers the code under test to the lab's other services. */
+function lineOf(run: RunIndex, { events, line, origin }: DraftRow): SourceLine | undefined {
+  const invoked = events
+    .map((index) => run.eventAt(index))
+    .map((event) => (event?.type === 'invoke' ? event.line : undefined));
+  return [line, ...invoked, origin?.line].find((one) => one && one.file === run.testedFile) ?? line;
 }

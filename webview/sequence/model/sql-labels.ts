@@ -4,13 +4,14 @@ import { isDatabase } from '../../../src/protocol/server-kinds.ts';
 import { type Text, text } from '../../../src/protocol/text.ts';
 import { asRow, fieldOf } from '../../model/json-rows.ts';
 import { formatAmounts } from '../../model/money.ts';
+import { isWrite, type ParsedSql, sqlOf } from '../../model/parsed-sql.ts';
 import type { Operation } from '../../model/run-types.ts';
+import { isAborted, type Transaction } from '../../model/sql-transactions.ts';
 import { isBackground } from './call-rows.ts';
 import type { CommandLabel } from './command-labels.ts';
 import { weights } from './draft-row.ts';
 import { phrase, responseText, rowCount, scalarText, verbatim } from './phrases.ts';
 import type { RunIndex } from './run-index.ts';
-import { isWrite, type ParsedSql, sqlOf, type Transaction } from './sql-transactions.ts';
 
 /** @param hasCommitted whether the statement is known to have committed a change */
 export function sqlLabel(
@@ -25,26 +26,20 @@ export function sqlLabel(
   const isShared = run.columns.of(service, process) !== process;
   const isInCall = run.parentOf(command)?.parent !== undefined;
   if (sql.ends) {
-    const requestId = run.requestIdOf(transaction?.prepare?.op ?? op);
-    // Postgres reports no error if a transaction that has already failed is committed or prepared.
-    const wasAborted =
-      command.name === 'postgres.query' &&
-      transaction?.begun === 1 &&
-      statements.some((one) => one.outcome === 'fail' && !sqlOf(one)?.ends) &&
-      !statements.some((one) => sqlOf(one)?.label === 'SAVEPOINT');
+    const requestId = run.requests.of(transaction?.prepare?.op ?? op);
     // The response to a call already tells that the callee gave up.
     const isImplied = sql.ends === 'rollback' && isInCall && !isShared;
     const hasEffect = !isImplied && statements.some((one) => isWrite(one) || sqlOf(one)?.isAdministrative);
     return {
       label: phrase(sql.label, requestId),
       requestId,
-      reply: wasAborted && sql.ends !== 'rollback' ? text('rolled back', '已回滚') : undefined,
-      weight:
-        sql.gid !== undefined
-          ? weights[sql.ends === 'prepare' ? 'vote' : 'decision']
-          : hasEffect
-            ? weights.bookkeeping
-            : undefined,
+      reply:
+        transaction && isAborted(transaction) && sql.ends !== 'rollback' ? text('rolled back', '已回滚') : undefined,
+      weight: sql.isTwoPhase
+        ? weights[sql.ends === 'prepare' ? 'vote' : 'decision']
+        : hasEffect
+          ? weights.bookkeeping
+          : undefined,
       ignoresErrors: sql.ends === 'rollback',
     };
   }
@@ -75,12 +70,12 @@ export function sqlLabel(
   // Queries that only serve a call or a recovery scan are implied by the rows around them.
   const isCoordinator =
     run.columns.targetsOf(process).filter((to) => isDatabase(run.model.service(to)?.kind)).length > 1;
-  const isLookup = isQuery && (isCoordinator || (isInCall && run.requestIdOf(op) === ''));
-  const isShown = !isPolling && !isLookup && isShared && (isQuery || (outcome === 'ok' && sql.tables.length > 0));
+  const isLookup = isQuery && (isCoordinator || (isInCall && run.requests.of(op) === ''));
+  const isShown = !isPolling && !isLookup && isShared && (isQuery || (outcome === 'ok' && sql.writes.length > 0));
   const reply =
     isQuery || sql.label.startsWith('SELECT')
       ? resultText(run, command, false)
-      : sql.tables.length > 0
+      : sql.writes.length > 0
         ? text('no rows changed', '未改动任何行')
         : undefined;
   return { label, reply, weight: isShown ? weights.detail : undefined, ignoresErrors: sql.label === 'DO' };

@@ -3,10 +3,10 @@
 import * as v from 'valibot';
 import type { ServerState } from '../../../src/protocol/history.ts';
 import { type Text, text } from '../../../src/protocol/text.ts';
-import { fieldOf, parseRow, rowIdOf, tableOf } from '../../model/json-rows.ts';
-import { isStreamSummary } from './change-causes.ts';
+import type { ObservedChange } from '../../model/cause-matching.ts';
+import { fieldOf, isStreamSummary, parseRow, rowIdOf, tableOf } from '../../model/json-rows.ts';
 import { changeText, weightOfChange } from './change-text.ts';
-import { type DraftRow, draftRow, type ObservedChange, weights } from './draft-row.ts';
+import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { phrase, scalarText, withColon } from './phrases.ts';
 import type { RunIndex } from './run-index.ts';
 
@@ -26,7 +26,7 @@ const roles = new Map([
 /** Returns the row for a change or a reading. The list is empty if the event is routine and not cited. */
 export function stateRows(run: RunIndex, change: ObservedChange): DraftRow[] {
   const { index, time, service, key, value, by } = change.event;
-  const requestId = run.requestIdMentioned(`${key} ${value ?? change.before}`);
+  const requestId = run.requests.mentionedIn(`${key} ${value ?? change.before}`);
   const [label, weight] = describe(run, change, requestId);
   if (weight === undefined && !run.cited.has(index)) return [];
   const row = draftRow({
@@ -106,16 +106,15 @@ function waitText(value: string, isStillWaiting: boolean): Text {
  * Returns the rows for changes that no command caused directly. If a healthy member of a consensus cluster only applies
  * a write that another member accepted, the event is added to that write's row instead.
  */
-export function unattributedRows(
-  run: RunIndex,
-  changes: readonly ObservedChange[],
-  commands: readonly DraftRow[],
-): DraftRow[] {
-  const members = new Set(run.states.filter(({ key }) => key === 'standing').map(({ service }) => service));
+export function unattributedRows(run: RunIndex, commands: readonly DraftRow[]): DraftRow[] {
+  const changes = run.states.flatMap((event) => {
+    const causes = run.model.causes.get(event.service);
+    return (!causes?.causeOf(event) && causes?.changeOf(event)) || [];
+  });
   const valueId = ({ service, key, value }: ServerState): string =>
     `${run.model.service(service)?.kind} ${key} ${value}`;
   const values = new Map(
-    run.states.filter(({ service }) => members.has(service)).map((event) => [event.index, valueId(event)]),
+    run.states.filter(({ service }) => run.clusterMembers.has(service)).map((event) => [event.index, valueId(event)]),
   );
   const writes = Map.groupBy(commands, ({ events }) => values.get(events[0] ?? -1));
   return changes.flatMap((change) => {

@@ -6,11 +6,11 @@ import { emptyPage, failureNote } from './parts/empty-state.ts';
 import { exerciseCard } from './parts/exercise.ts';
 import { panelHeader, statusLine } from './parts/header.ts';
 import { interviewCard } from './parts/interview.ts';
+import { runPlaceholder } from './parts/run-placeholder.ts';
 import { sceneCard } from './parts/scene-and-client-controls.ts';
 import { tooltip } from './parts/tooltip.ts';
 import { run } from './run-view.ts';
 import type { Frame } from './state/frame.ts';
-import { emptyTimeline } from './timeline/timeline.ts';
 
 export function page(frame: Frame): TemplateResult {
   return html`${guard([frame.interview, frame.language], () => interviewCard(frame))}${labPage(frame)}`;
@@ -32,6 +32,6 @@ function labPage(frame: Frame): TemplateResult {
   // After a run, place the exercise card below the timeline so that the learner sees the result first.
   const facts = statusLine(frame, lab, shown);
   return html`${panelHeader(frame, lab)} ${hasRun ? nothing : facts} ${description} ${hasRun ? nothing : exercise} ${failureNote(frame)}
-    ${shown ? run(frame, shown, hasRun ? exercise : nothing) : html`<section class="card picture">${emptyTimeline(inCard(frame), lab, scene)}</section>`}
+    ${shown ? run(frame, shown, hasRun ? exercise : nothing) : html`<section class="card picture">${runPlaceholder(inCard(frame), lab, scene)}</section>`}
     ${hasRun ? facts : nothing} ${tooltip(frame)}`;
 }

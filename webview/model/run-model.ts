@@ -25,7 +25,7 @@ import { KeyWrites } from './key-writes.ts';
 import { skipLeases, updateHolds } from './leases.ts';
 import { RowCommits } from './row-commits.ts';
 import type { ClientLane, FaultSpan, KeyLane, Operation, ServiceLane } from './run-types.ts';
-import { insertSorted } from './sorted-lists.ts';
+import { insertInto, insertSorted, timeOf } from './sorted-lists.ts';
 
 export class RunModel {
   readonly header: RunHeader;
@@ -35,6 +35,8 @@ export class RunModel {
   readonly services: readonly ServiceLane[];
   readonly operations = new Map<number, Operation>();
   readonly faults: FaultSpan[] = [];
+  /** The events of each fault, by fault ID. */
+  readonly faultEvents = new Map<number, Fault[]>();
   /**
    * All events except the verdict, sorted by time. This list is used to move the playhead from one event to the next.
    */
@@ -213,6 +215,7 @@ export class RunModel {
   }
 
   #fault(event: Fault): void {
+    insertInto(this.faultEvents, event.id, event, timeOf);
     const [process] = event.target.split('>');
     const client = this.client(process ?? '');
     const service = this.service(event.target);

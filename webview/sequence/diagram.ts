@@ -38,6 +38,17 @@ export function sequenceDiagram(frame: Frame, model: RunModel): TemplateResult {
     ${guard(inputs, () => content(frame, model, selected))}</div>`;
 }
 
+/** Renders the processes of a run that has not started. Which servers get a column is not known until then. */
+export function emptySequence(frame: Frame, model: RunModel): TemplateResult {
+  const processes = model.header.processes.map((id) => ({ id, isServer: false, stores: [] }));
+  const layout = layoutOf(processes, [], optionsOf(frame));
+  return html`<div class="empty-sequence">${headings(frame, model, layout)}<div>${lifelines(layout)}</div></div>`;
+}
+
+function lifelines({ columns }: DiagramLayout): TemplateResult[] {
+  return [...columns.values()].map((x) => html`<span class="lifeline" .style=${`left:${x}px`}></span>`);
+}
+
 /** Renders the button that shows the rows that did not fit. */
 export function allRowsToggle(frame: Frame, model: RunModel): TemplateResult | typeof nothing {
   if (frame.live) return nothing;
@@ -75,7 +86,7 @@ function content(frame: Frame, model: RunModel, selected: number): TemplateResul
   const [start, end] = [indexes[0] ?? 0, (indexes.at(-1) ?? 0) + 1];
   return html`${headings(frame, model, layout)}
     <div class="sequence-rows"><div>
-      ${[...layout.columns.values()].map((x) => html`<span class="lifeline" .style=${`left:${x}px`}></span>`)}
+      ${lifelines(layout)}
       ${pageButton(rows[start - 1], say(frame, strings.earlier(start)))}
       <ol aria-label=${say(frame, strings.diagram)} @keydown=${moveSelection}>${repeat(
         layout.rows,
@@ -100,11 +111,7 @@ function content(frame: Frame, model: RunModel, selected: number): TemplateResul
 /** Returns the faults that have a visible row. A mark on a lifeline would be unexplained without that row. */
 function shownFaults(model: RunModel, shown: readonly SequenceRow[]): FaultSpan[] {
   const indexes = new Set(shown.flatMap(({ kind, events }) => (kind === 'fault' ? events : [])));
-  if (indexes.size === 0) return [];
-  const ids = new Set(
-    model.events.flatMap((event) => (event.type === 'fault' && indexes.has(event.index) ? event.id : [])),
-  );
-  return model.faults.filter(({ id }) => ids.has(id));
+  return model.faults.filter(({ id }) => model.faultEvents.get(id)?.some(({ index }) => indexes.has(index)));
 }
 
 /** Screen readers skip the headings, because each row names its participants. */

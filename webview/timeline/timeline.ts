@@ -1,9 +1,8 @@
 /** A run's timeline, with client lanes above server lanes on a shared time axis. */
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
-import type { LabInfo, SceneInfo } from '../../src/protocol/catalogue.ts';
 import { serverName } from '../../src/protocol/server-kinds.ts';
 import { formatTime } from '../model/format.ts';
-import { RunModel } from '../model/run-model.ts';
+import type { RunModel } from '../model/run-model.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { playhead, timeAxis } from './axis.ts';
 import { callArrows } from './call-arrows.ts';
@@ -44,9 +43,10 @@ export function timeline(frame: Frame, model: RunModel, parts?: number): Templat
     @pointerdown=${(e: PointerEvent) => pointerDown(e, picture)}>
     ${patterns()} ${axis(picture)}
     <g aria-hidden="true">
-      ${violationBand(picture)} ${commandArrows(picture)} ${callArrows(picture)} ${captions(picture)} ${lanes(picture)} ${timeSkips(picture)} ${violationLabel(picture)}
+      ${violationBand(picture)} ${commandArrows(picture)} ${callArrows(picture)} ${captions(picture)} ${lanes(picture)} ${timeSkips(picture)}
       ${parts === undefined || !scale.shows(parts) ? nothing : svg`<path class="parts" d="M${picture.scale.x(parts)} ${layout.axis + 6}V${layout.track}"></path>`}
       ${showsPlayhead(picture) ? playhead(scale, lineEnds, frame.at, formatTime(frame.clock), frame.live) : nothing}
+      ${violationLabel(picture)}
     </g>
     ${scrubber(picture)}
   </svg>`;
@@ -128,24 +128,11 @@ function patterns(): SVGTemplateResult {
   return svg`<defs>${hatch('hatch-beyond', 6, 2)}${hatch('hatch-frozen', 4, 1.6)}${hatch('hatch-link', 4, 1.6)}${hatch('hatch-down', 7, 2)}</defs>`;
 }
 
-/** Renders the placeholder shown before a run: empty lanes and a status message. */
-export function emptyTimeline(frame: Frame, lab: LabInfo, scene: SceneInfo): TemplateResult {
-  const services = lab.services.map((service) => ({ ...service, version: '' }));
-  const { processes } = scene;
-  const model = new RunModel({ ...emptyHeader, lab: lab.id, scene: scene.id, processes, services });
+/** Renders the empty lanes of a run that has not started. */
+export function emptyTimeline(frame: Frame, model: RunModel): TemplateResult {
   const picture = pictureOf({ ...frame, at: 0, now: 0, axisEnd: 1 }, model);
-  const { layout } = picture;
-  const { t, view } = frame;
-  const awaited = view.phase === 'starting' ? t.startingServices : t.waitingForEvents;
-  // Background runs can take a minute, and a spinner would take CPU time away from them.
-  const busy = (view.phase === 'starting' || view.phase === 'running') && !view.aside;
-  const label = busy ? awaited : view.aside ? t.runningAside : t.notRunYet;
-  return html`<div class="idle">
-    <svg class="timeline" width=${layout.width} height=${layout.height} aria-hidden="true">
-      ${captions(picture)} ${lanes(picture)}
-    </svg>
-    <p role="status">${busy ? html`<vscode-progress-ring aria-hidden="true"></vscode-progress-ring>` : nothing}<span>${label}</span></p>
-  </div>`;
+  const { width, height } = picture.layout;
+  return html`<svg class="timeline" width=${width} height=${height} aria-hidden="true">
+    ${captions(picture)} ${lanes(picture)}
+  </svg>`;
 }
-
-const emptyHeader = { type: 'run', format: 1, run: '', client: '', runtime: '', startedAt: '' } as const;

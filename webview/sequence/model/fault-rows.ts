@@ -38,7 +38,9 @@ export function faultRows(run: RunIndex): DraftRow[] {
   const lastActivity =
     events.findLast((event) => 'op' in event || (event.type === 'state' && event.cause !== 'seen'))?.time ?? 0;
   const indexesOf = ({ id }: FaultSpan, phase?: string): number[] =>
-    (run.faultEvents.get(id) ?? []).filter((event) => event.phase === (phase ?? event.phase)).map(({ index }) => index);
+    (run.model.faultEvents.get(id) ?? [])
+      .filter((event) => event.phase === (phase ?? event.phase))
+      .map(({ index }) => index);
   const groups = Map.groupBy(faults, (fault) => {
     const main = mainFault(fault, faults);
     return main ? (mainFault(main, faults) ?? main) : fault;

@@ -3,7 +3,7 @@
  * the run, so the cost of building rows depends only on the size of the selection.
  */
 import { mine } from '../../../src/protocol/catalogue.ts';
-import type { Fault, HistoryEvent, ServerState } from '../../../src/protocol/history.ts';
+import type { HistoryEvent, ServerState } from '../../../src/protocol/history.ts';
 import { tableOf } from '../../model/json-rows.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import type { Operation } from '../../model/run-types.ts';
@@ -34,8 +34,6 @@ export class RunIndex {
   states: readonly ServerState[] = [];
   /** The states that were observed before the first operation. */
   readonly initialStates: ServerState[] = [];
-  /** The events of each fault, by fault ID. */
-  readonly faultEvents = new Map<number, Fault[]>();
   /** The servers that report a role in a consensus cluster. */
   readonly clusterMembers = new Set<string>();
   /** The first delivery of each message to each process. It is recorded when the delivery is labeled. */
@@ -127,7 +125,6 @@ export class RunIndex {
     const operation = 'op' in event ? this.model.operations.get(event.op) : undefined;
     this.#byIndex.set(event.index, event);
     this.requests.add(event, operation);
-    if (event.type === 'fault') insertInto(this.faultEvents, event.id, event, timeOf);
     if (event.type === 'state') {
       const { service, key, value, time } = event;
       if (time <= this.model.start) this.initialStates.push(event);

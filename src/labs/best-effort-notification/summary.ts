@@ -84,7 +84,9 @@ function consequenceOf(payment: PaymentTrace, { lucky }: Explanation): Text {
 }
 
 function summarizeRetries(run: TracedRun): RunSummary | undefined {
-  const last = run.operations.get(run.verdict.guilty ?? -1);
+  const last = run.payments
+    .flatMap(({ calls }) => calls)
+    .find(({ invoke }) => invoke.time === run.verdict.interval?.to);
   const payment = last && run.payments.find(({ calls }) => calls.includes(last));
   if (!last || !payment) return undefined;
   const attempts = payment.calls.filter(

@@ -59,8 +59,8 @@ export const summarize: Summarizer = (run) => {
   if (!payment || verdict.name !== 'duplicate-effect' || charges.length < 2) return undefined;
   const { en, 'zh-cn': zh } = formatList(charges.map(({ invoke }) => invoke.service ?? ''));
   const sentence = text(
-    `checkout called ${en} instead of stopping at the first success.`,
-    `checkout 调用了 ${zh}，没有在第一次成功后停下。`,
+    `checkout sent the payment to ${en}, and each call charged it.`,
+    `checkout 把这笔付款发给了 ${zh}，每次调用都扣了款。`,
   );
   const explanation = { claims: [claim(sentence, charges[0]?.invoke)], decisive: charges[1]?.completion };
   return summaryOf(verdict.sentence, explanation, valuesOf(events, payment, charges.length));
@@ -130,7 +130,8 @@ function explainUnpaid(run: CheckedRun, payment: Payment): Explanation {
       calls.every(({ invoke }) => invoke.service !== one) &&
       servers.some((server) => listed(server).findLast({ to: time })?.value?.includes(one)),
   );
-  if (!untried || !failed) return { claims: [checkerClaim(run)], decisive };
+  if (!untried || !failed || (calls.length === 0 && payment.lists.length > 0))
+    return { claims: [checkerClaim(run)], decisive };
   const reaction =
     calls.length > 0
       ? text(

@@ -1,7 +1,7 @@
 /** Explains where a duplicate request came from, and why it was or was not charged. */
 
 import { formatList } from '../../checkers/core/message-formatting.ts';
-import { type Operation, parentOf, statesOf } from '../../checkers/core/operations.ts';
+import { type Operation, parentOf, statesOf, succeeded } from '../../checkers/core/operations.ts';
 import { writtenAt } from '../../checkers/core/row-changes.ts';
 import { formatMoney } from '../../protocol/money.ts';
 import { text } from '../../protocol/text.ts';
@@ -41,9 +41,9 @@ export function describeDuplicate(charged: ChargedKey, duplicate: Operation): Cl
       ),
       ...evidence,
     );
-  if (!call || call.completion?.type === 'ok')
-    return claim(text('The same payment was sent again.', '同一笔付款又发了一次。'), ...evidence);
   const crash = crashOf(charged);
+  if (!call || succeeded(call) || !(crash || succeeded(original)))
+    return claim(text('The same payment was sent again.', '同一笔付款又发了一次。'), ...evidence);
   const sentence = crash
     ? text(
         `${a} crashed after charging ${order}, so the load balancer retried.`,
@@ -58,6 +58,7 @@ export function describeDuplicate(charged: ChargedKey, duplicate: Operation): Cl
 
 /** Explains why the key did not prevent the second charge, or returns undefined if the history does not show why. */
 export function explainSecondCharge(first: ChargedKey, second: ChargedKey): Claim | undefined {
+  if (first.original === second.original || first.key !== second.key) return undefined;
   const { events, key } = first;
   const { process, time } = second.original.invoke;
   const [earlier, later] = [keyCommands(first, first.original), keyCommands(first, second.original)];

@@ -39,6 +39,7 @@ function chargedOnce({ events }: CheckedRun, keys: readonly ChargedKey[]): RunSu
   const values = moneyRows(events, order, amount);
   const duplicate = finalDuplicate(charged);
   if (!duplicate) {
+    if (keys.some(({ duplicates }) => duplicates.length > 0)) return undefined;
     const sentence = text(
       'No request was repeated after its charge, so there was no duplicate to detect.',
       '扣款之后没有再出现重复的请求，因此无须去重。',

@@ -1,6 +1,7 @@
 /** Explains why a payment was charged twice or not at all, based on the evidence in the history. */
 
 import type { Operation, Operations } from '../../checkers/core/operations.ts';
+import { succeeded } from '../../checkers/core/operations.ts';
 import { operationOf, writtenAt } from '../../checkers/core/row-changes.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { Fault, HistoryEvent, ServerState } from '../../protocol/history.ts';
@@ -17,6 +18,11 @@ export function explainDoubleCharge(
   const [one, other] = [first, second].map(({ state }) => operationOf(operations, state));
   if (!one || !other) return undefined;
   const [a, b] = [one.invoke.process, other.invoke.process];
+  if (one === other)
+    return text(
+      `${a} committed both charges while handling a single request.`,
+      `${a} 在处理同一个请求时提交了两次扣款。`,
+    );
   const lost = faultsOf(events, 'restart-empty').find(({ time }) => time > first.made && time < second.made);
   if (lost && hadKey(events, lost)) {
     const at = formatDuration(lost.time);
@@ -34,12 +40,13 @@ export function explainDoubleCharge(
     );
   }
   if (other.invoke.time < (one.completion?.time ?? Number.POSITIVE_INFINITY)) {
+    const both = a === b ? text(`Two requests on ${a}`, `${a} 上的两个请求`) : text(`${a} and ${b}`, `${a} 和 ${b} `);
     return text(
-      `${a} and ${b} processed the payment concurrently, and neither detected the duplicate.`,
-      `${a} 和 ${b} 同时在处理这笔付款，都没有发现请求重复。`,
+      `${both.en} processed the payment concurrently, and neither detected the duplicate.`,
+      `${both['zh-cn']}同时在处理这笔付款，都没有发现请求重复。`,
     );
   }
-  if (callOf(operations, one)?.completion?.type !== 'ok') {
+  if (succeeded(one) && callOf(operations, one)?.completion?.type !== 'ok') {
     return text(
       `${b} treated the retry as a new payment after the response from ${a} was lost.`,
       `${a} 的响应丢了；重试落到 ${b}，被当成了一笔新的付款。`,

@@ -55,6 +55,8 @@ function explainFailedGuard({ events, older, newer }: ChangePair, late: ServerSt
         );
   }
   if (versionIn(late) !== older.version) return undefined;
+  if (!newer.write?.value && statesOf(events, late.key).some((state) => versionIn(state) === newer.version))
+    return claim(text('The row with the newer version had been deleted.', '带有新版本号的记录已被删除。'));
   if (!newer.write?.value)
     return newer.quantity === null
       ? claim(text('The removal left no tombstone with its version.', '删除时没有留下带版本号的墓碑。'))

@@ -83,7 +83,7 @@ function cascadingFailure({ events, verdict }: CheckedRun, report: ComparedRepor
   const service = callsOf(report).find(({ op }) => verdict.operations.includes(op))?.service;
   if (!service) return undefined;
   const sentence = text(
-    `The orders service had no fallback, so the failure cascaded. It could have returned the report with the ${service} values marked unknown.`,
+    `The orders service did not fall back, so the failure cascaded. It could have returned the report with the ${service} values marked unknown.`,
     `orders 没有降级，故障因此级联扩散。它本可以照常返回报表，只把 ${service} 的数据标为未知。`,
   );
   const claims = [describeOutage(events, report, service), claim(sentence)];

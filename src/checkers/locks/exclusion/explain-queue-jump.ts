@@ -4,7 +4,14 @@ import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
 import { type Text, text } from '../../../protocol/text.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
-import { childrenOf, lastCommandOf, type Operations, observerLag } from '../../core/operations.ts';
+import {
+  childrenOf,
+  lastCommandOf,
+  type Operations,
+  observerLag,
+  operationsNamed,
+  succeeded,
+} from '../../core/operations.ts';
 import type { Overlap } from '../model/hold-intervals.ts';
 import { acquisitionsOf, isOfOldSession, lastResponseOf } from '../model/server-grants.ts';
 import { type QueueNode, queueOf, shortNodeName } from '../model/znode-queue.ts';
@@ -33,6 +40,11 @@ export function explainEarlyEntry(
     const at = created === -1 ? queue.findLastIndex(isOwn) : created;
     const ahead = queue.slice(0, Math.max(0, at)).find((node) => node.owner === other.process && node.to > from);
     if (!ahead) continue;
+    // The observer can report a deletion after the next client has already acted on it.
+    const deletion = operationsNamed(operations, 'zookeeper.delete', ahead.path).find(
+      (one) => succeeded(one) && one.invoke.time < from,
+    )?.invoke;
+    if (deletion) return { cause: holderDeleted(deletion.process, ahead), ...blame(operations, deletion.op) };
     const before = queue
       .slice(queue.indexOf(ahead) + 1, at)
       .findLast((node) => node.owner !== process && node.to <= from + observerLag && from - node.to < observerLag);
@@ -66,6 +78,13 @@ export function explainOldSession(
     ),
     ...blame(operations, response.op),
   };
+}
+
+function holderDeleted(process: string, node: QueueNode): Text {
+  return text(
+    `${process} deleted ${label(node)} while its owner still held the lock.`,
+    `${process} 删除了 ${label(node)}，而它的持有者还在用锁。`,
+  );
 }
 
 function enteredOutOfTurn(process: string, ahead: QueueNode): Text {

@@ -98,7 +98,9 @@ export function failureOf(
     };
   const result =
     completion?.type === 'fail' ? text('failed', '通知失败了') : text('got no response', '通知没有得到响应');
-  if (!fault) return { fault, sentence: text(`The notification ${result.en}.`, `${result['zh-cn']}。`) };
+  // A pause can delay a response, but does not explain an error.
+  if (!fault || (completion?.type === 'fail' && ['stop', 'freeze'].includes(fault.fault)))
+    return { fault, sentence: text(`The notification ${result.en}.`, `${result['zh-cn']}。`) };
   const clause = faultClause(fault);
   return {
     fault,

@@ -71,7 +71,8 @@ const abandonedCompensation: Rule<SagaRun> = (run, order) => {
   const step = strandedStep(order);
   const attempts = callsOf(run, order, step.compensations[0]);
   const last = attempts.at(-1);
-  if (!last?.completion || attempts.some(succeeded) || crashDuring(run, order.request)) return undefined;
+  if (!last?.completion || attempts.some(succeeded) || crashDuring(run, order.request) || crashDuring(run, last))
+    return undefined;
   const [refusal, failure] = [refusalOf(run, order), failureOf(last)];
   const sentence = text(
     `The compensation, \`${nameOf(last)}\`, ${failure.en}. The coordinator gave up after ${formatCount(attempts.length, 'attempt')} instead of retrying until it succeeded.`,
@@ -94,6 +95,9 @@ const unacknowledgedStep: Rule<SagaRun> = (run, order) => {
   const effect = effectOf(run, order, step, 'done');
   if (!call?.completion || !handler || !effect || attempts.some(succeeded)) return undefined;
   if (callsOf(run, order, ...step.compensations).length > 0 || crashDuring(run, order.request)) return undefined;
+  // A coordinator that went on to another step did not treat this one as failed.
+  if (nameOf(callsOf(run, order, 'approve', ...steps.map(({ name }) => name)).at(-1) ?? call) !== step.name)
+    return undefined;
   const failure = failureOf(call);
   const [name, undone] =
     step === charge

@@ -57,7 +57,14 @@ const reservedDespiteCancel: Rule<TccRun> = (run, order) => {
   const cancel = cancels.findLast(succeeded);
   if (!attempt || !cancel || cancels.some(({ effect }) => effect) || endOf(attempt) < cancel.invoke.time)
     return undefined;
-  const flaw = cancel.record?.value
+  const { record } = cancel;
+  const wasDeleted =
+    record?.value &&
+    run.states
+      .get(record.key)
+      ?.some(({ service, value, index }) => service === record.service && value === null && index > record.index);
+  if (wasDeleted || !succeeded(attempt)) return undefined;
+  const flaw = record?.value
     ? text("The Try ignored Cancel's tombstone and", 'Try 无视 Cancel 留下的墓碑，')
     : text('Cancel left no tombstone, so the Try still', 'Cancel 没有留下墓碑，所以 Try ');
   const explanation =

@@ -2,7 +2,7 @@
 
 import type { Operation } from '../../../checkers/core/operations.ts';
 import { succeeded } from '../../../checkers/core/operations.ts';
-import { type Change, operationOf } from '../../../checkers/core/row-changes.ts';
+import { type Change, operationOf, writtenAt } from '../../../checkers/core/row-changes.ts';
 import type { CheckedRun } from '../../../course/summarize-run.ts';
 import type { HistoryEvent, ServerState } from '../../../protocol/history.ts';
 import { type Text, text } from '../../../protocol/text.ts';
@@ -88,7 +88,8 @@ export function explainRepeat(
       evidence: [...evidence, crash],
     };
   }
-  if (succeeded(first.call) || first.call === second.call)
+  const isConcurrent = first.effect && writtenAt(first.effect) > second.call.invoke.time;
+  if (succeeded(first.call) || first.call === second.call || isConcurrent)
     return { sentence: text(`${phase} for ${id} was delivered again.`, `${id} 的 ${phase} 被重复投递。`), evidence };
   return {
     sentence: text(

@@ -17,6 +17,7 @@ export function crashedHolder(run: LockRun): Finding | undefined {
   );
   if (!recovery?.next || !dead?.grant || !next) return undefined;
   const ending = dead.grant.gone?.cause;
+  if (ending?.startsWith('del')) return undefined;
   if (run.verdict.name !== 'recovered' && ending !== 'expired' && ending !== 'closeSession') return undefined;
   const [a, b, waited] = [dead.name, next.name, formatDuration(recovery.next.waited)];
   return {

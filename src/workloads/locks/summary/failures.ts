@@ -1,11 +1,12 @@
 /** Summarizes a failed lock run. Adds the decisive event to the verdict, and a cause if the verdict has none. */
+
 import { explainResponse } from '../../../checkers/core/explain-response.ts';
 import { commandName } from '../../../checkers/core/message-formatting.ts';
 import { type Operation, observerLag } from '../../../checkers/core/operations.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
 import { type Text, text } from '../../../protocol/text.ts';
 import { acquiredEvent, callsOf, commandsOf, type Finding, type LockRun } from './lock-run.ts';
-import { explainTakeover, isUnfenced } from './takeovers.ts';
+import { explainTakeover, isUnfenced, sentWrite } from './takeovers.ts';
 
 /** The first and last operation that the verdict cites. They can be the same. */
 interface Cited {
@@ -77,10 +78,11 @@ function causeOf(run: LockRun, { first, last }: Cited): Text | undefined {
       );
     case 'lock-without-lease':
       return text(
-        `${a} did not release the lock, and a lock without a lease never expires.`,
-        `${a} 没有释放锁，而没有租约的锁永远不会过期。`,
+        `${a}'s lock was never deleted, and a lock without a lease never expires.`,
+        `${a} 的锁一直没有被删除，而没有租约的锁永远不会过期。`,
       );
     case 'gave-up-its-lock':
+      if (sentWrite(run, first)) return explainResponse(run.operations, first.invoke.op).cause;
       return text(
         `${a} treated a dropped connection as a lost lock. A ZooKeeper lock lasts until the session expires.`,
         `${a} 把连接中断当成了丢锁。ZooKeeper 的锁在会话过期之前一直有效。`,
@@ -88,7 +90,7 @@ function causeOf(run: LockRun, { first, last }: Cited): Text | undefined {
     case 'held-by-two':
     case 'never-granted': {
       const isUngranted = run.holders.some(({ invoke, grant }) => invoke.op === last.invoke.op && !grant);
-      if (!isUngranted) return undefined;
+      if (!isUngranted && run.verdict.name === 'held-by-two') return undefined;
       return (
         explainResponse(run.operations, last.invoke.op).cause ??
         text(

@@ -1,11 +1,13 @@
 /** Explains how a client lost the lock without releasing it, and what its late write or release did. */
+
 import { activeFaults, operationsByProcess } from '../../../checkers/core/history-indexes.ts';
-import { observerLag, wasRefused } from '../../../checkers/core/operations.ts';
+import { type Operation, observerLag, wasRefused } from '../../../checkers/core/operations.ts';
 import { fenceBefore } from '../../../checkers/locks/fencing/describe-ordered-writes.ts';
 import { fenceOfTurn } from '../../../checkers/locks/fencing/explain-stale-write.ts';
 import { turnsAtOneServer } from '../../../checkers/locks/fencing/lock-turns.ts';
 import { serverName } from '../../../protocol/server-kinds.ts';
 import { type Text, text } from '../../../protocol/text.ts';
+import { sqlOf } from '../../summaries/history-queries.ts';
 import { orderServer, orderStore } from '../protected-store.ts';
 import { commandsOf, type Finding, type Holder, type LockRun, type Takeover } from './lock-run.ts';
 
@@ -63,6 +65,11 @@ export function registeredWithStore(run: LockRun, holder: Holder): boolean {
   return commandsOf(run, holder).some(({ invoke }) => invoke.service === orderServer.id);
 }
 
+/** Returns whether a `write` call tried to change the protected store, as opposed to only reading it. */
+export function sentWrite(run: LockRun, write: Operation): boolean {
+  return commandsOf(run, write).some((one) => /(?<!for\s)\b(update|insert|merge)\b/i.test(sqlOf(one)));
+}
+
 /** Returns whether the history shows no fencing token, either in a client or in the store. */
 export function isUnfenced(run: LockRun): boolean {
   return (
@@ -84,8 +91,11 @@ export function preventedWrite(run: LockRun): Finding | undefined {
     const a = previous.name;
     const common = { decisive: write.completion, evidence: [next.completion], covers: takeover };
     const cause = explainTakeover(run, takeover);
+    const skipped = text(`${a} lost the lock and skipped its stale write.`, `${a} 丢了锁，并放弃了过期写入。`);
     if (commandsOf(run, write).some(({ invoke }) => invoke.service === orderServer.id)) {
-      const consequence = text(`The store rejected ${a}'s stale write.`, `存储拒绝了 ${a} 的过期写入。`);
+      const consequence = sentWrite(run, write)
+        ? text(`The store rejected ${a}'s stale write.`, `存储拒绝了 ${a} 的过期写入。`)
+        : skipped;
       return { ...common, consequence, explanation: [cause, compareTokens(run, previous, write.completion.time)] };
     }
     const lucky = isUnfenced(run);
@@ -94,8 +104,8 @@ export function preventedWrite(run: LockRun): Finding | undefined {
       'With no fencing token, a write already in flight would have been accepted.',
       '但没有隔离令牌，如果写入已经发出，存储仍会接受。',
     );
-    const consequence = text(`${a} lost the lock and skipped its stale write.`, `${a} 丢了锁，并放弃了过期写入。`);
-    return { ...common, lucky, consequence, explanation: [cause, check, lucky ? flaw : undefined] };
+
+    return { ...common, lucky, consequence: skipped, explanation: [cause, check, lucky ? flaw : undefined] };
   }
   return undefined;
 }

@@ -59,11 +59,11 @@ export function explainMissing(run: TracedRun, order: OrderTrace, broker: string
   const rollback = decisions.find(({ commits }) => !commits);
   if (rollback) {
     const late = decisions.find(({ commits, event }) => commits && event.time > rollback.event.time);
-    const crash = fault?.fault === 'kill' ? fault : undefined;
+    const outage = fault && !['stop', 'freeze'].includes(fault.fault) ? fault : undefined;
     const sentences =
-      crash && crash.time < rollback.event.time
+      outage && outage.time < rollback.event.time
         ? [interruption(order), wrongRollback(order, rollback)]
-        : [wrongRollback(order, rollback), crash && interruption(order)];
+        : [wrongRollback(order, rollback), outage && interruption(order)];
     const lost = text('The discarded message was never delivered.', '被丢弃的消息再也没有投递。');
     const evidence = [prepares[0]?.invoke, rollback.check?.event, fault, row, late?.event];
     return { sentences: [...sentences, lost], decisive: rollback.event, evidence };

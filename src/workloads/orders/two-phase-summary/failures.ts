@@ -1,7 +1,7 @@
 /** Explains why a two-phase commit stayed in doubt, committed partially or reported the wrong outcome. */
 
 import { formatList, joinSentences } from '../../../checkers/core/message-formatting.ts';
-import { childrenOf, succeeded } from '../../../checkers/core/operations.ts';
+import { childrenOf, type Operation, succeeded } from '../../../checkers/core/operations.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
 import type { MissingCall } from '../../../protocol/run-summary.ts';
 import { text } from '../../../protocol/text.ts';
@@ -17,6 +17,12 @@ function missingEndings(run: TwoPhaseRun, order: Order, from: string, after: His
   const action = order.done.length > 0 || decision?.outcome === 'commit' ? 'COMMIT' : 'ROLLBACK';
   const verb = prepares[0]?.verb.startsWith('XA') ? `XA ${action}` : `${action} PREPARED`;
   return inDoubt.map(({ service }) => ({ from, to: service, label: text(verb, verb), after: after.index }));
+}
+
+/** Returns whether an operation tried to log an outcome, possibly under a key or in a table that is not recognized. */
+function triedToLog({ operations }: TwoPhaseRun, by: Operation | undefined, outcome: 'commit' | 'abort'): boolean {
+  const commands = by ? childrenOf(operations, by.invoke.op) : [];
+  return commands.some((one) => /\b(insert|update)\b/i.test(sqlOf(one)) && String(one.invoke.value).includes(outcome));
 }
 
 const ownedByConnection: Rule<TwoPhaseRun> = (run, order) => {
@@ -96,6 +102,7 @@ const splitBrain: Rule<TwoPhaseRun> = (run, order) => {
       rollbacks.some(({ invoke }) => invoke.service === one.invoke.service && invoke.time < endOf(one)),
   );
   if (!commit || !decision || order.said?.word !== 'done') return undefined;
+  if (decision.outcome !== 'abort' && triedToLog(run, rollbacks[0]?.recovery, 'abort')) return undefined;
   const what = order.done.length > 0 ? text(`part of ${order.id}`, `${order.id} 的部分分支`) : text(order.id, order.id);
   const [log, reaction] =
     decision.outcome === 'abort'
@@ -121,6 +128,7 @@ const wrongRecovery: Rule<TwoPhaseRun> = (run, order) => {
     ({ recovery, action }) => recovery && action === (unprepared.length > 0 ? 'commit' : 'rollback'),
   );
   if (!crash || !wrong || order.done.length === 0) return undefined;
+  if (decision?.outcome !== 'commit' && triedToLog(run, order.request, 'commit')) return undefined;
   const [list, { service }] = [formatList(unprepared), wrong.invoke];
   const log =
     decision?.outcome === 'commit'

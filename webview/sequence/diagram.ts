@@ -15,7 +15,7 @@ import { sequenceOf } from './model/sequence.ts';
 import type { Sequence, SequenceRow } from './model/sequence-types.ts';
 import { drawRow, positionOf } from './row.ts';
 import { strings } from './strings.ts';
-import { decisiveRow, keyRows, pageAt } from './visible-rows.ts';
+import { decisiveRow, keyRows, latestRows, pageAt } from './visible-rows.ts';
 
 /** The storage key for the user's choice to show every row. */
 const allRowsFold = 'all rows';
@@ -61,7 +61,7 @@ export function allRowsToggle(frame: Frame, model: RunModel): TemplateResult | t
 }
 
 function shownRows(frame: Frame, sequence: Sequence, selected: number): readonly SequenceRow[] {
-  if (frame.live) return sequence.rows;
+  if (frame.live) return latestRows(sequence, frame.diagramHeight);
   if (frame.folds.isOpen(allRowsFold)) return pageAt(sequence, selected);
   const rows = keyRows(sequence, frame.diagramHeight, optionsOf(frame));
   const current = sequence.rows[selected];
@@ -90,7 +90,8 @@ function content(frame: Frame, model: RunModel, selected: number): TemplateResul
       ${pageButton(rows[start - 1], say(frame, strings.earlier(start)))}
       <ol aria-label=${say(frame, strings.diagram)} @keydown=${moveSelection}>${repeat(
         layout.rows,
-        ({ row }) => row.id,
+        // In a busy run, updating the elements in place is much cheaper than replacing them.
+        ({ row }, i) => (frame.live ? i : row.id),
         (one, i) =>
           drawRow(frame, layout, one, {
             number: omitted + (indexes[i] ?? 0) + 1,

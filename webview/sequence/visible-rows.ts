@@ -1,5 +1,5 @@
 /** Chooses the rows of a sequence diagram that are shown. */
-import { type LayoutOptions, layoutOf } from './layout.ts';
+import { heights, type LayoutOptions, layoutOf } from './layout.ts';
 import { essential, type Sequence, type SequenceRow } from './model/sequence-types.ts';
 
 /** The maximum number of rows in the page at once. */
@@ -23,6 +23,11 @@ export function keyRows(sequence: Sequence, height: number, options: LayoutOptio
     shown.push(row);
   }
   return shown.sort((a, b) => a.time - b.time);
+}
+
+/** Returns the rows of a live run. Once the run is long, each new row moves all the others, so only those that fit are drawn. */
+export function latestRows({ rows, omitted }: Sequence, height: number): readonly SequenceRow[] {
+  return omitted === 0 ? rows : rows.slice(-Math.ceil(height / (heights.line + heights.rowPadding)));
 }
 
 /** Returns the page of consecutive rows that contains the row at `index`. */

@@ -28,8 +28,10 @@ export function addLeaseShape(paths: Paths, style: string, { scale, frame }: Pic
     paths.add(style, begun, `M${px(begun)} ${bottom}${edge}V${bottom}Z`);
     [begun, edge] = [x, ''];
   };
-  for (const [i, lease] of leases.entries()) {
-    const [from, to] = [i === 0 ? span.from : lease.from, Math.min(leases[i + 1]?.from ?? over, over)];
+  for (let i = 0; i < leases.length; i++) {
+    const lease = leases[i] as Lease;
+    const from = i === 0 ? span.from : lease.from;
+    const to = Math.min(leases[i + 1]?.from ?? over, over);
     if (!scale.shows(from, to) || scale.x(to) - drawn < minGap) continue;
     drawn = scale.x(to);
     if (scale.x(from) - begun > piece) close(scale.x(from));
@@ -44,7 +46,8 @@ export function addRenewals(paths: Paths, scale: Scale, leases: readonly Lease[]
   for (const { from, isRenewal } of leases) {
     const x = scale.x(from);
     if (!isRenewal || !scale.shows(from) || x - last < minGap) continue;
-    paths.add('renewal', x, arrowTip(x, y));
-    last = x;
+    // A busy run has thousands of renewals, and integers are faster to format.
+    last = Math.round(x);
+    paths.add('renewal', last, arrowTip(last, y));
   }
 }

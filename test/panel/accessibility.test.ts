@@ -24,7 +24,11 @@ describe('axe', () => {
 
   it('reports a button that has no accessible name', async () => {
     const { page } = await open();
-    await page.evaluate(`document.querySelector('main').append(document.createElement('button'))`);
+    const button = await page.evaluateHandle(
+      `document.querySelector('main').appendChild(document.createElement('button'))`,
+    );
     assert.match((await findingsOf(page)).join(), /^button-name/);
+    // Later tests share this page.
+    await button.evaluate((element) => element.remove());
   });
 });

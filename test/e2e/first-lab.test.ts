@@ -42,7 +42,7 @@ describe('the first minutes in a new workspace', function () {
     assert.ok(code && beside && beside.x >= code.x + code.width, 'the panel should be beside the code');
 
     await panel.run();
-    await (await panel.button('Stop')).waitFor();
+    await panel.runEnded();
     await panel.verdict('Failed');
     await window.status("Redis lock · Releasing another client's lock · failed").waitFor();
 
@@ -88,7 +88,7 @@ describe('the first minutes in a new workspace', function () {
     const button = step.getByText('Run the Naive Client');
     await window.insist(() => step.locator('.step-title').click(), button);
     await button.click();
-    await (await panel.button('Stop')).waitFor();
+    await panel.runEnded();
     await panel.verdict('Failed');
     await window.screenshot('walkthrough');
     assert.ok(await step.isVisible());
@@ -123,7 +123,7 @@ describe('the first minutes in a new workspace', function () {
     await window.command('View: Close All Editors in Group');
     await window.tab('naive.ts').waitFor({ state: 'detached' });
     await panel.run();
-    await (await panel.button('Stop')).waitFor();
+    await panel.runEnded();
     await panel.verdict('Failed');
     await window.screenshot('panel-only');
     assert.equal(await window.tab('naive.ts').count(), 0);

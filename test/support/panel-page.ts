@@ -24,6 +24,13 @@ export class PanelPage {
     await panel.locator('vscode-button.run:not([disabled])', { hasText: runs[this.#language] }).click();
   }
 
+  /** Waits for a run that is starting to end. Until it starts, the panel still shows the previous run's verdict. */
+  async runEnded(): Promise<void> {
+    const stop = (await this.#window.panel()).locator('vscode-button.run.stop');
+    await stop.waitFor();
+    await stop.waitFor({ state: 'detached' });
+  }
+
   async choose(client: string): Promise<void> {
     await (await this.#window.panel()).getByRole('radio', { name: client }).click();
   }

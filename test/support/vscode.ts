@@ -152,6 +152,8 @@ export class Window {
    * steal the focus, which closes the palette.
    */
   async type(text: string): Promise<void> {
+    // If the pointer rests where the palette opens, older versions of VS Code cover the first row with a tooltip.
+    await this.page.mouse.move(0, 0);
     for (let tries = 3; ; tries--) {
       try {
         await this.page.keyboard.press('F1');

@@ -64,7 +64,7 @@ describe('summaries of the service labs', () => {
 
   it("show Ann's final balance, and charges that account for it", () => {
     for (const { name, events, values } of runsOf('idempotency')) {
-      const [balance, ...charges] = values.filter(({ label }) => label.en !== 'Response');
+      const [balance, ...charges] = values.filter(({ label }) => !label.en.startsWith('Response'));
       assert.equal(Number(balance?.after.en) * 100, lastRow(events, 'account/ann').balance, name);
       for (const column of ['after', 'expected'] as const) {
         const total = charges.flatMap((row) => row[column].en.split('+')).reduce((sum, one) => sum + Number(one), 0);

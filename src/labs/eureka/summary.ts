@@ -153,7 +153,7 @@ function valuesOf(events: readonly HistoryEvent[], { id, request }: Payment, cha
   const lists = servers.map((server) => {
     const at = ({ time }: HistoryEvent): Text | string => listed(server).findLast({ to: time })?.value || none;
     return compared(
-      text(`${server}'s list`, `${server} 的列表`),
+      text(`${server}'s list for ${id}`, `支付 ${id} 时 ${server} 的列表`),
       at(start),
       at(request.invoke),
       text('may be stale', '允许过时'),

@@ -47,7 +47,8 @@ export function responseRow(
   actual: Answer | undefined,
   expected: Answer | undefined,
 ): ComparedValue {
-  return compared(text('Response', '响应'), responseCell(first), responseCell(actual), responseCell(expected));
+  const label = first ? text('Response (first, then repeat)', '响应（首次、重复请求）') : text('Response', '响应');
+  return compared(label, responseCell(first), responseCell(actual), responseCell(expected));
 }
 
 function responseCell(answer: Answer | undefined): Cell {

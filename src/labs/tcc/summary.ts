@@ -108,9 +108,10 @@ function summarizeOverdraw(run: TccRun, finding: Finding): RunSummary | undefine
   const reserved = numberIn(short.state.value, 'reserved');
   const [amount, negative] = [formatMoney(taken.amount), formatMoney(reserved)];
   const verb = taken.by.invoke.operation === 'cancel' ? text('got back', '拿回') : text('paid', '支付');
+  const later = short.state.index > taken.change.state.index ? text('later ', '随后') : text('', '');
   const consequence = text(
-    `${order.buyer} ${verb.en} ${amount} that ${order.id} had not reserved, so the reserved total fell to ${negative}.`,
-    `${order.buyer} ${verb['zh-cn']}了 ${order.id} 并未预留的 ${amount}，预留金额变成了 ${negative}。`,
+    `${order.buyer} ${verb.en} ${amount} that ${order.id} had not reserved, so the reserved total ${later.en}fell to ${negative}.`,
+    `${order.buyer} ${verb['zh-cn']}了 ${order.id} 并未预留的 ${amount}，预留金额${later['zh-cn']}变成了 ${negative}。`,
   );
   const balance = numberIn(short.state.value, 'balance');
   const money =

@@ -46,7 +46,7 @@ export function lookupSummarizer({ services, scenes }: Lab): Summarizer {
 function clientRow(lookup: LookupContext, isRefusalWrong: boolean): ComparedValue {
   const { client, partition } = lookup;
   const label = partition
-    ? text(`${client} (minority)`, `${client}（少数派一侧）`)
+    ? text(`${client}, during partition`, `${client}（分区期间）`)
     : text(`${client}'s lookup`, `${client} 的查询结果`);
   return lookupRow(label, lookup, isRefusalWrong);
 }

@@ -56,7 +56,7 @@ function describeExpiry(run: LockRun, { previous, next }: Takeover): Text | unde
     return text(`${en} while ${a} could not reach ${server}`, `${a} 连不上 ${server} 期间${zh}`);
   if (grant.state.session) return text(en, `${a} 的${zh}`);
   return faultOn(`${a}>${orderServer.id}`) === 'hold'
-    ? text(`${en} during a slow write`, `${a} 的写入太慢，其间${zh}`)
+    ? text(`${en} while ${a} waited for a slow response from the store`, `${a} 等待存储的响应期间${zh}`)
     : text(`${a} ran past the end of its lease`, `${a} 的执行时间超过了租约`);
 }
 

@@ -38,8 +38,8 @@ export function undecidedCheck(run: TracedRun, order: OrderTrace): Explanation |
   const [[check], [decision]] = [checks, decisions];
   if (!row || !check || !decision?.commits || !isBeforeCommit(order, check.event)) return undefined;
   const waited = text(
-    `A status check arrived before the slow transaction committed, and ${producer} left the half message undecided instead of rolling it back.`,
-    `慢事务还没提交，回查就到了；${producer} 没有回滚半消息，而是暂不下结论。`,
+    `A status check arrived before the order committed, and ${producer} left the half message undecided instead of rolling it back.`,
+    `订单还没提交，回查就到了；${producer} 没有回滚半消息，而是暂不下结论。`,
   );
   const result =
     decision.check && fault?.fault === 'kill' && fault.time < decision.check.event.time

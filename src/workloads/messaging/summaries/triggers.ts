@@ -26,7 +26,7 @@ export function wrongRollback(order: OrderTrace, { check }: Decision): Text {
       : text('', '');
   const [en, zh] = [`status check ${how.en}rolled back the half message`, `回查${how['zh-cn']}回滚了半消息`];
   return isBeforeCommit(order, check.event)
-    ? text(`Before the slow transaction committed, a ${en}.`, `慢事务还没提交，${zh}。`)
+    ? text(`Before the order committed, a ${en}.`, `订单还没提交，${zh}。`)
     : text(`A ${en}, although the order had committed.`, `订单已经提交，${zh}。`);
 }
 

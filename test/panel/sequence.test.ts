@@ -30,7 +30,7 @@ describe('the sequence diagram', () => {
     const { page } = panel;
     assert.equal(await page.locator('.verdict h3').innerText(), 'Ann paid 25.00 for a rejected order.');
     assert.match(await selected(panel), /Damage\. account-service: \d+ charge.*100\.00 → 75\.00/);
-    assert.match(await page.locator('.row.is-missing').innerText(), /refund 25\.00: never sent/);
+    assert.match(await page.locator('.row.is-missing').innerText(), /^refund 25\.00: never sent/);
     const balance = page.getByRole('row', { name: 'balance' });
     assert.match(await balance.innerText(), /100\.00\s+✗\s75\.00\s+100\.00/);
     await page.getByRole('button', { name: 'Details' }).click();

@@ -22,6 +22,8 @@ const allRowsFold = 'all rows';
 /** The width reserved for the scrollbar, in pixels. */
 const scrollbar = 10;
 
+const isEvent = ({ kind }: SequenceRow): boolean => kind !== 'missing';
+
 function optionsOf({ width, language }: Frame): LayoutOptions {
   const { font, bold } = pageFonts();
   // The diagram's text is one pixel larger than the timeline's.
@@ -57,7 +59,7 @@ export function allRowsToggle(frame: Frame, model: RunModel): TemplateResult | t
   const { length } = sequence.rows;
   if (!showsAll && keyRows(sequence, frame.diagramHeight, optionsOf(frame)).length === length) return nothing;
   return html`<label class="all-rows"><input type="checkbox" .checked=${showsAll}
-    @change=${() => frame.act.fold(allRowsFold, !showsAll)}>${say(frame, strings.showAll(length))}</label>`;
+    @change=${() => frame.act.fold(allRowsFold, !showsAll)}>${say(frame, strings.showAll(sequence.rows.filter(isEvent).length))}</label>`;
 }
 
 function shownRows(frame: Frame, sequence: Sequence, selected: number): readonly SequenceRow[] {
@@ -74,6 +76,8 @@ function content(frame: Frame, model: RunModel, selected: number): TemplateResul
   const shown = shownRows(frame, sequence, selected);
   const layout = layoutOf(participants, shown, optionsOf(frame));
   const indexes = shown.map(({ time }) => lastIndex(rows, time, timeOf));
+  const missing = frame.live ? [] : rows.flatMap((row, index) => (isEvent(row) ? [] : index));
+  const eventsUpTo = (index: number): number => index + 1 - missing.filter((one) => one < index).length;
   const tabStop = [rows[selected], decisiveRow(sequence), shown[0]].find((row) => row && shown.includes(row));
   const faults = shownFaults(model, shown).filter(({ target }) => layout.columns.has(target));
   const select = ({ time, line }: SequenceRow): void => {
@@ -94,7 +98,7 @@ function content(frame: Frame, model: RunModel, selected: number): TemplateResul
         ({ row }, i) => (frame.live ? i : row.id),
         (one, i) =>
           drawRow(frame, layout, one, {
-            number: omitted + (indexes[i] ?? 0) + 1,
+            number: isEvent(one.row) ? omitted + eventsUpTo(indexes[i] ?? 0) : undefined,
             followsGap: indexes[i] !== (indexes[i - 1] ?? -1 - omitted) + 1,
             isSelected: indexes[i] === selected,
             isTabStop: one.row === tabStop,

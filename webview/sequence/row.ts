@@ -8,8 +8,8 @@ import type { SequenceRow } from './model/sequence-types.ts';
 import { roleLabels, strings } from './strings.ts';
 
 export interface RowState {
-  /** The row's position among all rows, starting at 1. */
-  readonly number: number;
+  /** The row's position among all events, starting at 1. A call that was never made has no number. */
+  readonly number: number | undefined;
   /** Whether the preceding row is hidden. */
   readonly followsGap: boolean;
   readonly isSelected: boolean;

@@ -34,7 +34,7 @@ describe('the sequence diagram model', () => {
     assert.match(rows, /^open order-1 \| \+ order-1: pending$/m);
     assert.match(
       rows,
-      /timed out after 600 ms.*pending → rejected.*charge order-1 commits \| ann: balance 100.00 → 75.00/s,
+      /timed out after 600 ms.*pending → rejected.*charge order-1 takes effect \| ann: balance 100.00 → 75.00/s,
     );
   });
 
@@ -49,6 +49,15 @@ describe('the sequence diagram model', () => {
 
   for (const [what, name, pattern] of [
     ['a lock wait', 'two-phase-commit/naive/in-doubt', /waits for stock\/book \(locked by a prepared/],
+    ['which request is paused', 'rocketmq/naive/slow-transaction', /order-1 paused for \d+ ms after.*order-1 resumes/s],
+    ['a pause that never ends as a hang', 'xa/naive/coordinator-hangs', /^order-1 hangs after XA PREPARE$/m],
+    ['which server stored a change', 'cap-compared/naive/same-question', /payments on eureka-1: 10\.0\.0\.1/],
+    ['a Consul read mode', 'cap-consul/naive/cut-leader', /read payments \(stale mode\)/],
+    [
+      'the amount in a stored response',
+      'idempotency/reference/lost-answer',
+      /SELECT idempotency_key \| .* amount 25\.00/,
+    ],
     ['a lost response', 'best-effort-notification/reference/lost-reply', /response lost.*ignored as duplicate/s],
     ['retries as one row', 'best-effort-notification/reference/down-for-long', /notify .* cannot connect ×\d/],
     ['a status check', 'rocketmq/reference/check-back', /half message order-2.*status check order-2.*deliver order-2/s],

@@ -75,7 +75,7 @@ function requestRows(run: RunIndex, request: Operation): DraftRow[] {
     label: isBackground(request)
       ? text('starts its background loop', '启动后台循环')
       : phrase(
-          requestId ? text('receives', '收到') : text('starts', '开始'),
+          requestId ? text('receives', '收到') : text('runs', '执行'),
           requestLabel(run, request),
           amountOf(run, request),
         ),

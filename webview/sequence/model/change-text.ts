@@ -66,8 +66,11 @@ export function displayedChanges(run: RunIndex, changes: readonly ObservedChange
   return [...combined.values()];
 }
 
-/** @param requestId the request that the row's label already names */
-export function changeText(run: RunIndex, change: ObservedChange, requestId = ''): Text {
+/**
+ * @param requestId the request that the row's label already names
+ * @param namesServer whether to say which server of a cluster stores the key
+ */
+export function changeText(run: RunIndex, change: ObservedChange, requestId = '', namesServer = false): Text {
   const { event, before } = change;
   const { key, value, cause, service } = event;
   const kind = run.model.service(service)?.kind;
@@ -81,7 +84,8 @@ export function changeText(run: RunIndex, change: ObservedChange, requestId = ''
     return withColon(text('no longer checked', '不再回查'), responseText(Object.values((value && row) || {})));
   }
   if ((row || event.by) && inDatabase(run, change)) return rowChangeText(run, change, row ?? {}, requestId);
-  const name = kind === 'zookeeper' ? key.slice(key.lastIndexOf('/') + 1) : keyName(key);
+  const short = kind === 'zookeeper' ? key.slice(key.lastIndexOf('/') + 1) : keyName(key);
+  const name = namesServer ? text(`${short} on ${service}`, `${service} 上的 ${short}`) : short;
   if (cause === 'expired') return phrase(name, text('expires', '过期'));
   if (value === null) return withColon(name, text('removed', '已删除'));
   const [old, now] = [scalarText(before), responseText(value)];

@@ -130,7 +130,11 @@ function registryLabel(run: RunIndex, command: Operation, verb: string): Command
   if (verb === 'cancel') return { label: text('deregister', '注销'), weight };
   if (verb === 'create' && !value) return { label: phrase(verb, subject), ignoresErrors: true };
   if (verb === 'get') {
-    const label = phrase(text('read', '读取'), subject, scalarText(query) && `(${query})`);
+    // A bare '(stale)' would read as a statement about the response.
+    const option = /^(stale|consistent)$/.test(query ?? '')
+      ? text(`(${query} mode)`, `（${query} 模式）`)
+      : scalarText(query) && `(${query})`;
+    const label = phrase(text('read', '读取'), subject, option);
     return { label, reply: responseText(Array.isArray(reply) ? reply.map(addressOf) : reply), weight };
   }
   if (request && verb !== 'sync' && fieldOf(request.args, 'address'))

@@ -69,7 +69,7 @@ export function commandRows(run: RunIndex, calls: ReadonlyMap<string, DraftRow>)
       const isCommit = sql?.ends === 'commit' || changes.length > 0;
       if (isPrivate && outcome === 'ok' && !sql?.isTwoPhase && isCommit && !(sql?.ends && reply)) {
         row.adds = 'effect';
-        if (sql) row.label = phrase(requestLabel(run, handler), text('commits', '提交'));
+        if (sql) row.label = phrase(requestLabel(run, handler), text('takes effect', '生效'));
       }
     }
     const effects = changes.length === 0 ? [] : [effectRow(run, command, row, changes)];

@@ -30,16 +30,27 @@ function atCrashPoint(what: Text, point: CommandBoundary | undefined): Text {
   );
 }
 
+export interface FaultContext {
+  /** The fault, and the faults that only help to inject it. */
+  readonly group: readonly FaultSpan[];
+  readonly point: CommandBoundary | undefined;
+  /** The ID of the request that reached the crash point, or ''. */
+  readonly requestId: string;
+  /** Whether the fault was healed only by the scene's cleanup. */
+  readonly lastsToEnd: boolean;
+}
+
 /** Returns the labels for a fault's start and, unless the fault is instantaneous, for its end. */
 export function faultLabelsOf(
   { model, columns }: RunIndex,
   fault: FaultSpan,
-  group: readonly FaultSpan[],
-  point: CommandBoundary | undefined,
+  { group, point, requestId, lastsToEnd }: FaultContext,
 ): readonly [Text, Text?] {
   const { kind, target, from, to, error, length } = fault;
   const [source = '', receiver] = target.split('>');
-  const duration = to !== undefined && formatDuration(to - from);
+  const elapsed = to !== undefined && !lastsToEnd && formatDuration(to - from);
+  const duration = elapsed && text(`for ${elapsed}`, elapsed);
+  const request = requestId && text(`(${requestId})`, `（${requestId}）`);
   const resumes = text('resumes', '恢复运行');
   const link =
     receiver !== undefined && columns.of(receiver, source) === source
@@ -49,12 +60,15 @@ export function faultLabelsOf(
   const restored = onLink('restored', '恢复');
   switch (kind) {
     case 'kill':
-      return [atCrashPoint(text('killed', '被杀掉'), point), text('restarts', '重启')];
+      return [phrase(atCrashPoint(text('killed', '被杀掉'), point), request), text('restarts', '重启')];
     case 'stop':
-    case 'pause':
-      return [atCrashPoint(phrase(text('paused', '暂停'), duration), point), resumes];
+    case 'pause': {
+      // Only one request pauses, so the labels name it. The process keeps serving other requests.
+      const what = lastsToEnd ? text('hangs', '卡住') : phrase(text('paused', '暂停'), duration);
+      return [phrase(requestId, atCrashPoint(what, point)), phrase(requestId, resumes)];
+    }
     case 'freeze':
-      return [atCrashPoint(phrase(text('frozen', '冻结'), duration), point), resumes];
+      return [phrase(atCrashPoint(phrase(text('frozen', '冻结'), duration), point), request), resumes];
     case 'cut':
       return receiver === undefined
         ? [text('partitioned from its cluster', '与集群断开'), text('rejoins its cluster', '重新连上集群')]

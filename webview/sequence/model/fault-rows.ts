@@ -1,6 +1,7 @@
 /** Builds the rows for faults and recoveries. */
 import type { FaultSpan } from '../../model/run-types.ts';
 import { lastIndex } from '../../model/sorted-lists.ts';
+import { covers } from '../../model/state-at-time.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { faultLabelsOf } from './fault-labels.ts';
 import type { RunIndex } from './run-index.ts';
@@ -26,6 +27,9 @@ function mainFault(
   }
   if (kind !== 'stop') return undefined;
   return nearby.find((other) => {
+    // Another operation can reach its crash point while the kill signal is on its way.
+    if (other.kind === 'kill' && other.target === target && covers(other, from) && from - other.from < briefStop)
+      return true;
     if (other.kind === 'stop' || other.from < from || other.from > Math.min(to, from + briefStop)) return false;
     return other.target === target
       ? ['kill', 'freeze'].includes(other.kind)
@@ -37,6 +41,8 @@ export function faultRows(run: RunIndex): DraftRow[] {
   const { faults, events } = run.model;
   const lastActivity =
     events.findLast((event) => 'op' in event || (event.type === 'state' && event.cause !== 'seen'))?.time ?? 0;
+  // Faults that are still active when a scene ends are healed as part of its cleanup.
+  const isCleanup = (time: number): boolean => run.model.verdict !== undefined && time > lastActivity;
   const indexesOf = ({ id }: FaultSpan, phase?: string): number[] =>
     (run.model.faultEvents.get(id) ?? [])
       .filter((event) => event.phase === (phase ?? event.phase))
@@ -49,8 +55,13 @@ export function faultRows(run: RunIndex): DraftRow[] {
     const { id, kind, target, to } = fault;
     const [source = '', receiver] = target === '*' ? [run.columns.participants[0]?.id] : target.split('>');
     const point = group.find(({ at }) => at)?.at;
-    const [label, recovery] = faultLabelsOf(run, fault, group, receiver === undefined ? point : undefined);
     const request = run.model.operations.get(point?.parent ?? -1);
+    const [label, recovery] = faultLabelsOf(run, fault, {
+      group,
+      point: receiver === undefined ? point : undefined,
+      requestId: run.requests.of(request?.op),
+      lastsToEnd: isCleanup(to ?? Infinity),
+    });
     const commands = request ? run.childrenOf(request) : [];
     const previous = commands.findLast(({ from }) => from <= fault.from);
     const next = commands.find(({ from }) => from > fault.from);
@@ -76,9 +87,8 @@ export function faultRows(run: RunIndex): DraftRow[] {
         : to;
     const time = kind === 'kill' ? (restart?.time ?? to) : resumed;
     if (!recovery || time === undefined) return [row];
-    // Faults that are still active when a scene ends are healed as part of its cleanup.
-    const isCleanup = run.model.verdict && kind !== 'kill' && time > lastActivity;
-    if (isCleanup && !indexesOf(fault, 'end').some((index) => run.cited.has(index))) return [row];
+    if (kind !== 'kill' && isCleanup(time) && !indexesOf(fault, 'end').some((index) => run.cited.has(index)))
+      return [row];
     const ends = [...indexesOf(fault, 'end'), ...(restart ? [restart.index] : [])];
     // A pause also ends when the process is killed.
     if (

@@ -113,7 +113,9 @@ function changesOf(run: RunIndex, { changes, label, requestId }: DraftRow): Stat
   const lines: StateChange[] = [];
   for (const change of listed) {
     const at = run.columns.of(change.event.service, change.event.by);
-    const added = changeText(run, change, label.en.includes(requestId) ? requestId : '');
+    // A wide label covers the lifelines of servers that may not have received the change.
+    const isReplicated = run.model.service(change.event.service)?.grouped;
+    const added = changeText(run, change, label.en.includes(requestId) ? requestId : '', isReplicated);
     const i = lines.findIndex((line) => line.at === at && line.text.en.startsWith('+'));
     const both = listOf([lines[i]?.text, added]);
     if (i >= 0 && added.en.startsWith('+') && both.en.length <= maxInsertsLength) lines[i] = { at, text: both };

@@ -2,7 +2,7 @@
 
 import { isDatabase } from '../../../src/protocol/server-kinds.ts';
 import { type Text, text } from '../../../src/protocol/text.ts';
-import { asRow, fieldOf } from '../../model/json-rows.ts';
+import { asRow, fieldOf, parseRow } from '../../model/json-rows.ts';
 import { formatAmounts } from '../../model/money.ts';
 import { isWrite, type ParsedSql, sqlOf } from '../../model/parsed-sql.ts';
 import type { Operation } from '../../model/run-types.ts';
@@ -88,9 +88,11 @@ function resultText({ model }: RunIndex, { reply }: Operation, rowOnly: boolean)
   const xid = rows.length === 1 && 'gtrid_length' in (asRow(rows[0]) ?? {}) && scalarText(fieldOf(rows[0], 'data'));
   if (xid) return verbatim(xid);
   const count = Number(fieldOf(reply, 'rowCount')) || rows.length;
+  // A history stores a row with nested values as JSON text.
+  const row = (typeof rows[0] === 'string' && parseRow(rows[0])) || rows[0];
   const only =
     count === 1 && Object.keys(asRow(rows[0]) ?? {}).length <= 3
-      ? responseText(formatAmounts(rows[0], model.annotations.money ?? []))
+      ? responseText(formatAmounts(row, model.annotations.money ?? []))
       : undefined;
   return only?.en ? only : rowOnly ? undefined : rowCount(count);
 }

@@ -24,8 +24,11 @@ import { applyState } from './key-spans.ts';
 import { KeyWrites } from './key-writes.ts';
 import { skipLeases, updateHolds } from './leases.ts';
 import { RowCommits } from './row-commits.ts';
-import type { ClientLane, FaultSpan, KeyLane, Operation, ServiceLane } from './run-types.ts';
+import type { ClientLane, FaultSpan, KeyLane, Operation, ServiceLane, Span } from './run-types.ts';
 import { insertInto, insertSorted, timeOf } from './sorted-lists.ts';
+
+/** The time that an observer may need to reconnect after a server has restarted, in nanoseconds. */
+const reconnectTime = 500e6;
 
 export class RunModel {
   readonly header: RunHeader;
@@ -280,6 +283,15 @@ export class RunModel {
     hold.sessionEnded = true;
   }
 
+  /** Returns when a key was lost in a restart. The observer notices the loss only after it has reconnected. */
+  #lossOf({ service, value, cause, time }: ServerState, span: Span | undefined): number | undefined {
+    if (value !== null || cause !== 'seen' || !span) return undefined;
+    const restart = this.faults.findLast(
+      ({ kind, target, from }) => kind === 'restart-empty' && target === service && from > span.from && from < time,
+    );
+    return restart && time - (restart.to ?? time) < reconnectTime ? restart.from : undefined;
+  }
+
   #state(event: ServerState): void {
     this.causes.get(event.service)?.observed(event);
     // Skip the individual znodes in a queue. The timeline draws the whole queue as a single key, with the first client
@@ -294,7 +306,7 @@ export class RunModel {
       keys.push(row);
     }
     const previous = row.spans.at(-1);
-    const change = applyState(row, { state: event, time: event.time });
+    const change = applyState(row, { state: event, time: this.#lossOf(event, previous) ?? event.time });
     if (change) this.#effects.changed(change);
     if (change) this.#datings.get(event.service)?.changed(change, event);
     if (change?.cause === 'closeSession' && previous?.end === change)

@@ -4,6 +4,7 @@ import { faultBehavior } from '../../src/protocol/faults.ts';
 import { serverName } from '../../src/protocol/server-kinds.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan } from '../model/run-types.ts';
+import { lockStrings } from './lock-strings.ts';
 import { type StoryEvent, weights } from './story-event.ts';
 
 /** Similar faults that start within this many nanoseconds are merged into one step. */
@@ -31,7 +32,17 @@ export function faultEvents(model: RunModel): StoryEvent[] {
       }),
     ),
   );
-  return [...groups.map((group) => beatOf(model, group)), ...back, ...rejoinBeats(model)];
+  const recoveries = groups.flatMap((group) => recoveryBeats(model, group));
+  return [...groups.map((group) => beatOf(model, group)), ...back, ...rejoinBeats(model), ...recoveries];
+}
+
+/** Returns a step for servers that were down, if a client later acquires a lock after they have restarted. */
+function recoveryBeats(model: RunModel, group: readonly FaultSpan[]): StoryEvent[] {
+  if (!group.every(({ kind, target }) => kind === 'kill' && model.service(target))) return [];
+  const who = group.map(({ target }) => target);
+  const time = Math.max(...group.map(({ to = Number.POSITIVE_INFINITY }) => to));
+  if (!model.clients.some(({ holds }) => holds.some(({ from }) => from > time))) return [];
+  return [{ time, weight: weights.next, who, describe: (t) => t.say(lockStrings.areBack(t.join(who), who.length)) }];
 }
 
 /** Returns a step for each partitioned server that receives requests after the partition heals. */

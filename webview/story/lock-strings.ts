@@ -22,6 +22,10 @@ export const lockStrings = {
     text(`${who}’s release leaves its key behind`, `${who} 释放之后，它的 key 仍有残留`),
   abandonsKey: (who: string): Text =>
     text(`${who} gives up and leaves its key behind`, `${who} 放弃加锁，却留下了自己的 key`),
+  followsRelease: (who: string, previous: string): Text =>
+    text(`${who} acquires the lock after ${previous} releases it`, `${previous} 释放之后，${who} 拿到锁`),
+  areBack: (servers: string, count: number): Text =>
+    text(`${servers} ${count > 1 ? 'are' : 'is'} back up`, `${servers} 重新上线`),
   overtakes: (who: string, waiter: string): Text =>
     text(`${who} acquires the lock ahead of ${waiter}`, `${who} 抢在 ${waiter} 之前拿到锁`),
   claimsWrite: (who: string): Text =>

@@ -104,12 +104,23 @@ function holdBeat(model: RunModel, hold: Hold): StoryEvent {
   const seen = beside && reported >= (model.verdict?.interval?.to ?? 0) ? from : reported;
   return {
     ...{ time: from, seen, weight: weights.follows, who: [process], ops: [op] },
+    handoff: outcome === 'holds' ? handoffTo(model, hold) : undefined,
     describe: (t) => {
       if (overtaken) return t.say(lockStrings.overtakes(process, overtaken));
       if (isBelief) return t.believes(process);
       return isProof && beside ? t.getsBeside(process, beside) : t.gets(process, tries);
     },
   };
+}
+
+/** Mentions the release that preceded an acquisition. Two acquisitions in a row would otherwise look like an overlap. */
+function handoffTo(model: RunModel, { process, key, from }: Hold): StoryEvent['handoff'] {
+  const earlier = model.clients.flatMap(({ holds }) => holds.filter((hold) => hold.key === key && hold.from < from));
+  const previous = earlier.sort((a, b) => a.from - b.from).at(-1);
+  const release = previous?.release;
+  if (!release || release.process === process || release.from > from || release.reply !== true) return undefined;
+  if ((previous.leaseEnd ?? Number.POSITIVE_INFINITY) < release.from) return undefined;
+  return { op: release.op, describe: (t) => t.say(lockStrings.followsRelease(process, release.process)) };
 }
 
 /**

@@ -24,6 +24,8 @@ export interface StoryEvent {
   readonly isBeginning?: boolean;
   /** For a fault, its kind and targets. */
   readonly fault?: string;
+  /** For an acquisition, the previous holder's `release` call, and a description to use if that call has no step. */
+  readonly handoff?: { readonly op: number; readonly describe: (t: StoryStrings) => string } | undefined;
 
   readonly describe: (t: StoryStrings) => string;
 }

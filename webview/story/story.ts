@@ -55,7 +55,7 @@ export const storyOf = memoizeByRun((model: RunModel): readonly StoryStep[] => {
   let last = -1;
   return chosen
     .sort((a, b) => a.time - b.time)
-    .map(({ time, seen: shown = time, ops = [], weight, who, describe }) => {
+    .map(({ time, seen: shown = time, ops = [], weight, who, describe, handoff }) => {
       const isCause = weight === weights.guilty;
       // Give the steps distinct, increasing playhead times.
       const seen = Math.max(shown, last + 1);
@@ -69,7 +69,7 @@ export const storyOf = memoizeByRun((model: RunModel): readonly StoryStep[] => {
         did: lineOf(model, ops),
         who,
         about: '',
-        describe,
+        describe: handoff && !chosen.some((step) => step.ops?.includes(handoff.op)) ? handoff.describe : describe,
       };
     });
 });

@@ -71,6 +71,11 @@ describe("a lock run's decisive event", () => {
     assert.ok(sessionsAt(queue, 'zookeeper', decisiveStep(queue).at)[0]?.ended);
   });
 
+  it('follows the restart of the masters that vote for the second holder', () => {
+    const steps = storyOf(modelOf('redlock/reference/restarted-empty')).map(({ describe }) => describe(t.story));
+    assert.match(steps.join('\n'), /redis-4 and redis-5 are down.*redis-4 and redis-5 are back up.*B acquires/s);
+  });
+
   it('is described by its effect', () => {
     for (const [name, words] of [
       ['redis-lock/reference/wrong-release', /^A’s release deletes nothing$/],

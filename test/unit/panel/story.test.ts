@@ -76,16 +76,20 @@ describe('the list of steps for a run', () => {
   it('explains why a run passed', () => {
     assert.deepEqual(stepsOf(wrongRelease('reference')).slice(3), [
       'A’s release deletes nothing',
-      'C acquires the lock',
+      'C acquires the lock after B releases it',
     ]);
     assert.deepEqual(stepsOf(crash()).slice(1), ['A is killed', 'A’s lease expires', 'B acquires the lock']);
-    assert.deepEqual(stepsOf(oneAtATime()), ['A acquires the lock', 'B acquires the lock', 'C acquires the lock']);
+    assert.deepEqual(stepsOf(oneAtATime()), [
+      'A acquires the lock',
+      'B acquires the lock after A releases it',
+      'C acquires the lock after B releases it',
+    ]);
   });
 
   it('includes the late charge and the refund that was never sent', () => {
     const story = summarizedSteps('saga/compensating/late-step');
     assert.match(story, /coordinator to account-service: refund.*: never sent/);
-    assert.match(story, /account-service: charge order-1 commits \(ann: balance 100.00 → 75.00.*$/);
+    assert.match(story, /account-service: charge order-1 takes effect \(ann: balance 100.00 → 75.00.*$/);
   });
 
   it('follows the affected order in a history without a summary', () => {

@@ -15,6 +15,18 @@ import { wrongRelease } from '../../support/redis-lock-histories.ts';
 const ms = 1e6;
 const locks = wrongRelease('naive');
 
+describe('a key that is lost in a restart', () => {
+  it('disappears when the server restarts, not when the observer reconnects', () => {
+    const { header, events } = recorded('redis-failover/naive/acknowledged');
+    const model = new RunModel(header, events);
+    const restart = model.faults.find(({ kind }) => kind === 'restart-empty');
+    const [lock] = model.service('replica')?.keys ?? [];
+    assert.ok(restart && lock);
+    assert.equal(keyAt(lock, restart.from - 1)?.owner, 'A');
+    assert.equal(keyAt(lock, restart.from), undefined);
+  });
+});
+
 describe('prepared transactions that the observer missed', () => {
   /** Returns each lane's key and outcome. A statement that starts with '!' fails, and one with '?' gets no response. */
   function lanesAfter(kind: string, ...statements: string[]): string[] {

@@ -133,7 +133,7 @@ const entries = {
       about: 'Holds back all responses and delivers them when the fault is healed.',
       duration: 'heals',
       mild: true,
-      label: text('link held', '链路阻塞'),
+      label: text('responses held back', '响应被拦截'),
       describe: ({ who, to }) => text(`${who} gets no response from ${to}`, `${who} 收不到 ${to} 的响应`),
     },
   },

@@ -80,6 +80,6 @@ describe('a lab whose servers are starting', () => {
     assert.match((await facts.textContent()) ?? '', /^3 clients · naive · [\d.]+ s$/);
     const lab = await describeLab(twoPhaseCommit);
     await panel.batch([{ type: 'standing', standing: { lab, scene: lab.scenes[0]?.id ?? '', client: 'naive' } }]);
-    assert.equal(await facts.textContent(), '1 client');
+    assert.equal(await facts.textContent(), '1 process');
   });
 });

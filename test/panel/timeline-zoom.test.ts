@@ -56,7 +56,14 @@ describe('exploring the timeline', () => {
 
   it('explains only the marks that the run uses', async () => {
     const entries = await panel.page.locator('.timeline-legend li').allTextContents();
-    assert.deepEqual(entries, ['lock held', 'held after expiry', 'waiting', 'lease left', 'command', 'paused']);
+    assert.deepEqual(entries, [
+      'lock held',
+      'held after expiry',
+      'waiting',
+      'lease left',
+      'command',
+      'frozen or paused',
+    ]);
     await panel.page.getByRole('button', { name: 'Zoom in' }).click();
     await assertReadable(panel);
     await assertFits(panel, 'zoomed');

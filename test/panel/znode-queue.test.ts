@@ -7,6 +7,7 @@ import { zkLock } from '../../src/labs/zk-lock/lab.ts';
 import { zkSequentialLock } from '../../src/labs/zk-sequential-lock/lab.ts';
 import type { View } from '../../src/protocol/panel-state.ts';
 import { viewOf } from '../support/panel-views.ts';
+import { recordedView } from '../support/recorded-view.ts';
 import { herd } from '../support/thundering-herd-history.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
@@ -35,6 +36,14 @@ describe('the znode queue in the panel', () => {
       await assertReadable(panel);
     });
   }
+
+  it('does not call the owner of an orphaned znode the holder', async () => {
+    const panel = await open();
+    await panel.snapshot(await recordedView('zk-sequential-lock/naive/lost-reply'));
+    assert.match(await panel.page.locator('.queue-notes').innerText(), /^the first znode belongs to A/);
+    await panel.snapshot(await viewOfHerd());
+    assert.match(await panel.page.locator('.queue-notes').innerText(), /^A holds the lock/);
+  });
 
   it('shows the thundering herd without scrolling, because the scene features it', async () => {
     const panel = await open({ width: 508, height: 850 });

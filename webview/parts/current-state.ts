@@ -4,7 +4,8 @@ import { serverName } from '../../src/protocol/server-kinds.ts';
 import { initials } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan } from '../model/run-types.ts';
-import { type Belief, type ClientState, clientAt } from '../model/state-at-time.ts';
+import { serviceStateAt } from '../model/service-state.ts';
+import { type ClientState, clientAt } from '../model/state-at-time.ts';
 import type { Frame } from '../state/frame.ts';
 import { pauseLabel, stopLabel } from '../strings/strings.ts';
 import { colourClass } from '../timeline/drawing-context.ts';
@@ -24,13 +25,13 @@ export function currentStateCard(frame: Frame, model: RunModel): Card {
       <ul class=${clients.length > few ? 'many' : ''}>${clients.map((now) => clientLine(frame, model, now))}</ul></section>
     ${servers(frame, model)}
   </div>`;
-  const now = clients.map(({ process, belief }) => `${process} ${stateLabel(frame, model, belief)}`).join(' · ');
+  const now = clients.map((client) => `${client.process} ${stateLabel(frame, model, client)}`).join(' · ');
   return { id: 'now', title: t.thisMoment, now, body };
 }
 
-/** Returns the label for a client's state. A service process that has not started yet is labeled as if it were idle. */
-function stateLabel({ t }: Frame, { header }: RunModel, belief: Belief): string {
-  return t.beliefs[header.parts && belief === 'absent' ? 'idle' : belief];
+function stateLabel({ t, at }: Frame, model: RunModel, { process, belief }: ClientState): string {
+  const service = model.header.parts && model.client(process);
+  return service ? t.processStates[serviceStateAt(model, service, at)] : t.beliefs[belief];
 }
 
 function clientLine(frame: Frame, model: RunModel, now: ClientState): TemplateResult {
@@ -40,7 +41,7 @@ function clientLine(frame: Frame, model: RunModel, now: ClientState): TemplateRe
     const isAtBreakpoint = now.process === model.header.debugged;
     const label = pauseLabel(t, now.process, model.header.debugged);
     notes.push(html`<span class="note ${isAtBreakpoint ? 'breakpoint' : ''}">${label}</span>`);
-  } else if (now.frozen) {
+  } else if (now.frozen && (now.frozen.at || !model.header.parts)) {
     notes.push(html`<span class="note">${now.frozen.at ? stopLabel(t, now.frozen.at) : t.frozen}</span>`);
   }
   for (const [kind, links] of Map.groupBy(now.links, (link) => link.kind)) {
@@ -56,7 +57,7 @@ function clientLine(frame: Frame, model: RunModel, now: ClientState): TemplateRe
   if (now.attempts > 1) notes.push(html`<span class="note">${t.attempts(now.attempts)}</span>`);
   return html`<li class="client ${colourClass(model, now.process)} is-${now.belief}">
     <b class="chip-html">${initials(now.process)}</b>${model.header.parts ? html`<span class="process-name">${now.process}</span>` : nothing}
-    <span class="belief"><span class="word">${stateLabel(frame, model, now.belief)}</span>${notes}</span>
+    <span class="belief"><span class="word">${stateLabel(frame, model, now)}</span>${notes}</span>
     ${faultButtons(frame, model, now)}
   </li>`;
 }

@@ -100,7 +100,8 @@ function kindOfService(t: Strings, alike: readonly LabServerStatus[]): TemplateR
 function runFacts(frame: Frame, run: RunModel | undefined): string {
   const { view, now, live, clock, t } = frame;
   const scene = view.lab?.scenes.find((s) => s.id === view.scene);
-  const facts = [t.clientCount(run?.clients.length ?? scene?.processes.length ?? 0)];
+  const count = run?.clients.length ?? scene?.processes.length ?? 0;
+  const facts = [view.lab?.track === 'locks' ? t.clientCount(count) : t.processCount(count)];
   if (run) {
     facts.push(clientTitle(frame, run));
     const libraries = new Set(

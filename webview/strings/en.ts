@@ -25,6 +25,7 @@ export const en = {
   notAsExpected: 'not as expected',
   serviceStates: { stopped: 'stopped', starting: 'starting', ready: 'ready', failed: 'failed' },
   clientCount: (n: number) => (n === 1 ? '1 client' : `${n} clients`),
+  processCount: (n: number) => (n === 1 ? '1 process' : `${n} processes`),
   spokenBy: (library: string) => `client library ${library}`,
   run: 'Run scene',
   stop: 'Stop',
@@ -110,6 +111,14 @@ export const en = {
     done: 'done',
     killed: 'killed',
   },
+  processStates: {
+    running: 'running',
+    paused: 'has a paused operation',
+    frozen: 'frozen',
+    blocked: 'waiting for a lock',
+    done: 'done',
+    killed: 'killed',
+  },
   attempts: (n: number) => (n === 1 ? '1 attempt' : `${n} attempts`),
   frozen: 'frozen',
   /** A client waiting at a crash point before or after a command. */
@@ -165,7 +174,9 @@ export const en = {
   queue: {
     title: (key: string) => `Queue for ${key}`,
     empty: 'the queue is empty',
-    first: (owner: string) => `${owner} holds the lock`,
+    holder: (owner: string) => `${owner} holds the lock`,
+    /** The owner of the first znode does not know that it has the lock, or has died. */
+    first: (owner: string) => `the first znode belongs to ${owner}`,
     watches: (n: number) => (n === 1 ? '1 watcher' : `${n} watchers`),
     woke: (n: number) => (n === 1 ? 'the last change woke 1 waiter' : `the last change woke ${n} waiters`),
     session: (process: string) => `${process}’s session`,

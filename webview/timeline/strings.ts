@@ -23,7 +23,7 @@ export const strings = {
   leaseLeft: text('lease left', '剩余租约'),
   renewal: text('renewal', '续期'),
   command: text('command', '命令'),
-  paused: text('paused', '暂停'),
+  paused: text('frozen or paused', '冻结或暂停'),
   linkFault: text('link fault', '链路故障'),
   serverFault: text('server fault', '服务器故障'),
   waitingFor: (target: string): Text => text(`waiting for ${target}`, `等待 ${target}`),

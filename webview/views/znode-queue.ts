@@ -2,6 +2,7 @@
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import type { RunModel } from '../model/run-model.ts';
+import { clientAt } from '../model/state-at-time.ts';
 import type { Card } from '../parts/card.ts';
 import type { Frame } from '../state/frame.ts';
 import { colourClass } from '../timeline/drawing-context.ts';
@@ -36,8 +37,11 @@ export function queueView(frame: Frame, model: RunModel): Card[] {
 function card(frame: Frame, model: RunModel, queue: QueueState): Card {
   const labels = frame.t.queue;
   const { nodes, watches, woken } = queue;
+  const owner = nodes[0]?.owner ?? frame.t.ownerUnknown;
+  const lane = model.client(owner);
+  const isHolder = lane && clientAt(model, lane, frame.at).hold;
   const notes = [
-    ...(nodes[0] ? [labels.first(nodes[0].owner ?? frame.t.ownerUnknown)] : [labels.empty]),
+    isHolder ? labels.holder(owner) : nodes[0] ? labels.first(owner) : labels.empty,
     ...(watches.length > 0 ? [labels.watches(watches.length)] : []),
     ...(woken.size > 0 ? [labels.woke(woken.size)] : []),
   ];

@@ -25,7 +25,13 @@ export function currentStateCard(frame: Frame, model: RunModel): Card {
       <ul class=${clients.length > few ? 'many' : ''}>${clients.map((now) => clientLine(frame, model, now))}</ul></section>
     ${servers(frame, model)}
   </div>`;
-  const now = clients.map((client) => `${client.process} ${stateLabel(frame, model, client)}`).join(' · ');
+  const states = clients.map((client) => ({ process: client.process, label: stateLabel(frame, model, client) }));
+  // The line is often truncated, so list the services that are running normally last.
+  const isRunning = ({ label }: { readonly label: string }): number => Number(label === t.processStates.running);
+  const now = states
+    .sort((a, b) => isRunning(a) - isRunning(b))
+    .map(({ process, label }) => `${process} ${label}`)
+    .join(' · ');
   return { id: 'now', title: t.thisMoment, now, body };
 }
 
@@ -39,8 +45,8 @@ function clientLine(frame: Frame, model: RunModel, now: ClientState): TemplateRe
   const notes: TemplateResult[] = [];
   if (now.frozen?.kind === 'pause') {
     const isAtBreakpoint = now.process === model.header.debugged;
-    const label = pauseLabel(t, now.process, model.header.debugged);
-    notes.push(html`<span class="note ${isAtBreakpoint ? 'breakpoint' : ''}">${label}</span>`);
+    const pause = pauseLabel(t, now.process, model.header.debugged);
+    notes.push(html`<span class="note ${isAtBreakpoint ? 'breakpoint' : ''}">${pause}</span>`);
   } else if (now.frozen && (now.frozen.at || !model.header.parts)) {
     notes.push(html`<span class="note">${now.frozen.at ? stopLabel(t, now.frozen.at) : t.frozen}</span>`);
   }
@@ -55,9 +61,12 @@ function clientLine(frame: Frame, model: RunModel, now: ClientState): TemplateRe
   else if (now.belief === 'believes')
     notes.push(html`<span class="note bad">${now.hold?.sessionEnded ? t.ends['closeSession'] : t.leaseOut}</span>`);
   if (now.attempts > 1) notes.push(html`<span class="note">${t.attempts(now.attempts)}</span>`);
+  const label = stateLabel(frame, model, now);
+  // A note already describes the paused operation. Both texts together would wrap and move the fault buttons.
+  const word = label === t.processStates.paused ? t.processStates.running : label;
   return html`<li class="client ${colourClass(model, now.process)} is-${now.belief}">
     <b class="chip-html">${initials(now.process)}</b>${model.header.parts ? html`<span class="process-name">${now.process}</span>` : nothing}
-    <span class="belief"><span class="word">${stateLabel(frame, model, now)}</span>${notes}</span>
+    <span class="belief"><span class="word">${word}</span>${notes}</span>
     ${faultButtons(frame, model, now)}
   </li>`;
 }

@@ -104,6 +104,8 @@ async function measure(which: string): Promise<void> {
   loop.enable();
   await lab.request({ method: 'run', scene, client });
   loop.disable();
+  if (events.filter(({ index }) => index === 0).length > 1)
+    throw new Error('The machine was overloaded, so the scene ran twice. Stop other work and try again.');
   await panel.until(`host.painted().seen.at(-1)?.[0] >= ${events.length}`);
   const { seen, longTasks, frames } = await panel.page.evaluate<Painted>('host.painted()');
 

@@ -16,18 +16,25 @@ export function keyRows(sequence: Sequence, height: number, options: LayoutOptio
   const center = (decisiveRow(sequence) ?? rows[0])?.time ?? 0;
   const distance = ({ time }: SequenceRow): number => Math.abs(time - center);
   const ranked = rows.toSorted((a, b) => b.priority - a.priority || distance(a) - distance(b));
-  const shown: SequenceRow[] = [];
-  for (const row of ranked.slice(0, maxRows)) {
-    const isOptional = row.priority < essential && shown.length > 0;
-    if (isOptional && (row.priority === 0 || layoutOf(participants, [...shown, row], options).height > height)) break;
-    shown.push(row);
+  const candidates = ranked.slice(0, maxRows).filter(({ priority }, i) => priority > 0 || i === 0);
+  // Each row adds to the height, so search for the longest prefix that fits.
+  let fitting = Math.max(1, candidates.filter(({ priority }) => priority >= essential).length);
+  let limit = Math.min(candidates.length, maxRowsIn(height));
+  while (fitting < limit) {
+    const count = Math.ceil((fitting + limit) / 2);
+    if (layoutOf(participants, candidates.slice(0, count), options).height > height) limit = count - 1;
+    else fitting = count;
   }
-  return shown.sort((a, b) => a.time - b.time);
+  return candidates.slice(0, fitting).sort((a, b) => a.time - b.time);
+}
+
+function maxRowsIn(height: number): number {
+  return Math.ceil(height / (heights.line + heights.rowPadding));
 }
 
 /** Returns the rows of a live run. Once the run is long, each new row moves all the others, so only those that fit are drawn. */
 export function latestRows({ rows, omitted }: Sequence, height: number): readonly SequenceRow[] {
-  return omitted === 0 ? rows : rows.slice(-Math.ceil(height / (heights.line + heights.rowPadding)));
+  return omitted === 0 ? rows : rows.slice(-maxRowsIn(height));
 }
 
 /** Returns the page of consecutive rows that contains the row at `index`. */

@@ -107,7 +107,7 @@ function rowsOf(model: RunModel): Row[] {
 
 /** Parses a row that stores a fencing token alongside its values. */
 function versionOf(value: string, time: number): Version | undefined {
-  if (!value.startsWith('{')) return undefined;
+  if (!value.includes('"fence"')) return undefined;
   const { fence, ...values } = parseRow(value) ?? {};
   return typeof fence === 'number' ? { time, fence, values: Object.values(values).map(String) } : undefined;
 }

@@ -201,6 +201,8 @@ export const en = {
     columns: ['time', 'client', 'server', 'response', 'result'],
     /** Labels for the role that each server reports. */
     roles: byName({ leader: 'leader', follower: 'follower', undecided: 'no leader' }),
+    /** A server's own copy of the address, which it may refuse to return. */
+    stores: (address: string) => `stores ${address}`,
     right: 'correct',
     outdated: (age: string) => `${age} stale`,
     /** Consecutive lookups that returned no address. */

@@ -172,6 +172,7 @@ export const zhCn: typeof en = {
     title: '查询结果',
     columns: ['时间', '客户端', '服务器', '响应', '结果'],
     roles: { leader: 'Leader', follower: 'Follower', undecided: '没有 Leader' },
+    stores: (address) => `保存 ${address}`,
     right: '正确',
     outdated: (age) => `已过期 ${age}`,
     unknown: (times) => (times > 1 ? `未知（${times} 次）` : '未知'),

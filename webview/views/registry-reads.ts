@@ -48,7 +48,7 @@ function shownReads({ at, lanes }: Frame, model: RunModel, reads: readonly Regis
 function member({ t }: Frame, { service, role, value, faults }: Member): TemplateResult {
   const notes = faults.map((kind) => html`<span class="warn">${t.serverFaults[kind]}</span>`);
   return html`<li class="${role === 'leader' ? 'leads' : ''}"><span class="mono">${service}</span>
-    <b>${t.answers.roles[role] ?? role}</b><span class="mono">${value ?? t.free}</span><span class="notes">${notes}</span></li>`;
+    <b>${t.answers.roles[role] ?? role}</b><span class="mono">${value === undefined ? t.free : t.answers.stores(value)}</span><span class="notes">${notes}</span></li>`;
 }
 
 function row({ t }: Frame, model: RunModel, answer: RegistryRead): TemplateResult {

@@ -11,7 +11,7 @@ const expectedStates = [
   [/^killed/, 'killed'],
   [/^restarts$/, 'running'],
   [/^frozen/, 'frozen'],
-  [/^(\S+ )?(paused|hangs)/, 'paused'],
+  [/^(\S+ request )?(paused|hangs)/, 'paused'],
   [/^(still )?waits for/, 'blocked'],
 ] as const;
 

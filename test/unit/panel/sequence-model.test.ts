@@ -49,8 +49,12 @@ describe('the sequence diagram model', () => {
 
   for (const [what, name, pattern] of [
     ['a lock wait', 'two-phase-commit/naive/in-doubt', /waits for stock\/book \(locked by a prepared/],
-    ['which request is paused', 'rocketmq/naive/slow-transaction', /order-1 paused for \d+ ms after.*order-1 resumes/s],
-    ['a pause that never ends as a hang', 'xa/naive/coordinator-hangs', /^order-1 hangs after XA PREPARE$/m],
+    [
+      'which request is paused',
+      'rocketmq/naive/slow-transaction',
+      /order-1 request paused for \d+ ms after.*order-1 request resumes/s,
+    ],
+    ['a pause that never ends as a hang', 'xa/naive/coordinator-hangs', /^order-1 request hangs after XA PREPARE$/m],
     ['which server stored a change', 'cap-compared/naive/same-question', /payments on eureka-1: 10\.0\.0\.1/],
     ['a Consul read mode', 'cap-consul/naive/cut-leader', /read payments \(stale mode\)/],
     [
@@ -70,6 +74,15 @@ describe('the sequence diagram model', () => {
   ] as const) {
     it(`shows ${what}`, () => assert.match(rowsText(modelOf(name)), pattern));
   }
+
+  it('does not draw a command as delivered over a link that is cut', () => {
+    const { rows } = sequenceOf(modelOf('eureka/reference/no-registry'));
+    const lookups = rows.filter(
+      ({ kind, label, status }) => kind === 'message' && /^read/.test(label.en) && status !== 'ok',
+    );
+    assert.ok(lookups.length > 0);
+    for (const { status } of lookups) assert.equal(status, 'undelivered');
+  });
 
   it('translates the reason for a refusal', () => {
     const rows = rowsText(modelOf('tcc/naive/refused'), 'zh-cn');

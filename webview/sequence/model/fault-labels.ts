@@ -65,7 +65,8 @@ export function faultLabelsOf(
     case 'pause': {
       // Only one request pauses, so the labels name it. The process keeps serving other requests.
       const what = lastsToEnd ? text('hangs', '卡住') : phrase(text('paused', '暂停'), duration);
-      return [phrase(requestId, atCrashPoint(what, point)), phrase(requestId, resumes)];
+      const subject = requestId && text(`${requestId} request`, `${requestId} 的请求`);
+      return [phrase(subject, atCrashPoint(what, point)), phrase(subject, resumes)];
     }
     case 'freeze':
       return [phrase(atCrashPoint(phrase(text('frozen', '冻结'), duration), point), request), resumes];

@@ -1,6 +1,7 @@
 /** Determines how a call or command ended, and builds the row for its response. */
 import { type Text, text } from '../../../src/protocol/text.ts';
 import type { Operation } from '../../model/run-types.ts';
+import { covers } from '../../model/state-at-time.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { isRefusal, reasonText, withColon } from './phrases.ts';
 import { isCall, type RunIndex } from './run-index.ts';
@@ -21,7 +22,18 @@ export function statusOf(run: RunIndex, operation: Operation): DraftRow['status'
   // A driver that has lost its connection rejects commands without sending them.
   if (/not queryable|in closed state/.test(error) || (outcome === 'fail' && error.startsWith('ConnectionLoss')))
     return 'undelivered';
+  if (wasCutOff(run, operation)) return 'undelivered';
   return outcome === 'fail' ? 'failed' : 'unanswered';
+}
+
+/** Returns whether a command's link was cut from before it was sent until its sender gave up, and it had no effect. */
+function wasCutOff({ model }: RunIndex, command: Operation): boolean {
+  const { process, service, from, to = Infinity } = command;
+  const isCut = model.faults.some(
+    (fault) =>
+      fault.kind === 'cut' && fault.target === `${process}>${service}` && covers(fault, from) && covers(fault, to),
+  );
+  return isCut && !model.causes.get(service)?.changesBy(command).length;
 }
 
 /** Returns whether an operation ended only because its process exited. */

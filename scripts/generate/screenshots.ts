@@ -201,10 +201,9 @@ async function takeEditor(): Promise<void> {
       await window.command(start, title);
       await panel.scene(2);
       await panel.run();
+      await panel.runEnded();
       await panel.verdict(language === 'en' ? 'Failed' : '没守住');
-      // The verdict appears before the run ends.
       await window.status(language === 'en' ? / · failed$/ : / · 没守住$/).waitFor();
-      await (await panel.button(language === 'en' ? 'Stop' : '停止')).waitFor({ state: 'hidden' });
       await window.page.keyboard.press('Control+b');
       const picture = join(root, 'docs', `wrong-release${suffix(language)}.webp`);
       await writeFile(picture, await asWebp(browser, await window.page.screenshot()));

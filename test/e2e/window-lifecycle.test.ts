@@ -103,6 +103,7 @@ describe('the window lifecycle', function () {
     await reloadAndWaitForExit(window, 3);
     const panel = new PanelPage(window);
     await panel.chosenClient('naive');
+    await panel.scene(1);
     await panel.run();
     await panel.verdict('Passed');
   });

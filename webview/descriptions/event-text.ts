@@ -8,6 +8,7 @@ import { replyText, rowText, shorten } from '../model/format.ts';
 import { isLockRun, lockEffect } from '../model/lock-effects.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Operation } from '../model/run-types.ts';
+import { notSentText, wasNotSent } from '../model/unsent-commands.ts';
 import { pauseLabel, type Strings, stopLabel, withErrorCode } from '../strings/strings.ts';
 import { strings } from '../timeline/strings.ts';
 import { operationTitle } from './tooltip-content.ts';
@@ -51,6 +52,7 @@ export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): 
       }
       const title = operationTitle(operation, t);
       if (event.type === 'invoke') return `${title} …`;
+      if (wasNotSent(operation)) return `${title} → ${t.story.say(notSentText)}`;
       if (event.type === 'info') return `${title} → ${t.noReply}`;
       const reply = replyText(operation);
       return reply === undefined ? `${title} ✓` : `${title} → ${reply}`;

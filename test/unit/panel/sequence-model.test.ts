@@ -3,10 +3,14 @@ import { describe, it } from 'mocha';
 import { labs } from '../../../src/labs/index.ts';
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import { type Language, text } from '../../../src/protocol/text.ts';
+import { whatHappened } from '../../../webview/descriptions/event-text.ts';
 import { withMoney } from '../../../webview/model/money.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
+import { statusOf } from '../../../webview/sequence/model/outcomes.ts';
+import { RunIndex } from '../../../webview/sequence/model/run-index.ts';
 import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';
 import { essential } from '../../../webview/sequence/model/sequence-types.ts';
+import { stringsOf } from '../../../webview/strings/strings.ts';
 import { recorded } from '../../support/read-recording.ts';
 
 function modelOf(name: string, edit = (event: HistoryEvent): HistoryEvent => event): RunModel {
@@ -82,6 +86,17 @@ describe('the sequence diagram model', () => {
     );
     assert.ok(lookups.length > 0);
     for (const { status } of lookups) assert.equal(status, 'undelivered');
+  });
+
+  it('shows a Redis command as not sent if the driver was still reconnecting', () => {
+    const model = modelOf('redlock/wrong/waits-for-ever/no-majority');
+    const failure = model.events.find((event) => event.type === 'fail' && /isn't writeable/.test(event.error ?? ''));
+    assert.ok(failure?.type === 'fail');
+    const operation = model.operations.get(failure.op);
+    assert.ok(operation);
+    assert.equal(statusOf(new RunIndex(model), operation), 'undelivered');
+    assert.match(whatHappened(model, stringsOf('en'), failure), /→ not sent: no connection$/);
+    assert.match(whatHappened(model, stringsOf('zh-cn'), failure), /→ 未发送：连接已断开$/);
   });
 
   it('translates the reason for a refusal', () => {

@@ -2,6 +2,7 @@
 import { type Text, text } from '../../../src/protocol/text.ts';
 import type { Operation } from '../../model/run-types.ts';
 import { covers } from '../../model/state-at-time.ts';
+import { wasNotSent } from '../../model/unsent-commands.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { isRefusal, reasonText, withColon } from './phrases.ts';
 import { isCall, type RunIndex } from './run-index.ts';
@@ -13,16 +14,13 @@ function exitAfter({ model }: RunIndex, { process, from }: Operation): number | 
 }
 
 export function statusOf(run: RunIndex, operation: Operation): DraftRow['status'] {
-  const { outcome, reply, error = '', service } = operation;
+  const { outcome, reply, service } = operation;
   if (outcome === 'ok') return isRefusal(reply) ? 'refused' : 'ok';
   if (outcome === 'pending') return exitAfter(run, operation) === undefined ? 'pending' : 'unanswered';
   if (service === undefined) return 'failed';
   if (isCall(operation))
     return outcome === 'fail' ? 'failed' : run.childrenOf(operation).length > 0 ? 'unanswered' : 'undelivered';
-  // A driver that has lost its connection rejects commands without sending them.
-  if (/not queryable|in closed state/.test(error) || (outcome === 'fail' && error.startsWith('ConnectionLoss')))
-    return 'undelivered';
-  if (wasCutOff(run, operation)) return 'undelivered';
+  if (wasNotSent(operation) || wasCutOff(run, operation)) return 'undelivered';
   return outcome === 'fail' ? 'failed' : 'unanswered';
 }
 

@@ -45,6 +45,7 @@ const reasons: readonly (readonly [RegExp, string, string])[] = [
   [/failed or timed out/i, 'failed or timed out', '失败或超时'],
   [/timed out|not respond in time/i, 'timed out', '超时'],
   [/not queryable|in closed state/, 'no database connection', '数据库连接已断开'],
+  [/Stream isn't writeable/, 'no connection', '连接已断开'],
   [/connect ECONN/, 'cannot connect', '无法连接'],
   [/ECONNRESET|socket hang up|Connection ?(Loss|lost|terminated|is closed)/, 'connection lost', '连接断开'],
   [/(?:check constraint "|CONSTRAINT `)\w+?[_.]([a-z]+)/, '$1 check violated', '违反 $1 的检查约束'],

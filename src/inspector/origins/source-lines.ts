@@ -2,10 +2,10 @@
 import { chmod, mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { channelVariable } from '../../driver-hooks/channel.ts';
+import { OriginReader } from '../../driver-hooks/origin-reader.ts';
 import { cacheFolder } from '../../platform/files/cache-folder.ts';
 import type { Connection, TrafficSink } from '../traffic.ts';
 import { installNodePreload, withPreload } from './node-preload.ts';
-import { OriginReader } from './origin-reader.ts';
 
 const removeFolder = (folder: string): Promise<void> => rm(folder, { recursive: true, force: true, maxRetries: 3 });
 

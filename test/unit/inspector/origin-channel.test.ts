@@ -8,7 +8,7 @@ import fc from 'fast-check';
 import { channelVariable, maxRecordBytes, segmentBytes } from '../../../src/driver-hooks/channel.ts';
 import { OriginWriter } from '../../../src/driver-hooks/node/origin-writer.ts';
 import { budget } from '../../../src/driver-hooks/node/token-bucket.ts';
-import { OriginReader } from '../../../src/inspector/origins/origin-reader.ts';
+import { OriginReader } from '../../../src/driver-hooks/origin-reader.ts';
 import { SourceLines } from '../../../src/inspector/origins/source-lines.ts';
 
 describe('source line channel', () => {

@@ -1,9 +1,8 @@
-/** Reads the hook records of one connection. src/driver-hooks/channel.ts describes the format. */
+/** Reads the hook records of one connection. channel.ts describes the format. */
 import { closeSync, constants, openSync, readSync, unlinkSync } from 'node:fs';
 import { isAbsolute, join, sep } from 'node:path';
 import * as v from 'valibot';
-import { channelVersion, maxRecordBytes, segmentBytes, segmentName } from '../../driver-hooks/channel.ts';
-import type { Command } from '../traffic.ts';
+import { channelVersion, maxRecordBytes, segmentBytes, segmentName } from './channel.ts';
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const header = v.object({ version: v.literal(channelVersion), pid: count });
@@ -16,6 +15,12 @@ const record = v.object({
 });
 const message = v.union([record, v.object({ continued: v.literal(true) })]);
 type OriginRecord = v.InferOutput<typeof record>;
+
+export interface CommandOrigin {
+  /** An absolute path with forward slashes, and a one-based line number. */
+  readonly line?: { readonly file: string; readonly line: number };
+  readonly task?: string;
+}
 
 const scratch = Buffer.allocUnsafe(32 * 1024);
 
@@ -40,7 +45,7 @@ export class OriginReader {
    * Returns the origin of the byte at `offset`. Offsets must not decrease between calls. If the record file is missing
    * or invalid, this call and all later calls return undefined.
    */
-  originAt(offset: number): Command['origin'] {
+  originAt(offset: number): CommandOrigin | undefined {
     if (this.#closed) return undefined;
     try {
       while (!this.#record || this.#record.to <= offset) {

@@ -4,29 +4,16 @@
  */
 
 import { chmod, readFile, writeFile } from 'node:fs/promises';
-import { basename, delimiter, join, resolve } from 'node:path';
+import { basename, join } from 'node:path';
 import { fetchJars, type Jars } from '../platform/downloads/maven.ts';
 import { findJdk, type Jdk } from '../platform/executables/find-java.ts';
-import { commandFile } from '../platform/programming-languages.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { Manifest } from '../protocol/library-list.ts';
 import { text } from '../protocol/text.ts';
+import { type BuildContext, writeCommand } from './build-context.ts';
+import { compileJava } from './java/compile-java.ts';
 
-/**
- * Runs a program in the build folder.
- * @throws HumanError if the program is missing or fails.
- */
-export type Run = (program: string, ...args: readonly string[]) => Promise<void>;
-
-export interface BuildContext {
-  readonly folder: string;
-  /** The folder's final location after the build. */
-  readonly home: string;
-  /** The Python or Java executable used to build and run the program. */
-  readonly tool: string;
-  readonly run: Run;
-  readonly signal: AbortSignal;
-}
+export { type BuildContext, type Run, writeCommand } from './build-context.ts';
 
 /** Builds the program and returns its file name. */
 export type Build = (context: BuildContext) => Promise<string>;
@@ -52,7 +39,7 @@ export const builders: Readonly<Record<Manifest, Build>> = {
     await fetchJars(jars, context.folder, context.signal);
     return compileJava(
       context,
-      'Client.java',
+      ['Client.java'],
       'Client',
       Object.keys(jars).map((path) => basename(path)),
     );
@@ -75,27 +62,6 @@ export const builders: Readonly<Record<Manifest, Build>> = {
  */
 export function clientJdk(name: string): Promise<Jdk> {
   return findJdk(name, { code: 'no-builder', fallback: 11 });
-}
-
-/** @param jars paths that are absolute or relative to the build folder */
-export async function compileJava(
-  { folder, home, run, tool: java }: BuildContext,
-  source: string,
-  main: string,
-  jars: readonly string[],
-): Promise<string> {
-  const options = ['-encoding', 'UTF-8', '-proc:none', '-d', '.', '-cp', jars.join(delimiter)];
-  // Request English messages, because javac prints other languages in the console's code page.
-  await run(java, '-Duser.language=en', '-m', 'jdk.compiler/com.sun.tools.javac.Main', ...options, source);
-  const quick = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx128m', '-Dfile.encoding=UTF-8'];
-  const classPath = ['.', ...jars].map((path) => resolve(home, path)).join(delimiter);
-  return writeCommand(folder, [java, ...quick, '-cp', classPath, main]);
-}
-
-/** Writes a command line to a command file and returns the file's name. */
-export async function writeCommand(folder: string, argv: readonly string[]): Promise<string> {
-  await writeFile(join(folder, commandFile), JSON.stringify(argv));
-  return commandFile;
 }
 
 function notOnWindows(): HumanError {

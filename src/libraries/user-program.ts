@@ -14,8 +14,9 @@ import { serialQueue } from '../platform/serial-queue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { buildCached } from './build.ts';
-import { type Build, builders, clientJdk, compileJava, writeCommand } from './builders.ts';
+import { type Build, builders, clientJdk, writeCommand } from './builders.ts';
 import { findPython, type PythonChoice } from './find-python.ts';
+import { compileJava } from './java/compile-java.ts';
 
 type ProgressListener = (message: Text) => void;
 
@@ -160,7 +161,7 @@ async function buildJava(
       name,
       files,
       tool: await clientJdk(name),
-      build: (context) => compileJava(context, 'lock.java', main, classPath),
+      build: (context) => compileJava(context, ['lock.java'], main, classPath),
     },
     report,
     signal,

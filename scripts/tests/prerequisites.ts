@@ -4,6 +4,7 @@ import type { DoctorFinding } from '../../src/protocol/lab-process-messages.ts';
 import { text } from '../../src/protocol/text.ts';
 import { findPgBouncer } from '../../test/contract/patterns/conditions/support/pgbouncer.ts';
 import { chromiumPath } from '../../test/support/chromium.ts';
+import { installCheckstyle, installPythonTools } from '../lint/tools.ts';
 import { install, mayInstall, missing, unlockSudo } from '../setup/apt.ts';
 import { installChinese } from '../setup/chinese-language-pack.ts';
 import { installCodeServer } from '../setup/code-server.ts';
@@ -36,6 +37,7 @@ export function installPrerequisites(needs: ReadonlySet<Prerequisite>): Readonly
     'oldest-vscode': () => packages.then(installOldestEditor),
     package: provideExtension,
     pip: () => packages,
+    linters: () => packages.then(() => Promise.all([installCheckstyle(), installPythonTools()])),
   };
   return new Map(Array.from(needs, (need) => [need, works[need]()]));
 }
@@ -54,9 +56,12 @@ async function providePackages(needs: ReadonlySet<Prerequisite>): Promise<readon
   }
   if (needs.has('servers'))
     packages.push(...(await missing(['python3', 'python3-redis', 'python3-kazoo', 'python3-psycopg'])));
-  if (needs.has('servers') && !(await succeeds('go', ['version']))) packages.push('golang-go');
+  if ((needs.has('servers') || needs.has('linters')) && !(await succeeds('go', ['version'])))
+    packages.push('golang-go');
   if (needs.has('servers') && !(await findPgBouncer())) packages.push('pgbouncer');
-  if (needs.has('pip') && !(await succeeds('python3', ['-m', 'pip', '--version']))) packages.push('python3-pip');
+  if (needs.has('linters') && !(await succeeds('javac', ['-version']))) packages.push('default-jdk-headless');
+  if ((needs.has('pip') || needs.has('linters')) && !(await succeeds('python3', ['-m', 'pip', '--version'])))
+    packages.push('python3-pip');
   if (needs.has('engine')) packages.push(...(await missing(['mmdebstrap', 'debian-archive-keyring'])));
   if (needs.has('browser')) packages.push(...(await missing(['chromium-headless-shell', 'fonts-noto-cjk'])));
   if (needs.has('addon')) packages.push(...(await missing(addonIsMadeWith)));

@@ -16,13 +16,13 @@ export interface Stage extends Pick<Suite, 'name' | 'needs' | 'after' | 'exclusi
 }
 
 /**
- * Creates a stage that runs a tool from node_modules. The stage is reported as a single test, which passes if the tool
- * exits successfully.
+ * Creates a stage that runs a Node script. The stage is reported as a single test, which passes if the script exits
+ * successfully.
  */
-function check(name: string, script: string, ...args: string[]): Stage {
+function check(name: string, args: readonly string[], needs: Stage['needs'] = []): Stage {
   const work = async (write: Write): Promise<Tally> => {
     try {
-      write(await run(process.execPath, [`node_modules/${script}`, ...args], { cwd: root, limit: 5 * 60_000 }));
+      write(await run(process.execPath, args, { cwd: root, limit: 10 * 60_000 }));
       return onePassed;
     } catch (error) {
       if (!(error instanceof CommandFailed)) throw error;
@@ -30,7 +30,7 @@ function check(name: string, script: string, ...args: string[]): Stage {
       return oneFailed(name, error.message);
     }
   };
-  return { name, needs: [], run: (lane, write) => lane(() => work(write)) };
+  return { name, needs, run: (lane, write) => lane(() => work(write)) };
 }
 
 const colors = Boolean(process.stdout.isTTY);
@@ -39,9 +39,11 @@ const colors = Boolean(process.stdout.isTTY);
 const compiling = ['--pretty', String(colors), '--checkers', '1'];
 
 const checks: readonly Stage[] = [
-  check('lint', '@biomejs/biome/bin/biome', 'ci', colors ? '--colors=force' : '--colors=off', '.'),
-  check('types', 'typescript/bin/tsc', ...compiling, '-p', '.'),
-  check('types of the panel', 'typescript/bin/tsc', ...compiling, '-p', 'webview'),
+  check('lint', ['node_modules/@biomejs/biome/bin/biome', 'ci', colors ? '--colors=force' : '--colors=off', '.']),
+  check('types', ['node_modules/typescript/bin/tsc', ...compiling, '-p', '.']),
+  check('types of the panel', ['node_modules/typescript/bin/tsc', ...compiling, '-p', 'webview']),
+  check('lint-languages', ['scripts/lint-languages.ts', '--only', 'lint'], ['linters']),
+  check('types-python', ['scripts/lint-languages.ts', '--only', 'types'], ['linters']),
 ];
 
 /** Matches test titles that contain one of the lab IDs as a whole word. */

@@ -1,7 +1,16 @@
 /** Defines each test suite's files and prerequisites. */
 import { isFullSuite } from '../../test/support/full-suite.ts';
 
-export type Prerequisite = 'servers' | 'addon' | 'engine' | 'browser' | 'vscode' | 'oldest-vscode' | 'package' | 'pip';
+export type Prerequisite =
+  | 'servers'
+  | 'addon'
+  | 'engine'
+  | 'browser'
+  | 'vscode'
+  | 'oldest-vscode'
+  | 'package'
+  | 'pip'
+  | 'linters';
 
 export interface Suite {
   readonly name: string;
@@ -82,7 +91,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'contract',
     files: ['test/contract/**/{zookeeper*,published-clients}.test.ts', 'test/contract/**/*.test.ts'],
-    needs: ['servers', 'addon'],
+    needs: ['servers', 'addon', 'linters'],
     apart: true,
   },
   {

@@ -115,7 +115,7 @@ async function load(message: Extract<ToClient, { type: 'load' }>): Promise<void>
     const context = { name, links, tracer, call: createCall(calling, tracer) };
     const loaded = isModule(message.file)
       ? { code: (await start.importFile(pathToFileURL(message.file).href + instance)) as RoleContext['code'] }
-      : await (await import('./programs/program-adapter.ts')).adaptProgram(message.file, message.runs, context);
+      : await (await import('./programs/program-adapter.ts')).adaptProgram(message, tracer);
     member.role = await roleOf(message.runs, { ...context, ...loaded });
     const port = calling.serves ? await serveCalls(member.role, calling.token, tracer) : undefined;
     send({ type: 'loaded', client: name, ...(port === undefined ? {} : { port }) });

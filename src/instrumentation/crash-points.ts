@@ -90,7 +90,7 @@ function matches(boundary: Boundary, at: CommandAtBoundary): boolean {
   const { words, line } = boundary;
   return (
     (['side', 'operation', 'service', 'during'] as const).every((name) => (boundary[name] ?? at[name]) === at[name]) &&
-    (line === undefined || (line.file === at.line?.file && line.line === at.line.line)) &&
+    (line === undefined || (line?.file === at.line?.file && line?.line === at.line?.line)) &&
     (words === undefined || matchesWords(at, words))
   );
 }

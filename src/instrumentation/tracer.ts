@@ -49,7 +49,12 @@ export interface Command<T> {
 interface Current {
   readonly op: number;
   readonly operation: string;
+  /** The line of the operation's latest command that had one. */
+  lastLine?: SourceLine;
 }
+
+/** An error that a program reported. It has no stack trace of the program, so it is located by the last command. */
+export class ProgramError extends Error {}
 
 /** Records a notification when a watch fires. */
 export type WatchListener = (key: string, event: string) => void;
@@ -155,7 +160,7 @@ export class Tracer {
     try {
       outcome = await this.#current.run(current, act);
     } catch (error) {
-      outcome = this.#thrown(error);
+      outcome = this.#thrown(error, current);
     }
     this.#send({ type: 'done', client: this.name, op, outcome });
   }
@@ -177,12 +182,13 @@ export class Tracer {
     const op = this.#offset + this.#commands++;
     const fields = { process: this.name, operation, op, parent };
     this.#emit({ type: 'invoke', time: this.now(), ...fields, value: toHistoryValue(request) });
+    const current = { op, operation };
     try {
-      const { value } = await this.#current.run({ op, operation }, act);
+      const { value } = await this.#current.run(current, act);
       this.#emit({ type: 'ok', time: this.now(), ...fields, value: toHistoryValue(value) });
       return value;
     } catch (error) {
-      this.#emit({ time: this.now(), ...fields, ...this.#thrown(error) });
+      this.#emit({ time: this.now(), ...fields, ...this.#thrown(error, current) });
       throw error;
     }
   }
@@ -198,6 +204,7 @@ export class Tracer {
     if (current === undefined) return send(() => {});
     const { op: parent, operation: during } = current;
     const { operation, service, args, line = this.lineOf(new Error()) } = command;
+    if (line) current.lastLine = line;
     const issued = { ...command, line, parent };
     if (!this.points.isArmed) return this.#sent(issued, send);
     const at = { operation, service, args, words: commandText(args).slice(0, 200), parent, during, line };
@@ -258,8 +265,8 @@ export class Tracer {
   }
 
   /** Returns an indeterminate outcome, because an operation that threw may still have taken effect. */
-  #thrown(error: unknown): Outcome {
-    const line = this.lineOf(error);
+  #thrown(error: unknown, { lastLine }: Current): Outcome {
+    const line = error instanceof ProgramError ? lastLine : this.lineOf(error);
     return { type: 'info', error: describeThrown(error), ...(line ? { line } : {}) };
   }
 

@@ -60,10 +60,19 @@ export interface Boundary {
   readonly words?: string;
   /** The operation that issues the command, such as 'release'. */
   readonly during?: string;
-  /** The source line that issues the command. */
-  readonly line?: SourceLine;
+  /** The source line that issues the command. Null matches only commands that have no source line. */
+  readonly line?: SourceLine | null;
   /** The occurrence number, starting at 1. */
   readonly nth: number;
+}
+
+/** The driver hooks through which a program reports its source lines. */
+export interface ProgramHooks {
+  /** A private folder in which the client creates the program's channel. */
+  readonly folder: string;
+  /** Arguments to insert after the program's executable. */
+  readonly arguments: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
 }
 
 export type ToClient =
@@ -87,6 +96,8 @@ export type ToClient =
       readonly skipped?: number | undefined;
       /** Present if the run measures the coverage of this client's code. */
       readonly instrumented?: InstrumentedSources | undefined;
+      /** Present if the code is a program that should report its source lines. */
+      readonly hooks?: ProgramHooks | undefined;
     }
   /** Starts the run. `epoch` is time zero: the lab process's `process.hrtime.bigint()` as a decimal string. */
   | { readonly type: 'begin'; readonly epoch: string }

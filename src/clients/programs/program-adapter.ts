@@ -2,12 +2,14 @@
 
 import { openTracingRelay } from '../../instrumentation/wire/tracing-relay.ts';
 import type { RedisMastersTools, WritingLock } from '../../learner-api/api.ts';
-import type { ClientEntry } from '../../protocol/client-messages.ts';
+import type { ToClient } from '../../protocol/client-messages.ts';
 import { serverName } from '../../protocol/server-kinds.ts';
 import { loadWireProtocol } from '../load-connector.ts';
 import { InvalidClientError, type RoleContext } from '../roles/role.ts';
+import { createCall } from '../rpc/call.ts';
 import { startCallGateway } from './call-gateway.ts';
 import { OperationTracker } from './operation-tracker.ts';
+import { ProgramLines } from './program-lines.ts';
 import { ProgramProcess } from './program-process.ts';
 
 /**
@@ -17,12 +19,12 @@ import { ProgramProcess } from './program-process.ts';
  * @throws InvalidClientError if the program cannot be started or does not follow the protocol.
  */
 export async function adaptProgram(
-  file: string,
-  runs: ClientEntry,
-  { name, links, tracer, call }: Omit<RoleContext, 'code'>,
+  { file, runs, name, links, calling, labs, hooks }: Extract<ToClient, { type: 'load' }>,
+  tracer: RoleContext['tracer'],
 ): Promise<Pick<RoleContext, 'code' | 'links'>> {
   const tasks = new OperationTracker();
-  const environment: Record<string, string> = { CLIENT_NAME: name };
+  const lines = hooks && new ProgramLines(hooks.folder, labs);
+  const environment: Record<string, string> = { ...hooks?.environment, ...lines?.environment, CLIENT_NAME: name };
   for (const [service, link] of Object.entries(links)) {
     const wire = await loadWireProtocol(link.kind);
     if (!wire)
@@ -33,16 +35,19 @@ export async function adaptProgram(
       tracer,
       service,
       within: tasks.within.bind(tasks),
+      linesOf: (connection) => lines?.of(connection),
       log: console.error,
     });
+    lines?.listen(port);
     const isAlone = Object.values(links).filter(({ kind }) => kind === link.kind).length === 1;
     for (const [suffix, address] of Object.entries(wire.addresses({ ...link, port }, name))) {
       for (const prefix of isAlone ? [service, link.kind] : [service])
         environment[`${prefix.toUpperCase().replaceAll('-', '_')}_${suffix}`] = address;
     }
   }
-  if ('part' in runs) environment.CALL_URL = await startCallGateway(call, tasks);
-  const program = new ProgramProcess(file, environment, tasks);
+  if ('part' in runs)
+    environment.CALL_URL = await startCallGateway((line) => createCall(calling, tracer, line), tasks, lines);
+  const program = new ProgramProcess(file, hooks?.arguments ?? [], environment, tasks);
   await program.begin({ name, ...('part' in runs ? { part: runs.part } : {}) });
   return {
     code:

@@ -2,6 +2,7 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
+import { ProgramError } from '../../instrumentation/tracer.ts';
 import { memoryLimit, memoryOf } from '../../platform/processes/health-check.ts';
 import { commandOf } from '../../platform/programming-languages.ts';
 import { InvalidClientError } from '../roles/role.ts';
@@ -29,10 +30,16 @@ export class ProgramProcess {
   #lost = new AbortController();
   #ended: Error | undefined;
 
-  constructor(file: string, environment: Readonly<Record<string, string>>, tasks: OperationTracker) {
+  /** @param options arguments to insert after the executable */
+  constructor(
+    file: string,
+    options: readonly string[],
+    environment: Readonly<Record<string, string>>,
+    tasks: OperationTracker,
+  ) {
     const [program, ...args] = commandOf(file);
     this.#tasks = tasks;
-    this.#child = spawn(program, args, {
+    this.#child = spawn(program, [...options, ...args], {
       stdio: ['pipe', 'pipe', 'pipe'],
       // Use a separate process group, so that signals also reach the program's children.
       detached: process.platform !== 'win32',
@@ -82,7 +89,7 @@ export class ProgramProcess {
     this.#child.stdin.write(`${JSON.stringify({ id, ...request })}\n`);
     try {
       const response = await waiting.promise;
-      if (response.error) throw new Error(response.error);
+      if (response.error) throw new ProgramError(response.error);
       return response;
     } finally {
       this.#waiting.delete(id);

@@ -6,6 +6,7 @@
 import type { Tracer } from '../../instrumentation/tracer.ts';
 import type { Call, CallFailure } from '../../learner-api/api.ts';
 import type { PeerCalls } from '../../protocol/client-messages.ts';
+import type { SourceLine } from '../../protocol/history.ts';
 import { maxBodyBytes, readJson, toBoundedJson } from '../json-body.ts';
 
 class CallError extends Error implements CallFailure {
@@ -30,7 +31,8 @@ interface Post {
   readonly limit: number;
 }
 
-export function createCall({ ports, token, limit }: PeerCalls, tracer: Tracer): Call {
+/** @param line the line to record, if the caller is a program and therefore not on the stack */
+export function createCall({ ports, token, limit }: PeerCalls, tracer: Tracer, line?: SourceLine): Call {
   return async <Reply>(to: string, operation: string, request: unknown): Promise<Reply> => {
     const port = ports[to];
     if (port === undefined) throw new Error(`${tracer.name} has no link to a process named ${to}.`);
@@ -40,6 +42,7 @@ export function createCall({ ports, token, limit }: PeerCalls, tracer: Tracer): 
         operation: `call ${operation}`,
         service: to,
         args: payload,
+        line,
         refused: (error) => error instanceof CallError && error.answered,
       },
       (_notice, op) => {

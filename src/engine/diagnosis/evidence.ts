@@ -87,9 +87,10 @@ export function evidenceOf(
     code.processes?.includes(process) ?? withLines.get(process)?.some(({ line }) => ownLine(line, files)) ?? true;
   const [tasks, commands] = [allTasks.filter(isOwn), allCommands.filter(isOwn)];
   const index = new SourceIndex(files[0] ?? '', code.source ?? '');
+  const hasRecordedLines = commands.some(({ invoke }) => invoke.line);
   const located = new Map<string, SourceLine | undefined>();
   const lineOf = (step: Step, { invoke: { operation } }: Task, previous?: number): SourceLine | undefined => {
-    if (step.line) return ownLine(step.line, files);
+    if (step.line || hasRecordedLines) return ownLine(step.line, files);
     const key = `${operation} ${step.signature} ${previous}`;
     if (!located.has(key)) located.set(key, index.locate(step, operation, previous));
     return located.get(key);
@@ -99,7 +100,7 @@ export function evidenceOf(
     for (const [i, command] of task.commands.entries()) {
       const previous = task.commands[i - 1];
       if (!own.has(task)) command.line = undefined;
-      else if (!command.line && previous?.signature === command.signature) command.line = previous.line;
+      else if (!hasRecordedLines && previous?.signature === command.signature) command.line = previous.line;
       else command.line = lineOf(command, task, previous?.line?.line);
     }
   }
@@ -126,7 +127,7 @@ export function evidenceOf(
     (cited[0]?.commands.every(({ operation }) => operation.startsWith('call ')) ? cited[0].commands.at(-1) : undefined);
   if (call?.completion?.type === 'ok') cited.unshift(...tasks.filter(({ invoke }) => invoke.parent === call.invoke.op));
   const end = Math.max(verdict.interval?.to ?? verdict.time, blamed?.completion?.time ?? 0);
-  const hasMatchedLines = commands.some(({ line }) => line) && commands.every(({ invoke }) => !invoke.line);
+  const hasMatchedLines = !hasRecordedLines && commands.some(({ line }) => line);
   return {
     events,
     verdict,

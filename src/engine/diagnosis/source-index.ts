@@ -1,6 +1,6 @@
 /**
- * Finds functions and commands in a source file by their text. Programs in Go, Java and Python report no source lines,
- * because their commands are recorded on the wire.
+ * Finds functions and commands in a source file by their text. Commands are located this way only if the program reports
+ * no source lines, for example because its driver has no hook.
  */
 import { isStatement } from '../../protocol/command-classification.ts';
 import type { SourceLine } from '../../protocol/history.ts';

@@ -18,6 +18,7 @@ import type { ClientProcess, ExceededLimit } from './client-process.ts';
 import { watchForHang, watchLoading } from './hang-detection.ts';
 import { ProcessAllocator, type ProcessOptions } from './process-allocator.ts';
 import { namesOf, type ProcessSpec } from './process-spec.ts';
+import { RunHooks } from './run-hooks.ts';
 
 interface ClientGroupOptions extends LoadOptions, ProcessOptions {
   /**
@@ -59,6 +60,7 @@ export class ClientGroup {
   readonly #loaded = new Set<string>();
   readonly #crashHandlers = new Map<string, () => void>();
   readonly #processes: ProcessAllocator;
+  readonly #hooks = new RunHooks();
   readonly #points = new ArmedCrashPoints();
   readonly #token = randomBytes(24).toString('base64url');
   /** The port on which each process accepts calls, by process name. */
@@ -79,6 +81,7 @@ export class ClientGroup {
    */
   async start(): Promise<void> {
     const { sharing = [], processes } = this.#options.plan;
+    await this.#hooks.prepare(processes, this.#options);
     const groups = Map.groupBy(processes, ({ name }) => sharing.find((group) => group.includes(name)) ?? name);
     await this.#start([...groups.values()]);
   }
@@ -167,6 +170,9 @@ export class ClientGroup {
     for (const end of this.#hanging.values()) end();
     for (const loaded of this.#waiting.values()) loaded(runOver());
     await this.#processes.end();
+    await this.#hooks
+      .close()
+      .catch((error) => this.#options.log(`Could not remove the source line channels: ${error}`));
   }
 
   /**
@@ -202,7 +208,8 @@ export class ClientGroup {
       this.#loaded.delete(name);
       const firstCommand = this.#operations.nextCommand(name);
       const skipped = this.#options.plan.skipsTime ? this.clocks.skipped : undefined;
-      forked.send({ ...loadMessage(participant, this.#options, { token: this.#token, firstCommand }), skipped });
+      const message = loadMessage(participant, this.#options, { token: this.#token, firstCommand });
+      forked.send({ ...message, skipped, hooks: this.#hooks.of(participant) });
     }
   }
 

@@ -28,6 +28,8 @@ export interface ProcessSpec extends Participant {
   readonly fixture?: boolean;
   /** Whether the code ships with the product, in which case it needs no watchdog and its process can be reused. */
   readonly trusted?: boolean;
+  /** Whether a program gets the driver hooks that report its source lines. Defaults to true. */
+  readonly hooks?: boolean;
 }
 
 export interface ProcessLayout {

@@ -266,8 +266,9 @@ export class InjectionCoverage {
         outcome: 'untried',
         ...end,
       }));
-      const incidental =
-        injected.length === 0 && (fault.follows || visit !== undefined || !this.usualPoints.includes(point));
+      // An unlocated point can be a command whose line was missing in only one run.
+      const isUsual = this.usualPoints.includes(point) && !point.unlocated;
+      const incidental = injected.length === 0 && (fault.follows || visit !== undefined || !isUsual);
       const more = {
         ...(line && { line }),
         ...(visit && { visit }),

@@ -1,5 +1,6 @@
 /** Finds the injection points in a client's code: before an operation's first command, and after each response. */
 import { commandName, commandPhrase } from '../../checkers/core/message-formatting.ts';
+import { isModule } from '../../platform/programming-languages.ts';
 import type { Boundary } from '../../protocol/client-messages.ts';
 import {
   effectOf,
@@ -28,6 +29,11 @@ export interface InjectionPoint {
   /** The command's display name, such as 'COMMIT'. */
   readonly command: string;
   readonly line?: SourceLine;
+  /**
+   * Set if the command has no source line although the run also sent it from a known line. The point then matches only
+   * commands without a line, such as a library's lease renewals. Any other point without a line matches every line.
+   */
+  readonly unlocated?: true;
   /** Set if the command was sent after its operation completed, such as a watchdog's lease renewal. */
   readonly background?: true;
   /** Set if the command is part of a transaction that is still open and could be rolled back. */
@@ -144,7 +150,10 @@ export function commandsOf(events: readonly HistoryEvent[], visited: readonly Po
     commands.push({ invoke: event, parent, point, previous: latest.get(parent), afterNoScript: refused.has(parent) });
     if (point.during !== 'run' && !point.background) latest.set(parent, point.command);
   }
-  return commands;
+  const located = new Set(commands.flatMap(({ point }) => (point.line ? commandKey(point) : [])));
+  return commands.map((one) =>
+    !one.point.line && located.has(commandKey(one.point)) ? { ...one, point: { ...one.point, unlocated: true } } : one,
+  );
 }
 
 /** Returns the IDs of the commands that were in flight when their operation sent another command or ended. */
@@ -190,12 +199,17 @@ function includes({ process, during, services }: PointFilter, point: InjectionPo
 
 /** Returns whether the injection point is immediately before or after this command. */
 export function isCommandOf(point: InjectionPoint, command: Unrecorded<Invoke>): boolean {
-  return pointKey({ ...pointAfter(command, point.during), side: point.side }) === pointKey(point);
+  const keyOf = point.line || point.unlocated ? pointKey : commandKey;
+  return keyOf({ ...pointAfter(command, point.during), side: point.side }) === keyOf(point);
 }
 
-/** Names a command. Without a source line, only the table distinguishes statements that have the same verb. */
+/**
+ * Names a command. A program may report no source line, so the names of its statements always include the table, which
+ * distinguishes statements that have the same verb.
+ */
 function nameOf({ operation, value, line }: Unrecorded<Invoke>): string {
-  if (line || !isStatement(operation) || !Array.isArray(value)) return commandPhrase({ operation, value });
+  if ((line && isModule(line.file)) || !isStatement(operation) || !Array.isArray(value))
+    return commandPhrase({ operation, value });
   return statementPhrase(String(value[0]), dialectOf(operation));
 }
 
@@ -206,13 +220,27 @@ function pointAfter(command: Unrecorded<Invoke>, during: string): InjectionPoint
 }
 
 /** Returns the command boundary at which a process must wait for this injection point. */
-export function boundaryOf({ side, during, operation, service, command, line }: InjectionPoint): Omit<Boundary, 'nth'> {
+export function boundaryOf(point: InjectionPoint): Omit<Boundary, 'nth'> {
+  const { side, during, operation, service, command } = point;
+  const line = point.unlocated ? null : point.line;
   // If one line sends several statements, the statement text distinguishes them.
   const hasVerb = command !== commandName(operation) && !isCall(operation);
-  return { side, during, operation, service, ...(line ? { line } : {}), ...(hasVerb ? { words: command } : {}) };
+  return {
+    side,
+    during,
+    operation,
+    service,
+    ...(line !== undefined && { line }),
+    ...(hasVerb ? { words: command } : {}),
+  };
 }
 
 /** Returns a key that uniquely identifies an injection point. */
-export function pointKey({ process, during, side, operation, command, service, line }: InjectionPoint): string {
-  return [process, during, side, operation, command, service, line?.file, line?.line].join(' ');
+export function pointKey(point: InjectionPoint): string {
+  return [commandKey(point), point.line?.file, point.line?.line].join(' ');
+}
+
+/** Returns a key that is equal for injection points that differ only in their source lines. */
+function commandKey({ process, during, side, operation, command, service }: InjectionPoint): string {
+  return [process, during, side, operation, command, service].join(' ');
 }

@@ -5,10 +5,14 @@
 import { connect, createServer, type Socket } from 'node:net';
 import { listenOnLoopback } from '../../network/listen.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
+import type { SourceLine } from '../../protocol/history.ts';
 import { endsSession } from '../../protocol/server-errors.ts';
 import type { Tracer, WatchListener } from '../tracer.ts';
 import { type DecodedCommand, type DecodedReply, type Decoder, tlsHandshake } from './decoder.ts';
 import type { WireProtocol } from './wire-protocol.ts';
+
+/** Returns the source line that sent a byte of a connection. Offsets must not decrease between calls. */
+export type LineAt = (offset: number) => SourceLine | undefined;
 
 export interface RelayOptions {
   readonly link: ClientLink;
@@ -18,6 +22,8 @@ export interface RelayOptions {
   readonly service: string;
   /** Runs `act` in the context of the operation that is using this connection. */
   within<T>(connection: object, act: () => T): T;
+  /** Returns the source lines of a connection that the program has opened. */
+  linesOf?(connection: Socket): LineAt | undefined;
   /** Logs a message for the program's author. */
   log(line: string): void;
 }
@@ -32,8 +38,17 @@ export async function openTracingRelay(relaying: RelayOptions): Promise<number> 
 
 class Refused extends Error {}
 
+/** A complete request that is waiting to be forwarded. */
+interface QueuedRequest {
+  readonly bytes: Buffer;
+  readonly prompt: Buffer | undefined;
+  /** The position of its last byte in the program's stream. Unlike the decoder's offset, it counts heartbeats. */
+  readonly offset: number;
+}
+
 /** The decoded command and reply for the current request. */
 interface Exchange {
+  readonly offset: number;
   command?: DecodedCommand | undefined;
   reply?: DecodedReply;
 }
@@ -53,9 +68,12 @@ class RelayConnection {
   readonly #decoder: Decoder;
   readonly #watches: Map<string, WatchListener>;
   readonly #relaying: RelayOptions;
-  /** Complete requests waiting to be forwarded. An incomplete request is buffered in `#partialRequest`. */
-  readonly #requests: { readonly bytes: Buffer; readonly prompt: Buffer | undefined }[] = [];
+  readonly #lineAt: LineAt | undefined;
+  /** An incomplete request is buffered in `#partialRequest`. */
+  readonly #requests: QueuedRequest[] = [];
   #partialRequest = Buffer.alloc(0);
+  /** The number of bytes that the program sent before `#partialRequest`. */
+  #framedBytes = 0;
   /**
    * Complete server messages waiting to be delivered to the program. An incomplete message is buffered in `#received`.
    */
@@ -64,7 +82,7 @@ class RelayConnection {
   #isBusy = false;
   /** Whether decoding has failed and all traffic is being forwarded unchanged. */
   #isOpen = false;
-  #exchange: Exchange = {};
+  #exchange: Exchange = { offset: 0 };
   #waiting: PromiseWithResolvers<void> | undefined;
 
   constructor(program: Socket, watches: Map<string, WatchListener>, relaying: RelayOptions) {
@@ -84,6 +102,7 @@ class RelayConnection {
       watchFired: (path, event) => watches.get(path)?.(path, event),
     });
     this.#relaying = relaying;
+    this.#lineAt = relaying.linesOf?.(program);
     this.#server = connect(relaying.link.port, relaying.link.host);
     for (const socket of [program, this.#server]) {
       socket.setNoDelay(true);
@@ -141,8 +160,9 @@ class RelayConnection {
     for (let next = frameRequest(this.#partialRequest); next; next = frameRequest(this.#partialRequest)) {
       const request = this.#partialRequest.subarray(0, next.end);
       this.#partialRequest = this.#partialRequest.subarray(next.end);
+      this.#framedBytes += next.end;
       if (next.isHeartbeat) this.#server.write(request);
-      else this.#requests.push({ bytes: request, prompt: next.prompt });
+      else this.#requests.push({ bytes: request, prompt: next.prompt, offset: this.#framedBytes - 1 });
       if (!this.#isBusy) void this.#work();
       if (this.#isOpen) return;
     }
@@ -152,8 +172,8 @@ class RelayConnection {
   async #work(): Promise<void> {
     this.#isBusy = true;
     while (this.#requests[0] && !this.#server.destroyed) {
-      const [{ bytes }] = this.#requests;
-      this.#exchange = {};
+      const [{ bytes, offset }] = this.#requests;
+      this.#exchange = { offset };
       this.#reading(() => this.#decoder.fromClient(bytes));
       if (this.#isOpen) break;
       if (!this.#exchange.command && !this.#decoder.awaitsReply) this.#sendNext();
@@ -165,9 +185,9 @@ class RelayConnection {
   }
 
   async #pass(exchange: Exchange): Promise<unknown> {
-    const { command } = exchange;
+    const { command, offset } = exchange;
     if (command) {
-      return this.#trace(command, async (onWatch) => {
+      return this.#trace(command, offset, async (onWatch) => {
         if (command.setsWatch) this.#watches.set(command.key ?? '', onWatch);
         await this.#roundTrip();
         return outcomeOf(exchange);
@@ -175,16 +195,18 @@ class RelayConnection {
     }
     await this.#roundTrip();
     // A statement that fails during preparation is reported as a command only after the reply arrives.
-    return exchange.command && this.#trace(exchange.command, () => outcomeOf(exchange));
+    return exchange.command && this.#trace(exchange.command, offset, () => outcomeOf(exchange));
   }
 
   #trace(
     { operation, key, args }: DecodedCommand,
+    offset: number,
     send: (onWatch: WatchListener) => Promise<unknown>,
   ): Promise<unknown> {
     const { tracer, service, within } = this.#relaying;
     const refused = (error: Error): boolean => error instanceof Refused && !endsSession(error);
-    return within(this, () => tracer.command({ operation, key, args, service, refused }, send));
+    const line = this.#lineAt?.(offset);
+    return within(this, () => tracer.command({ operation, key, args, service, line, refused }, send));
   }
 
   async #roundTrip(): Promise<void> {

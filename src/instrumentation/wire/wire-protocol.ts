@@ -1,4 +1,6 @@
 /** Describes how to decode a server type's wire protocol. Exported by `connector/wire.ts` in the server's folder. */
+import type { Direction } from '../../network/link.ts';
+import type { MessageRewriter } from '../../network/message-rewriter.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
 import type { DecodedCommand, Decoder, DecoderListener } from './decoder.ts';
 
@@ -23,6 +25,13 @@ export interface WireProtocol {
    * commands are recorded unchanged.
    */
   recorded?(command: DecodedCommand): DecodedCommand | undefined;
+  /** Returns whether a request starts TLS. Implement this method if a plain request can start with the same byte. */
+  startsTls?(bytes: Buffer): boolean;
+  /**
+   * Creates rewriters for one connection's traffic between the relay and the server. The decoder sees only the bytes
+   * that the program sends and receives.
+   */
+  rewriter?(client: string): Readonly<Record<Direction, MessageRewriter>>;
 }
 
 export interface Frame {

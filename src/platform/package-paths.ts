@@ -39,3 +39,5 @@ export const labProcessEntry: string = bundled ? join(here, 'lab-process.mjs') :
 export const nodePreloadEntry: string = bundled
   ? join(here, 'node-preload.cjs')
   : join(here, 'driver-hooks', 'node', 'preload.ts');
+/** The sources of the Java and Python driver hooks, one subfolder per language. */
+export const driverHooksFolder: string = join(here, 'driver-hooks');

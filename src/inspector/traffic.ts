@@ -1,4 +1,5 @@
 /** Types for the traffic that the sandbox proxy reports. Times are in nanoseconds on the inspection's clock. */
+import type { StatementPosition } from '../protocol/statement-position.ts';
 import type { SourceLine } from '../protocol/history.ts';
 import type { InspectedKind } from '../protocol/inspector/records.ts';
 
@@ -17,7 +18,7 @@ export interface Connection {
   readonly clientPort: number;
   /** Set by the handshake: the Postgres backend pid or MariaDB thread ID in decimal, or the ZooKeeper session as '0x…'. */
   session?: string;
-  /** The selected Redis database, or the Postgres database. */
+  /** The selected Redis database, or the SQL database named at login. */
   database?: string;
 }
 
@@ -32,6 +33,8 @@ export interface Command {
   readonly args: readonly unknown[];
   /** Zero-based position of the command's last byte in the client's stream on this connection. */
   readonly offset?: number | undefined;
+  /** For Postgres, the same position counted in statements. */
+  readonly statements?: StatementPosition | undefined;
   /** Set by SourceLines before the trackers receive the command. */
   origin?: { readonly line?: SourceLine; readonly task?: string };
 }
@@ -40,19 +43,20 @@ export interface Reply {
   /** When the proxy received the reply from the server. */
   readonly time: number;
   /**
-   * The result, in the lab history format. A Postgres result is `{ rowCount, rows }`, where `rows` may be truncated.
+   * The result, in the lab history format. A SQL result is `{ rowCount, rows }`, where `rows` may be truncated.
    */
   readonly value?: unknown;
   /**
-   * The server's error. `code` is the SQLSTATE, the first word of a Redis error, or the ZooKeeper error name. The code
-   * is 'skipped' if an earlier command in the same Postgres pipeline failed.
+   * The server's error. `code` is Postgres's SQLSTATE, MariaDB's error number, the first word of a Redis error, or the
+   * ZooKeeper error name. The code is 'skipped' if an earlier command in the same Postgres pipeline failed.
    */
   readonly error?: { readonly code: string; readonly message: string; readonly detail?: string };
-  /** Postgres: the command tag of each completed statement, such as 'UPDATE 1' or 'COMMIT'. */
-  readonly tags?: readonly string[];
   /**
-   * The transaction status from Postgres's ReadyForQuery message. Replies in the middle of a pipeline have no status.
+   * Postgres: the command tag of each completed statement, such as 'UPDATE 1' or 'COMMIT'. MariaDB: each transaction
+   * boundary, such as 'BEGIN' or 'XA PREPARE'.
    */
+  readonly tags?: readonly string[];
+  /** The session's transaction status. Replies in the middle of a Postgres pipeline have no status. */
   readonly transaction?: 'idle' | 'open' | 'failed';
 }
 
@@ -69,7 +73,7 @@ export interface TrafficSink {
    * Reports that the proxy is skipping some of a connection's traffic. Called at least once per second during the gap.
    * - 'detail': Only commands that cannot affect a lock were skipped. Replies to pending commands are still reported.
    * - 'overload': Any command may be missing.
-   * - 'unreadable': The connection is encrypted or uses another protocol.
+   * - 'unreadable': The connection is encrypted or compressed, or uses another protocol.
    */
   gap(connection: Connection, reason: 'detail' | 'overload' | 'unreadable'): void;
   closed(connection: Connection): void;

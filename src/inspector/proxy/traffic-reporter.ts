@@ -4,19 +4,18 @@
  */
 import type { DecodedCommand, Decoder, DecoderListener, OnReply } from '../../instrumentation/wire/decoder.ts';
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
+import { MariaDbDecoder } from '../../servers/mariadb/connector/decoder.ts';
 import { PostgresDecoder } from '../../servers/postgres/connector/decoder.ts';
 import { RedisDecoder } from '../../servers/redis/connector/decoder.ts';
 import { ZooKeeperDecoder } from '../../servers/zookeeper/connector/decoder.ts';
 import type { Command, Connection, TrafficSink } from '../traffic.ts';
 import type { ClientFaults } from './client-faults.ts';
 import type { Budget, limits } from './decoding-budget.ts';
-import { MariaDbDecoder } from './mariadb-decoder.ts';
 
 type Side = 'fromClient' | 'fromServer';
-type PassiveDecoder = Pick<Decoder, Side> & Partial<Decoder>;
 type GapReason = Parameters<TrafficSink['gap']>[1];
 
-const decoders: Record<InspectedKind, new (reporter: Reporter) => PassiveDecoder> = {
+const decoders: Record<InspectedKind, new (listener: DecoderListener) => Decoder> = {
   redis: RedisDecoder,
   postgres: PostgresDecoder,
   zookeeper: ZooKeeperDecoder,
@@ -40,7 +39,7 @@ export interface ReporterOptions {
 export class Reporter implements DecoderListener {
   readonly #options: ReporterOptions;
   readonly #connection: Connection;
-  #decoder: PassiveDecoder | undefined;
+  #decoder: Decoder | undefined;
   /** Arrival time of the chunk that is being decoded. */
   #time = 0;
   readonly #lastGap: Record<GapReason, number> = { detail: never, overload: never, unreadable: never };
@@ -96,7 +95,7 @@ export class Reporter implements DecoderListener {
     // Any previous overload has ended. Reset the throttle so that the next overload is reported immediately.
     this.#lastGap.overload = never;
     this.#notify((sink) => sink.command(command));
-    const onReply = hasNoReply ? undefined : this.undecodedCommand();
+    const onReply = hasNoReply ? undefined : this.#dropReplyIfRequested();
     return (reply) => {
       onReply?.();
       if (overloads === this.#overloads) this.#notify((sink) => sink.reply(command, { time: this.#time, ...reply }));
@@ -104,7 +103,7 @@ export class Reporter implements DecoderListener {
   }
 
   /** Marks the current command's reply to be dropped, if the user has requested that fault. */
-  undecodedCommand(): (() => void) | undefined {
+  #dropReplyIfRequested(): (() => void) | undefined {
     if (!this.#isDropRequested) return undefined;
     this.#isDropRequested = false;
     this.#droppedReply = 'pending';

@@ -14,13 +14,16 @@ import { type SqlTrackerContext, type Statement, Transaction } from './transacti
 const slowStatement = 50e6;
 
 /**
- * The command tags that indicate the end of a transaction. Postgres also returns the ROLLBACK tag for ROLLBACK TO
- * SAVEPOINT and for a failed COMMIT.
+ * The command tags that indicate the end of a transaction. ROLLBACK TO SAVEPOINT also has the ROLLBACK tag, as does a
+ * failed COMMIT on Postgres.
  */
 const endings: ReadonlyMap<string, ChangeCause> = new Map([
   ['COMMIT', 'committed'],
   ['ROLLBACK', 'rolled-back'],
   ['PREPARE TRANSACTION', 'prepared'],
+  ['XA COMMIT', 'committed'],
+  ['XA ROLLBACK', 'rolled-back'],
+  ['XA PREPARE', 'prepared'],
 ]);
 
 export class DatabaseSession {
@@ -33,6 +36,8 @@ export class DatabaseSession {
   /** Commands awaiting a reply, oldest first. The server is running only the oldest command. */
   readonly #pending = new Map<Command, Statement>();
   #isTraced = false;
+  /** MariaDB's samples omit a transaction until it accesses an InnoDB table. */
+  #samplesMayOmit = false;
   #incompleteUntil = Number.NEGATIVE_INFINITY;
   #isChanged = false;
   #previousSample: { readonly session: SampledSession; readonly time: number } | undefined;
@@ -48,6 +53,7 @@ export class DatabaseSession {
     const { time } = command;
     if (time <= this.#incompleteUntil) return;
     this.#isTraced = true;
+    this.#samplesMayOmit = command.connection.kind === 'mariadb';
     this.lastTraffic = time;
     const sql = statementText(command);
     this.#pending.set(command, { sql, time, writtenTable: writtenTableOf(sql) });
@@ -87,7 +93,7 @@ export class DatabaseSession {
     if (tag === 'BEGIN' || tag === 'START TRANSACTION') return this.#begin(time);
     const cause = endings.get(tag.replace(/ PREPARED$/, ''));
     if (!cause || (tag === 'ROLLBACK' && /\brollback\s+(\w+\s+)?to\b/i.test(sql))) return;
-    const gid = tag.includes('PREPARE') ? gidOf(sql, tag) : undefined;
+    const gid = gidOf(sql, tag);
     const open = gid === undefined ? undefined : this.transaction?.toRecord(this.client);
     this.#end(cause, time);
     if (gid === undefined) return;
@@ -146,7 +152,7 @@ export class DatabaseSession {
   #supplement(sampled: SampledSession | undefined, { to }: SampleTime): void {
     if (!this.transaction) return;
     if (!sampled || sampled.state === 'idle') {
-      if (this.#pending.size === 0) this.#end('seen', to);
+      if (this.#pending.size === 0 && !this.#samplesMayOmit) this.#end('seen', to);
       return;
     }
     const transaction = this.#open(to);

@@ -1,8 +1,9 @@
 /**
- * Extracts table names, global transaction IDs and advisory lock calls from Postgres statements. This is not a full
+ * Extracts table names, global transaction IDs and advisory lock calls from SQL statements. This is not a full
  * parser, so the Inspector relies on samples to correct the results.
  */
 import { writesIn } from '../../protocol/sql-statements.ts';
+import { branchIdIn } from '../../servers/mariadb/connector/xid.ts';
 import { abbreviateText } from '../abbreviate.ts';
 import type { Command } from '../traffic.ts';
 
@@ -25,8 +26,10 @@ export const mentionsTable = (sql: string, table: string): boolean =>
     .split(/[^\p{L}\w]+/u)
     .includes(table.toLowerCase());
 
-/** Returns the global ID that follows a command tag such as 'PREPARE TRANSACTION' or 'COMMIT PREPARED'. */
+/** Returns the global ID that follows a command tag such as 'COMMIT PREPARED' or 'XA PREPARE', if any. */
 export function gidOf(sql: string, tag: string): string | undefined {
+  if (tag.startsWith('XA ')) return branchIdIn(sql, tag);
+  if (!tag.includes('PREPARE')) return undefined;
   return new RegExp(`${tag.replace(' ', '\\s+')}\\s*'((?:[^']|'')*)'`, 'i').exec(sql)?.[1]?.replaceAll("''", "'");
 }
 

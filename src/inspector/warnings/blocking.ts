@@ -1,6 +1,7 @@
 /** Raises the `idle-blocker`, `prepared-in-doubt` and `deadlock` warnings. An ongoing problem is reported only once. */
 import type { Snapshot } from '../../protocol/inspector/records.ts';
 import { serverOf, stateSince, type WaitEdge, waitCycles, waitEdges } from '../../protocol/inspector/wait-graph.ts';
+import { deadlockError } from '../../servers/mariadb/connector/transaction-status.ts';
 import type { Finding } from '../tracker.ts';
 import type { Command, Reply } from '../traffic.ts';
 import { deadlock, deadlockVictim, idleBlocker, preparedInDoubt } from './blocking-messages.ts';
@@ -11,8 +12,8 @@ import { deadlock, deadlockVictim, idleBlocker, preparedInDoubt } from './blocki
  */
 export const thresholds = { idle: 2e9, prepared: 5e9, observedCycle: 0.3e9, inferredCycle: 2e9 } as const;
 
-/** The SQLSTATE `deadlock_detected`. */
-const deadlockDetected = '40P01';
+/** Postgres's `deadlock_detected` and its MariaDB equivalent. */
+const deadlockErrors: ReadonlySet<string | undefined> = new Set(['40P01', deadlockError]);
 
 export class BlockingWarnings {
   readonly #warn: (finding: Finding) => void;
@@ -64,9 +65,9 @@ export class BlockingWarnings {
     this.#reported = current;
   }
 
-  /** Reports a deadlock that Postgres resolved before the samples showed it. */
+  /** Reports a deadlock that the server resolved before the samples showed it. */
   reply(command: Command, reply: Reply): void {
-    if (reply.error?.code !== deadlockDetected) return;
+    if (!deadlockErrors.has(reply.error?.code)) return;
     const { server, session } = command.connection;
     const isKnown = this.#deadlocked.some(({ from }) => serverOf(from) === server && from.actor.session === session);
     if (!isKnown) this.#warn(deadlockVictim(command, reply));

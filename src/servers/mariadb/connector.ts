@@ -10,13 +10,9 @@ import {
 import type { Tracer } from '../../instrumentation/tracer.ts';
 import type { Database } from '../../learner-api/api.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
+import { clientTag, setClientName } from './client-name.ts';
 import { withSkippedTime } from './clock.ts';
-
-/**
- * The server status flag that indicates an open transaction. MariaDB includes status flags in every response that has
- * no result set.
- */
-const inTransaction = 1;
+import { statusFlags } from './connector/packets.ts';
 
 const open = new WeakSet<Connection>();
 
@@ -28,8 +24,7 @@ const driver: SqlDriver<Connection> = {
     const client = await createConnection({ host, port, ...access, disableEval: true, dateStrings: true });
     // A connection error surfaces in the current statement or the next one.
     client.on('error', () => {});
-    // A lab's triggers read this variable to record which client changed a row.
-    await client.query('SET @distributed_lab_client = ?', [name]);
+    await client.query(setClientName(name));
     return client;
   },
   run: runStatement,
@@ -45,13 +40,11 @@ function runStatement<Row>(
   return tracer.command<StatementResult<Row>>(
     { operation: 'mariadb.query', service, args: [statement, ...values], line, told: recordedRows },
     async () => {
-      // MariaDB has no connection names, so the observer uses this comment to identify clients that are waiting for
-      // locks.
-      const tagged = `/* ${tracer.name} */ ${withSkippedTime(statement)}`;
+      const tagged = clientTag(tracer.name) + withSkippedTime(statement);
       const [response] = await client.query<RowDataPacket[] | ResultSetHeader>(tagged, [...values] as string[]);
       if (Array.isArray(response)) return { rows: response as Row[], rowCount: response.length, command: '' };
       const { serverStatus = 0, affectedRows } = response as ResultSetHeader & { readonly serverStatus?: number };
-      if (serverStatus & inTransaction) open.add(client);
+      if (serverStatus & statusFlags.inTransaction) open.add(client);
       else open.delete(client);
       return { rows: [], rowCount: affectedRows, command: '' };
     },

@@ -1,49 +1,68 @@
 /**
  * Makes MariaDB reject a statement, by replacing it with a KILL for the session's own query or connection. Responses
- * are not changed. Source: https://mariadb.com/kb/en/0-packet/
+ * are not changed.
  */
 import { lengthPrefixed, MessageRewriter } from '../../network/message-rewriter.ts';
 import { verbOf } from '../../protocol/command-classification.ts';
 import { serverErrors } from '../../protocol/server-errors.ts';
 import { mariaDbErrors } from '../../protocol/sql-error-rules.ts';
-import { dialectOf, statementPhrase } from '../../protocol/sql-statements.ts';
+import { statementPhrase } from '../../protocol/sql-statements.ts';
 import type { ErrorRewriter, TakeError } from '../core/error-injector.ts';
-
-/** Three bytes for the length, and one for the sequence number, which is 0 in the first packet of a command. */
-const headerLength = 4;
-const comQuery = 3;
-const capabilities = { compress: 32, ssl: 2048 } as const;
-
-function query(sql: string): Buffer {
-  return Buffer.concat([Buffer.from([sql.length + 1, 0, 0, 0, comQuery]), Buffer.from(sql)]);
-}
+import { clientTagPattern } from './client-name.ts';
+import { MariaDbDecoder } from './connector/decoder.ts';
+import { commandPacket, commands, framing, headerLength, maxPayload, queryPacket } from './connector/packets.ts';
+import { isConnectionSetup, type Statement } from './connector/statement.ts';
 
 export class MariaDbErrorRewriter implements ErrorRewriter {
   readonly requests = new MessageRewriter(
-    lengthPrefixed((header) => (header.length < headerLength ? undefined : headerLength + header.readUIntLE(0, 3))),
+    lengthPrefixed((header) => framing.lengthAt(header, 0)),
     (packet) => [this.#onRequest(packet)],
   );
   readonly replies = new MessageRewriter(
     (chunk) => chunk.length,
-    (chunk) => [chunk],
+    (chunk) => {
+      this.#decoder.fromServer(chunk);
+      return [chunk];
+    },
   );
+  readonly #decoder = new MariaDbDecoder({
+    admit: () => true,
+    command: ({ args }) => {
+      this.#decoded.push(String(args[0]));
+      return () => {};
+    },
+  });
+  readonly #decoded: string[] = [];
+  /** Prepared statements whose last execution was replaced, so that the server did not receive its parameter types. */
+  readonly #missingTypes = new WeakSet<Statement>();
   readonly #take: TakeError;
-  #isHandshake = true;
 
   constructor(take: TakeError) {
     this.#take = take;
   }
 
   #onRequest(packet: Buffer): Buffer {
-    if (this.#isHandshake && packet.readUInt16LE(headerLength) & (capabilities.compress | capabilities.ssl))
-      throw new Error('The connection is compressed or encrypted.');
-    this.#isHandshake = false;
-    if (packet[headerLength - 1] !== 0 || packet[headerLength] !== comQuery) return packet;
-    // The connector prefixes each statement with the client's name and, after a time skip, with the current time.
-    const sql = packet
-      .toString('utf8', headerLength + 1)
-      .replace(/^\/\*.*?\*\/( SET STATEMENT timestamp .*? FOR )?/, '');
-    const error = this.#take([verbOf(sql), statementPhrase(sql, dialectOf('mariadb.query'))], () => mariaDbErrors(sql));
-    return error ? query(`KILL ${serverErrors[error].fatal ? 'CONNECTION' : 'QUERY'} CONNECTION_ID()`) : packet;
+    this.#decoded.length = 0;
+    this.#decoder.fromClient(packet);
+    const [tagged] = this.#decoded;
+    if (tagged === undefined || packet[headerLength - 1] !== 0) return packet;
+    // After a time skip, the connector also prefixes each statement with the current time.
+    const sql = tagged.replace(clientTagPattern, '').replace(/^SET STATEMENT timestamp .*? FOR /, '');
+    if (isConnectionSetup(sql)) return packet;
+    const error = this.#take([verbOf(sql, 'mariadb'), statementPhrase(sql, 'mariadb')], () => mariaDbErrors(sql));
+    const isExecution = packet[headerLength] === commands.execute;
+    const statement = isExecution ? this.#decoder.statement(packet.readUInt32LE(headerLength + 1)) : undefined;
+    if (!error) return statement && this.#missingTypes.delete(statement) ? withTypes(packet, statement.types) : packet;
+    if (statement) this.#missingTypes.add(statement);
+    return queryPacket(`KILL ${serverErrors[error].fatal ? 'CONNECTION' : 'QUERY'} CONNECTION_ID()`);
   }
+}
+
+/** Adds the parameter types to a COM_STMT_EXECUTE packet that omits them. */
+function withTypes(packet: Buffer, types: Buffer): Buffer {
+  // The flag follows the command, the statement ID, the cursor flags, the iteration count and the NULL bitmap.
+  const flag = headerLength + 10 + ((types.length / 2 + 7) >> 3);
+  if (packet[flag] !== 0 || packet.length + types.length >= maxPayload) return packet;
+  const head = packet.subarray(headerLength + 1, flag);
+  return commandPacket(commands.execute, head, Buffer.of(1), types, packet.subarray(flag + 1));
 }

@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection } from 'mysql2/promise';
 import type { ObservedState } from '../core/admin.ts';
+import { clientTagPattern } from './client-name.ts';
 import { rowsOf } from './connection.ts';
 import type { Branch } from './xa-branches.ts';
 
@@ -50,13 +51,7 @@ export function tableName(qualified: string): string {
 
 const runningQuery = `
 SELECT id AS pid, LEFT(info, 200) AS statement, time_ms AS since FROM information_schema.processlist
-WHERE command = 'Query' AND id <> CONNECTION_ID()`;
-
-/**
- * Matches the SQL comment that identifies the client at the start of each statement. The comment is needed because
- * MariaDB connections cannot be named.
- */
-const clientTag = /^\/\* (\S+) \*\/ ?/;
+WHERE command IN ('Query', 'Execute', 'Bulk_execute') AND id <> CONNECTION_ID()`;
 
 export class LockWaits {
   readonly #client: Connection;
@@ -89,13 +84,13 @@ export class LockWaits {
       const own = running.find(({ pid }) => pid === wait.pid);
       return own ? [{ ...wait, ...own }] : [];
     });
-    const byClient = Map.groupBy(waits, ({ statement, pid }) => clientTag.exec(statement)?.[1] ?? String(pid));
+    const byClient = Map.groupBy(waits, ({ statement, pid }) => clientTagPattern.exec(statement)?.[1] ?? String(pid));
     return Array.from(byClient, ([name, own]): ObservedState => {
       const value = own.map(({ pid, statement, table, row, blocker }) => ({
         pid,
         for: [tableName(table), row?.replaceAll("'", '')].filter(Boolean).join('/'),
         blockedBy: [only && !another ? { prepared: only.id } : { pid: blocker, name: '' }],
-        statement: statement.replace(clientTag, ''),
+        statement: statement.replace(clientTagPattern, ''),
       }));
       const age = Math.max(...own.map(({ since }) => since)) * 1e6;
       return {

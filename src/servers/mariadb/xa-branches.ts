@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection } from 'mysql2/promise';
 import { rowsOf } from './connection.ts';
+import { branchId } from './connector/xid.ts';
 
 export interface Branch {
   /**
@@ -26,7 +27,7 @@ export async function preparedBranches(client: Connection): Promise<Branch[]> {
     const bytes = Buffer.from(data as string);
     const parts = [bytes.subarray(0, length), bytes.subarray(length)];
     return {
-      id: parts.filter((part) => part.length > 0).join(','),
+      id: branchId(parts),
       xid: `${parts.map((part) => `X'${part.toString('hex')}'`).join(',')},${formatID}`,
     };
   });

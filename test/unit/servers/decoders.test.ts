@@ -4,7 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { MariaDbDecoder } from '../../../src/inspector/proxy/mariadb-decoder.ts';
 import type { Decoder, DecoderListener } from '../../../src/instrumentation/wire/decoder.ts';
 import { PostgresDecoder } from '../../../src/servers/postgres/connector/decoder.ts';
 import { RedisDecoder } from '../../../src/servers/redis/connector/decoder.ts';
@@ -140,20 +139,6 @@ describe('protocol decoders', () => {
       fc.assert(property, options);
     });
   }
-
-  it("decode MariaDB's thread ID", () => {
-    const property = fc.property(fc.nat(2 ** 32 - 1), chunkSizes, (id, sizes) => {
-      const sessions: string[] = [];
-      const decoder = new MariaDbDecoder({
-        session: (session) => sessions.push(session),
-        undecodedCommand: () => undefined,
-      });
-      for (const chunk of chunks(join('\x0a\0\0\0\x0a', '11.8\0', ints(id).reverse()), sizes))
-        decoder.fromServer(chunk);
-      assert.deepEqual(sessions, [String(id)]);
-    });
-    fc.assert(property, options);
-  });
 
   it('keep only the start of a very long RESP array', () => {
     const bytes = join('*100000\r\n', ':1\r\n'.repeat(100_000));

@@ -1,0 +1,143 @@
+/** MariaDB packet formats. Source: https://mariadb.com/kb/en/0-packet/ */
+import type { DecodedReply } from '../../../instrumentation/wire/decoder.ts';
+import { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
+import { type Framing, MessageSplitter } from '../../../instrumentation/wire/message-splitter.ts';
+
+/** Three bytes for the payload length, and one for the sequence number. */
+export const headerLength = 4;
+/** A packet with a payload of this length continues in the next packet. */
+export const maxPayload = 0xffffff;
+
+/** The first byte of a command. */
+export const commands = {
+  quit: 0x01,
+  initDatabase: 0x02,
+  query: 0x03,
+  fieldList: 0x04,
+  processInfo: 0x0a,
+  changeUser: 0x11,
+  binlogDump: 0x12,
+  prepare: 0x16,
+  execute: 0x17,
+  sendLongData: 0x18,
+  closeStatement: 0x19,
+  resetStatement: 0x1a,
+  fetch: 0x1c,
+  resetConnection: 0x1f,
+  bulkExecute: 0xfa,
+} as const;
+
+/** The first byte of a response. */
+export const responses = { ok: 0x00, localInfile: 0xfb, eof: 0xfe, error: 0xff } as const;
+
+export const statusFlags = { inTransaction: 1, autocommit: 2, moreResults: 8, cursorExists: 64 } as const;
+
+export const framing: Framing = {
+  maxKept: 256 * 1024,
+  lengthAt: (bytes, start) =>
+    start + headerLength > bytes.length ? undefined : headerLength + bytes.readUIntLE(start, 3),
+};
+
+/** Builds the first packet of a command. The payload must be shorter than {@link maxPayload}. */
+export function commandPacket(command: number, ...parts: readonly Buffer[]): Buffer {
+  const packet = Buffer.concat([Buffer.from([0, 0, 0, 0, command]), ...parts]);
+  packet.writeUIntLE(packet.length - headerLength, 0, 3);
+  return packet;
+}
+
+export const queryPacket = (sql: string): Buffer => commandPacket(commands.query, Buffer.from(sql));
+
+/** Reads the little-endian fields of a payload. Only the start of a very long payload is available. */
+export class Packet extends FieldReader {
+  /** The payload's first byte, or undefined if the payload is empty. */
+  readonly type: number | undefined;
+  /** The payload length in the header, which can exceed the available bytes. */
+  readonly length: number;
+  readonly isTruncated: boolean;
+
+  constructor(bytes: Buffer, start = 0, end = bytes.length) {
+    super(bytes, start + headerLength, Math.min(end, start + framing.maxKept));
+    this.length = bytes.readUIntLE(start, 3);
+    this.type = this.length > 0 ? bytes[start + headerLength] : undefined;
+    this.isTruncated = this.remaining < this.length;
+  }
+
+  /** A row can start with the same byte as an EOF packet, but only if its first value fills the whole packet. */
+  get isEof(): boolean {
+    return this.type === responses.eof && this.length < maxPayload;
+  }
+
+  uint(width: number): number {
+    return this.take(width).readUIntLE(0, width);
+  }
+
+  /** Reads a length-encoded integer. Returns null for the marker of a NULL value. */
+  encodedInt(): number | null {
+    const first = this.uint(1);
+    if (first < 0xfb) return first;
+    if (first === 0xfb) return null;
+    return first === 0xfe ? Number(this.take(8).readBigUInt64LE()) : this.uint(first - 0xfa);
+  }
+
+  encodedBytes(): Buffer {
+    return this.take(this.encodedInt() ?? 0);
+  }
+
+  /** Reads the rest of the payload as text, and marks it if it is truncated. */
+  rest(): string {
+    return `${this.take(this.remaining)}${this.isTruncated ? '…' : ''}`;
+  }
+}
+
+/** Finds the packets that start a command, as opposed to authentication data, file contents and continuations. */
+export class CommandDetector {
+  #wrapsAround = false;
+
+  /** Must be called for each of the client's packets, in order. */
+  startsCommand(bytes: Buffer, start = 0): boolean {
+    const sequence = bytes[start + 3];
+    const isFirst = sequence === 0 && !this.#wrapsAround;
+    // The sequence number also returns to 0 in the middle of a long file, which ends with an empty packet.
+    this.#wrapsAround = sequence === 255 && bytes.readUIntLE(start, 3) > 0;
+    return isFirst;
+  }
+}
+
+/** Splits a stream into packets. A payload that spans several packets is reported once, when its last packet ends. */
+export function packetSplitter(onPacket: (packet: Packet, startsCommand: boolean) => void): MessageSplitter {
+  const detector = new CommandDetector();
+  let first: [Packet, boolean] | undefined;
+  return new MessageSplitter(framing, (bytes, start, end) => {
+    const current: [Packet, boolean] = [new Packet(bytes, start, end), detector.startsCommand(bytes, start)];
+    const whole = first ?? current;
+    first = current[0].length === maxPayload ? whole : undefined;
+    if (!first) onPacket(...whole);
+  });
+}
+
+export type ServerError = NonNullable<DecodedReply['error']>;
+
+/** Reads an ERR packet. Returns undefined for a progress report, which has the same first byte. */
+export function readError(packet: Packet): ServerError | undefined {
+  packet.skip(1);
+  const code = packet.uint(2);
+  return code === 0xffff ? undefined : { code: String(code), message: packet.rest().replace(/^#\w{5}/, '') };
+}
+
+export interface Completion {
+  readonly affectedRows: number;
+  readonly status: number;
+}
+
+export function readOk(packet: Packet): Completion {
+  packet.skip(1);
+  const affectedRows = packet.encodedInt() ?? 0;
+  const _lastInsertId = packet.encodedInt();
+  return { affectedRows, status: packet.uint(2) };
+}
+
+export function readEof(packet: Packet): Completion {
+  // The type and the number of warnings.
+  packet.skip(3);
+  return { affectedRows: 0, status: packet.uint(2) };
+}

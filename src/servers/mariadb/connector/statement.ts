@@ -1,0 +1,122 @@
+/** A text or prepared statement. Source: https://mariadb.com/kb/en/com_stmt_execute/ */
+import { redacted } from '../../../instrumentation/wire/decoder.ts';
+import { withoutLiterals } from '../../../protocol/sql-literals.ts';
+import { statementsOf } from '../../../protocol/sql-statements.ts';
+import { commands, type Packet, type ServerError } from './packets.ts';
+import { type Column, isBitSet, readBinaryValue, unlessTruncated, type ValueType } from './values.ts';
+
+const mayContainPassword =
+  /\b((create|alter)\s+(or\s+replace\s+)?(user|server)|grant|set\s+password|change\s+master)\b|\b(old_)?password\s*\(/i;
+const bulkSendsTypes = 128;
+const unsignedParameter = 0x80;
+/** The number of bytes to keep of a parameter that is sent separately. */
+const maxLongData = 1024;
+
+/** Returns whether a statement only configures a new connection or reads its settings, as drivers do on their own. */
+export function isConnectionSetup(sql: string): boolean {
+  const statement = sql.replace(/^\s*\/\*.*?\*\//s, '').trim();
+  const setting = /^set\s+(names\b|character_set_results\b|sql_mode\s*=\s*concat\(|@distributed_lab_client\b)/i;
+  return !statement.includes(';') && (setting.test(statement) || /^select\s+@@[\w\s.,@]+$/i.test(statement));
+}
+
+export class Statement {
+  readonly sql: string;
+  /** The result columns. They are kept because the server may omit them when it executes the statement again. */
+  columns: readonly Column[] = [];
+  /** Set when the server has prepared the statement. */
+  parameterCount: number | undefined;
+  /** Set if the server could not prepare the statement. */
+  error: ServerError | undefined;
+  /** Whether the client has sent an execution, which it may do before the statement is prepared. */
+  wasExecuted = false;
+  /** Two bytes per parameter. A client may omit the types if they are the same as in the previous execution. */
+  #types: Buffer = Buffer.alloc(0);
+  #longData: Map<number, string> | undefined;
+
+  constructor(sql: string) {
+    this.sql = sql;
+  }
+
+  /** True for a single SELECT without a locking clause. */
+  get isPlainRead(): boolean {
+    return /^\s*select\b/i.test(this.sql) && !/lock|\bfor\s|;\s*\S/i.test(this.sql);
+  }
+
+  /** The SQL text. If it contains an account's password, the password and everything after it are redacted. */
+  get redactedSql(): string {
+    const start = this.sql.search(mayContainPassword);
+    if (start < 0) return this.sql;
+    return (
+      this.sql.slice(0, start) + this.sql.slice(start).replace(/\b(identified|\w*password)\b.*/is, `$1 ${redacted}`)
+    );
+  }
+
+  /** Returns the verb that corresponds to each result, or an empty list if no statement controls a transaction. */
+  transactionVerbs(): string[] {
+    if (!/\b(begin|start|commit|rollback|xa)\b/i.test(this.sql)) return [];
+    const statements = statementsOf(this.sql, 'mariadb');
+    // A procedure or a compound statement returns any number of results.
+    const end = statements.findIndex(({ shape }) => /^(call|begin\s+not\s+atomic)\b/i.test(shape));
+    return statements.slice(0, end < 0 ? undefined : end).map(({ verb }) => verb);
+  }
+
+  /** Reads the rest of a COM_STMT_SEND_LONG_DATA packet, which supplies a parameter for the next execution. */
+  addLongData(packet: Packet): void {
+    const index = packet.uint(2);
+    this.#longData ??= new Map();
+    const value = `${this.#longData.get(index) ?? ''}${packet.rest()}`;
+    this.#longData.set(index, value.length > maxLongData ? `${value.slice(0, maxLongData)}…` : value);
+  }
+
+  discardLongData(): void {
+    this.#longData = undefined;
+  }
+
+  /**
+   * Reads an execution after its statement ID. Returns a function that decodes the parameters, so that skipped commands
+   * cost little. For a bulk execution, it returns the parameters of the first row.
+   */
+  bind(packet: Packet): () => unknown[] {
+    const count = this.parameterCount ?? placeholdersIn(this.sql);
+    const longData = this.#longData;
+    this.discardLongData();
+    this.wasExecuted = true;
+    if (count === 0) return () => [];
+    let isNull: (index: number) => boolean;
+    let hasTypes: boolean;
+    if (packet.type === commands.bulkExecute) {
+      hasTypes = (packet.uint(2) & bulkSendsTypes) !== 0;
+      isNull = () => packet.uint(1) !== 0;
+    } else {
+      // The cursor flags and the iteration count.
+      packet.skip(5);
+      const nulls = packet.take((count + 7) >> 3);
+      hasTypes = packet.uint(1) === 1;
+      isNull = (index) => isBitSet(nulls, index);
+    }
+    if (hasTypes) this.#types = Buffer.from(packet.take(2 * count));
+    const read = (index: number): unknown =>
+      longData?.get(index) ?? (isNull(index) ? null : readBinaryValue(packet, this.#typeOf(index)));
+    return () => Array.from({ length: this.#types.length / 2 }, (_, i) => unlessTruncated(packet, () => read(i)));
+  }
+
+  /** The parameter types that the client last sent. */
+  get types(): Buffer {
+    return this.#types;
+  }
+
+  #typeOf(index: number): ValueType {
+    return {
+      type: this.#types.readUInt8(2 * index),
+      isUnsigned: (this.#types.readUInt8(2 * index + 1) & unsignedParameter) !== 0,
+    };
+  }
+}
+
+/** Counts the question marks outside literals and comments. */
+function placeholdersIn(sql: string): number {
+  const count = (text: string): number => withoutLiterals(text, 'mariadb').split('?').length;
+  // `withoutLiterals` gives up at an escaped quote, and replaces each literal with a question mark.
+  const unescaped = sql.replace(/\\./gs, '');
+  return count(unescaped) - count(unescaped.replaceAll('?', ' '));
+}

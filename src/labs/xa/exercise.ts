@@ -8,17 +8,16 @@ import type { DatabasesTools, Session } from 'distributed-lab';
 //   recover  Resolves every remaining prepared branch, with the same outcome in both databases.
 //            It runs in another process. The coordinator that started the order may have
 //            crashed, or may just be frozen.
-//
-// `databases.orders.session(…)` gives its callback a dedicated connection until the callback
-// finishes. `databases.orders.query(…)` uses any available connection. Queries resolve to
-// { rows, rowCount }. An error's `code` is the mysql2 error name, such as 'ER_XAER_NOTA'.
-// `pause(ms)` sleeps.
 //zh-cn 用 XA 做两阶段提交，写法照搬 Postgres。协调者一卡死，恢复就不灵了：把它改好。
 //zh-cn
 //zh-cn   order    要么在两个库里都做成这笔订单，要么都不做。返回 { outcome: 'committed' } 或 'aborted'。
 //zh-cn   recover  了结所有遗留的已准备分支，一个不剩，而且两个库的结局要一致。它由另一个进程执行，跑的是同一份代码；
 //zh-cn            发起这笔事务的协调者可能宕机了，也可能只是卡住不动。
-//zh-cn
+
+// `databases.orders.session(…)` gives its callback a dedicated connection until the callback
+// finishes. `databases.orders.query(…)` uses any available connection. Queries resolve to
+// { rows, rowCount }. An error's `code` is the mysql2 error name, such as 'ER_XAER_NOTA'.
+// `pause(ms)` sleeps.
 //zh-cn `databases.orders.session(…)` 把一个连接交给你的函数，直到函数返回；`databases.orders.query(…)` 随便用哪个连接。
 //zh-cn 两者都返回 { rows, rowCount }。错误的 `code` 是 mysql2 的错误名，例如'ER_XAER_NOTA'。`pause(ms)` 等待。
 

@@ -267,6 +267,13 @@ async function copySources(): Promise<void> {
   const libraries = join(root, 'src', 'libraries');
   await rm(join(dist, 'libraries'), { recursive: true, force: true });
   await cp(libraries, join(dist, 'libraries'), { recursive: true, filter: (file) => !file.endsWith('.ts') });
+  // The Java and Python hooks are installed from their sources.
+  const isHookSource = (file: string): boolean => !file.endsWith('.ts') && basename(file) !== '__pycache__';
+  await rm(join(dist, 'driver-hooks'), { recursive: true, force: true });
+  for (const language of ['java', 'python']) {
+    const folder = join('driver-hooks', language);
+    await cp(join(root, 'src', folder), join(dist, folder), { recursive: true, filter: isHookSource });
+  }
   const about = { type: 'module', version: fingerprint(['{labs,patterns}/**'], dist) };
   await writeFile(join(dist, 'package.json'), `${JSON.stringify(about)}\n`);
 }
@@ -326,7 +333,11 @@ async function keepBuilding(): Promise<void> {
   }
   let pending: NodeJS.Timeout | undefined;
   watch(join(root, 'src'), { recursive: true }, (_event, file) => {
-    if (!file || !/^(labs|patterns|engine|course|workloads|workspace-labs)$/.test(file.split(sep)[0] ?? '')) return;
+    if (
+      !file ||
+      !/^(labs|patterns|driver-hooks|engine|course|workloads|workspace-labs)$/.test(file.split(sep)[0] ?? '')
+    )
+      return;
     clearTimeout(pending);
     pending = setTimeout(() => {
       Promise.all([copySources(), writeCatalogue()]).catch((error: Error) => console.error(error.message));

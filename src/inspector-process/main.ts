@@ -53,7 +53,11 @@ const handlers: Handlers<InspectorRequest> = {
   },
   patterns: async ({ patterns }) => (await current()).inspector.setPatterns(parsePatterns(patterns)),
   fault: async ({ fault }) => (await started(sandbox)).inject(fault),
-  environment: async ({ inherited }) => (await started(sandbox)).environment(inherited),
+  environment: async ({ inherited }) => {
+    const running = await started(sandbox);
+    await running.prepareJava();
+    return running.environment(inherited);
+  },
 };
 
 cleanUpWhenKilled();

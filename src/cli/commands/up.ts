@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { startsJava } from '../../driver-hooks/java-launchers.ts';
 import { type StartedSandbox, startSandbox } from '../../inspector/sandbox/sandbox.ts';
 import { type InspectedKind, inspectedKinds } from '../../protocol/inspector/records.ts';
 import { text } from '../../protocol/text.ts';
@@ -81,6 +82,7 @@ async function watch(
     let exitCode = 0;
     if (command) {
       await Promise.race([Promise.all([stdout.flushed(), stderr.flushed()]), stopped]);
+      if (startsJava(command[0] ?? '')) await Promise.race([sandbox.prepareJava(), stopped]);
       signal.throwIfAborted();
       // The editor's launcher sets this variable for `dlab` itself. The child command must not inherit it.
       const { ELECTRON_RUN_AS_NODE: _, ...inherited } = process.env;

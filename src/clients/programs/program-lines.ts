@@ -38,8 +38,8 @@ export class ProgramLines {
     // The program may run behind a launcher, so the ID of the process that connects is unknown.
     const reader = new OriginReader(join(this.#channel, String(socket.localPort)), socket.remotePort ?? 0, undefined);
     socket.once('close', () => reader.close());
-    return (offset) => {
-      const reported = reader.originAt(offset)?.line;
+    return (offset, statements) => {
+      const reported = reader.originAt(offset, statements)?.line;
       // A file in the cache is a copy that was made for a build, not a file that the user edits.
       if (!reported || reported.file.startsWith(this.#cache)) return undefined;
       const file = clientSourceFile(reported.file, this.#labs);

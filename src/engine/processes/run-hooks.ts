@@ -1,6 +1,7 @@
 /** Prepares the driver hooks for a run's programs, and owns the folder in which the programs report source lines. */
+import { installProgramHooks } from '../../driver-hooks/program-hooks.ts';
 import { removeFolder, temporaryFolder } from '../../platform/processes/owned-resources.ts';
-import { isModule } from '../../platform/programming-languages.ts';
+import { commandOf, isModule } from '../../platform/programming-languages.ts';
 import type { ProgramHooks } from '../../protocol/client-messages.ts';
 import type { ProcessOptions } from './process-allocator.ts';
 import type { ProcessSpec } from './process-spec.ts';
@@ -11,11 +12,23 @@ export class RunHooks {
   #folder: string | undefined;
   readonly #byFile = new Map<string, ProgramHooks>();
 
-  /** Does nothing if the run has no programs. */
-  async prepare(processes: readonly ProcessSpec[], _: Pick<ProcessOptions, 'signal' | 'log'>): Promise<void> {
+  /**
+   * A program whose hooks cannot be installed runs without them.
+   * @throws the signal's abort reason.
+   */
+  async prepare(
+    processes: readonly ProcessSpec[],
+    { signal, log }: Pick<ProcessOptions, 'signal' | 'log'>,
+  ): Promise<void> {
     for (const file of new Set(processes.filter(needsHooks).map((process) => process.file))) {
-      this.#folder ??= await temporaryFolder('lines');
-      this.#byFile.set(file, { folder: this.#folder, arguments: [], environment: {} });
+      try {
+        const hooks = await installProgramHooks(commandOf(file)[0], signal);
+        this.#folder ??= await temporaryFolder('lines');
+        this.#byFile.set(file, { ...hooks, folder: this.#folder });
+      } catch (error) {
+        signal.throwIfAborted();
+        log(`The program will not report source lines. ${error instanceof Error ? error.message : error}`);
+      }
     }
   }
 

@@ -1,4 +1,5 @@
 /** Clients, time units and limits that the Redis and ZooKeeper trackers share. */
+import { isModule } from '../../platform/programming-languages.ts';
 import type { Waiter } from '../../protocol/inspector/records.ts';
 import type { Command, Connection, TrafficSink } from '../traffic.ts';
 
@@ -16,7 +17,8 @@ export function actorOf({ connection, origin }: Command): Actor {
     client: connection.client.id,
     task: origin?.task,
     session: connection.session,
-    connection: origin?.line && connection.clientPort,
+    // Java and Python drivers pool their connections, so only a Node program's connection can identify a task.
+    connection: origin?.line && isModule(origin.line.file) ? connection.clientPort : undefined,
     line: origin?.line,
   };
 }

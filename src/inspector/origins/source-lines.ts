@@ -1,36 +1,71 @@
 /** Matches driver hook records to the commands that pass through the sandbox proxies. */
-import { chmod, mkdir, rm } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { channelVariable } from '../../driver-hooks/channel.ts';
+import { openHooksFolder } from '../../driver-hooks/hooks-folder.ts';
+import { installedJavaAgent, installJavaAgent, withJavaAgent } from '../../driver-hooks/java/install.ts';
 import { OriginReader } from '../../driver-hooks/origin-reader.ts';
-import { cacheFolder } from '../../platform/files/cache-folder.ts';
+import { installPythonHooks, withPythonHooks } from '../../driver-hooks/python/install.ts';
 import type { Connection, TrafficSink } from '../traffic.ts';
 import { installNodePreload, withPreload } from './node-preload.ts';
 
 const removeFolder = (folder: string): Promise<void> => rm(folder, { recursive: true, force: true, maxRetries: 3 });
 
+/** How long a program's start may wait for the Java agent to be built, in milliseconds. */
+const agentWait = 15_000;
+
+/** The paths of the installed hooks. */
+interface Hooks {
+  readonly node: string;
+  readonly python: string;
+  java: string | undefined;
+}
+
 export class SourceLines {
   readonly #channel: string;
-  readonly #preload: string;
+  readonly #hooks: Hooks;
+  readonly #closing = new AbortController();
+  #javaBuild: Promise<void> | undefined;
+  #javaWait: Promise<void> | undefined;
   /** Keyed by server ID. */
   readonly #folders = new Map<string, string>();
   readonly #readers = new Map<Connection, OriginReader>();
 
-  private constructor(channel: string, preload: string) {
+  private constructor(channel: string, hooks: Hooks) {
     this.#channel = channel;
-    this.#preload = preload;
+    this.#hooks = hooks;
   }
 
   /**
    * Opens the channel that hooks use to report source lines. The channel path is the same for all of a user's
    * sandboxes, so existing terminals keep working when a new sandbox starts.
    */
-  static async open({ cache = cacheFolder() }: { readonly cache?: string } = {}): Promise<SourceLines> {
-    const channel = resolve(cache, 'source-lines');
-    await mkdir(channel, { recursive: true });
-    // Restrict the folder to the current user, because any hook that can access the folder is trusted.
-    await chmod(channel, 0o700);
-    return new SourceLines(channel, await installNodePreload(channel));
+  static async open({ cache }: { readonly cache?: string } = {}): Promise<SourceLines> {
+    const channel = await openHooksFolder(cache);
+    const [node, python, java] = await Promise.all([
+      installNodePreload(channel),
+      installPythonHooks(channel),
+      installedJavaAgent(channel),
+    ]);
+    return new SourceLines(channel, { node, python, java });
+  }
+
+  /**
+   * Builds the Java agent if necessary, so that {@link environment} includes it. Never rejects. If the build is slow, it
+   * continues in the background.
+   */
+  prepareJava(): Promise<void> {
+    this.#javaWait ??= new Promise((resolve) => {
+      const timer = setTimeout(resolve, agentWait);
+      this.#javaBuild = installJavaAgent(this.#channel, this.#closing.signal)
+        .catch(() => undefined)
+        .then((jar) => {
+          this.#hooks.java = jar;
+          clearTimeout(timer);
+          resolve();
+        });
+    });
+    return this.#javaWait;
   }
 
   /** Starts accepting hook records for a proxy's connections. The proxy must already be listening on `proxyPort`. */
@@ -43,7 +78,13 @@ export class SourceLines {
 
   /** Returns the variables to add to `inherited` so that a program reports its source lines. */
   environment(inherited: Readonly<Record<string, string | undefined>>): Record<string, string> {
-    return { [channelVariable]: this.#channel, NODE_OPTIONS: withPreload(inherited.NODE_OPTIONS, this.#preload) };
+    const { node, python, java } = this.#hooks;
+    return {
+      [channelVariable]: this.#channel,
+      NODE_OPTIONS: withPreload(inherited.NODE_OPTIONS, node),
+      PYTHONPATH: withPythonHooks(inherited.PYTHONPATH, python),
+      ...(java && { JAVA_TOOL_OPTIONS: withJavaAgent(inherited.JAVA_TOOL_OPTIONS, java) }),
+    };
   }
 
   /** Returns a sink that sets `command.origin` before it passes a command on to `sink`. */
@@ -56,8 +97,8 @@ export class SourceLines {
         sink.opened(connection);
       },
       command: (command) => {
-        const { connection, offset } = command;
-        const origin = offset === undefined ? undefined : this.#readers.get(connection)?.originAt(offset);
+        const { connection, offset, statements } = command;
+        const origin = offset === undefined ? undefined : this.#readers.get(connection)?.originAt(offset, statements);
         if (origin) command.origin = origin;
         sink.command(command);
       },
@@ -74,11 +115,12 @@ export class SourceLines {
 
   /** Safe to call twice. */
   async close(): Promise<void> {
+    this.#closing.abort();
     for (const reader of this.#readers.values()) reader.close();
     this.#readers.clear();
     const folders = [...this.#folders.values()];
     this.#folders.clear();
     // Removal can fail while a program is still using a folder. The next `listen` call for that port cleans it up.
-    await Promise.allSettled(folders.map(removeFolder));
+    await Promise.allSettled([...folders.map(removeFolder), this.#javaBuild]);
   }
 }

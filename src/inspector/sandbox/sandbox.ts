@@ -35,6 +35,8 @@ export interface StartedSandbox extends Sandbox {
   readonly variables: Readonly<Record<string, string>>;
   /** Messages explaining why the workspace's port or password has changed or could not be saved. */
   readonly notices: readonly Text[];
+  /** Call it before `environment` if the program may be written in Java. See {@link SourceLines.prepareJava}. */
+  prepareJava(): Promise<void>;
 }
 
 interface Resource {
@@ -130,6 +132,7 @@ async function assemble(options: SandboxOptions, resources: Resource[]): Promise
       const jdbc = jdbcUrl(kind, endpoint);
       return { server: kind, kind, url: connectionUrl(kind, endpoint), ...(jdbc ? { jdbcUrl: jdbc } : {}) };
     }),
+    prepareJava: () => sourceLines.prepareJava(),
     environment: (inherited) => ({
       ...variables,
       // libpq prefers an inherited PGHOSTADDR to PGHOST.

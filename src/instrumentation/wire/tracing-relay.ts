@@ -7,12 +7,13 @@ import { listenOnLoopback } from '../../network/listen.ts';
 import type { ClientLink } from '../../protocol/client-messages.ts';
 import type { SourceLine } from '../../protocol/history.ts';
 import { endsSession } from '../../protocol/server-errors.ts';
+import type { StatementPosition } from '../../protocol/statement-position.ts';
 import type { Tracer, WatchListener } from '../tracer.ts';
 import { type DecodedCommand, type DecodedReply, type Decoder, tlsHandshake } from './decoder.ts';
 import type { WireProtocol } from './wire-protocol.ts';
 
 /** Returns the source line that sent a byte of a connection. Offsets must not decrease between calls. */
-export type LineAt = (offset: number) => SourceLine | undefined;
+export type LineAt = (offset: number, statements?: StatementPosition) => SourceLine | undefined;
 
 export interface RelayOptions {
   readonly link: ClientLink;
@@ -49,6 +50,7 @@ interface QueuedRequest {
 /** The decoded command and reply for the current request. */
 interface Exchange {
   readonly offset: number;
+  statements?: StatementPosition | undefined;
   command?: DecodedCommand | undefined;
   reply?: DecodedReply;
 }
@@ -68,6 +70,7 @@ class RelayConnection {
   readonly #decoder: Decoder;
   readonly #watches: Map<string, WatchListener>;
   readonly #relaying: RelayOptions;
+  readonly #rewriter: ReturnType<NonNullable<WireProtocol['rewriter']>> | undefined;
   readonly #lineAt: LineAt | undefined;
   /** An incomplete request is buffered in `#partialRequest`. */
   readonly #requests: QueuedRequest[] = [];
@@ -94,6 +97,7 @@ class RelayConnection {
       command: (command) => {
         const exchange = this.#exchange;
         exchange.command = wire.recorded ? wire.recorded(command) : command;
+        exchange.statements = this.#decoder.statements;
         return (reply) => {
           exchange.reply = reply;
         };
@@ -102,6 +106,7 @@ class RelayConnection {
       watchFired: (path, event) => watches.get(path)?.(path, event),
     });
     this.#relaying = relaying;
+    this.#rewriter = wire.rewriter?.(tracer.name);
     this.#lineAt = relaying.linesOf?.(program);
     this.#server = connect(relaying.link.port, relaying.link.host);
     for (const socket of [program, this.#server]) {
@@ -114,10 +119,16 @@ class RelayConnection {
     // When the server closes the connection, deliver its last message, which explains why. If the connection is reset
     // instead, buffered messages are discarded.
     this.#server.on('end', () => this.#deliver());
-    program.on('data', (bytes) => (this.#isOpen ? this.#server.write(bytes) : this.#reading(() => this.#take(bytes))));
-    this.#server.on('data', (bytes) =>
-      this.#isOpen ? program.write(bytes) : this.#reading(() => this.#receive(bytes)),
-    );
+    program.on('data', (bytes) => (this.#isOpen ? this.#toServer(bytes) : this.#reading(() => this.#take(bytes))));
+    this.#server.on('data', (chunk: Buffer) => {
+      const bytes = this.#rewriter?.replies.push(chunk) ?? chunk;
+      if (this.#isOpen) program.write(bytes);
+      else this.#reading(() => this.#receive(bytes));
+    });
+  }
+
+  #toServer(bytes: Buffer): void {
+    this.#server.write(this.#rewriter?.requests.push(bytes) ?? bytes);
   }
 
   #end(): void {
@@ -142,13 +153,14 @@ class RelayConnection {
   #open(): void {
     this.#isOpen = true;
     this.#program.write(Buffer.concat([...this.#messages.splice(0), this.#received]));
-    this.#server.write(Buffer.concat([...this.#requests.splice(0).map(({ bytes }) => bytes), this.#partialRequest]));
+    this.#toServer(Buffer.concat([...this.#requests.splice(0).map(({ bytes }) => bytes), this.#partialRequest]));
     this.#waiting?.reject(new Error('The response could not be decoded.'));
   }
 
   #take(bytes: Buffer): void {
     this.#partialRequest = Buffer.concat([this.#partialRequest, bytes]);
-    if (this.#partialRequest[0] === tlsHandshake) {
+    const { frameRequest, startsTls } = this.#relaying.wire;
+    if (startsTls?.(this.#partialRequest) ?? this.#partialRequest[0] === tlsHandshake) {
       const { service, log } = this.#relaying;
       log(
         `The program connected to ${service} using TLS, which the lab cannot decode. Use the address exactly as provided, without TLS.`,
@@ -156,12 +168,11 @@ class RelayConnection {
       this.#end();
       return;
     }
-    const { frameRequest } = this.#relaying.wire;
     for (let next = frameRequest(this.#partialRequest); next; next = frameRequest(this.#partialRequest)) {
       const request = this.#partialRequest.subarray(0, next.end);
       this.#partialRequest = this.#partialRequest.subarray(next.end);
       this.#framedBytes += next.end;
-      if (next.isHeartbeat) this.#server.write(request);
+      if (next.isHeartbeat) this.#toServer(request);
       else this.#requests.push({ bytes: request, prompt: next.prompt, offset: this.#framedBytes - 1 });
       if (!this.#isBusy) void this.#work();
       if (this.#isOpen) return;
@@ -185,9 +196,9 @@ class RelayConnection {
   }
 
   async #pass(exchange: Exchange): Promise<unknown> {
-    const { command, offset } = exchange;
+    const { command } = exchange;
     if (command) {
-      return this.#trace(command, offset, async (onWatch) => {
+      return this.#trace(command, exchange, async (onWatch) => {
         if (command.setsWatch) this.#watches.set(command.key ?? '', onWatch);
         await this.#roundTrip();
         return outcomeOf(exchange);
@@ -195,17 +206,17 @@ class RelayConnection {
     }
     await this.#roundTrip();
     // A statement that fails during preparation is reported as a command only after the reply arrives.
-    return exchange.command && this.#trace(exchange.command, offset, () => outcomeOf(exchange));
+    return exchange.command && this.#trace(exchange.command, exchange, () => outcomeOf(exchange));
   }
 
   #trace(
     { operation, key, args }: DecodedCommand,
-    offset: number,
+    { offset, statements }: Exchange,
     send: (onWatch: WatchListener) => Promise<unknown>,
   ): Promise<unknown> {
     const { tracer, service, within } = this.#relaying;
     const refused = (error: Error): boolean => error instanceof Refused && !endsSession(error);
-    const line = this.#lineAt?.(offset);
+    const line = this.#lineAt?.(offset, statements);
     return within(this, () => tracer.command({ operation, key, args, service, line, refused }, send));
   }
 
@@ -219,7 +230,7 @@ class RelayConnection {
 
   #sendNext(): void {
     const { bytes, prompt } = this.#requests.shift() ?? {};
-    if (bytes) this.#server.write(prompt ? Buffer.concat([bytes, prompt]) : bytes);
+    if (bytes) this.#toServer(prompt ? Buffer.concat([bytes, prompt]) : bytes);
   }
 
   /** Sends the data that the current command is waiting for, such as the rows for COPY FROM. */

@@ -1,0 +1,17 @@
+/** Recognizes the commands that start Java, so that other programs never wait for the Java agent to be built. */
+
+const nameOf = (executable: string): string =>
+  executable
+    .replace(/^.*[\\/]/s, '')
+    .replace(/\.(exe|cmd|bat)$/i, '')
+    .toLowerCase();
+
+/** Returns whether the executable is Java itself, which accepts the agent as an argument. */
+export function isJava(executable: string): boolean {
+  return /^javaw?$/.test(nameOf(executable));
+}
+
+/** Returns whether the executable is Java or a tool that starts it. */
+export function startsJava(executable: string): boolean {
+  return isJava(executable) || /^(mvn[wd]?|gradlew?|jbang|kotlin|groovy|scala|sbt)$/.test(nameOf(executable));
+}

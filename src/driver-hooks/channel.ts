@@ -13,6 +13,10 @@
  * 4. The sandbox deletes each segment as soon as it has opened the file. Once a full segment has been deleted, the hook
  *    creates the next segment and appends `{"continued":true}` to the full one. To limit disk usage, the hook drops
  *    records while a full segment is waiting to be deleted.
+ * 5. A hook that cannot count the bytes of a Postgres connection replaces `from` and `to` in all of that connection's
+ *    records with the command's position in src/protocol/statement-position.ts: `{"statement":3,"checksum":81,...}`.
+ *    Such a record applies only to a command for which the proxy computes the same two numbers.
+ * 6. A hook that has lost track of its position appends `{"ended":true}`. The sandbox ignores the rest of the file.
  */
 export const channelVariable = 'DISTRIBUTED_LAB_SOURCE_LINES';
 export const channelVersion = 1;

@@ -2,18 +2,21 @@
 import { closeSync, constants, openSync, readSync, unlinkSync } from 'node:fs';
 import { isAbsolute, join, sep } from 'node:path';
 import * as v from 'valibot';
+import type { StatementPosition } from '../protocol/statement-position.ts';
 import { channelVersion, maxRecordBytes, segmentBytes, segmentName } from './channel.ts';
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const header = v.object({ version: v.literal(channelVersion), pid: count });
-const record = v.object({
-  from: count,
-  to: count,
+const origin = {
   file: v.optional(v.pipe(v.string(), v.regex(/^\P{Cc}+$/u), v.check(isAbsolute))),
   line: v.optional(v.pipe(count, v.minValue(1))),
   task: v.optional(v.pipe(v.string(), v.regex(/^[a-z]{1,16}:[\w.-]{1,64}$/))),
-});
-const message = v.union([record, v.object({ continued: v.literal(true) })]);
+};
+const record = v.union([
+  v.object({ from: count, to: count, ...origin }),
+  v.object({ statement: count, checksum: count, ...origin }),
+]);
+const message = v.union([record, v.object({ continued: v.literal(true) }), v.object({ ended: v.literal(true) })]);
 type OriginRecord = v.InferOutput<typeof record>;
 
 export interface CommandOrigin {
@@ -23,6 +26,17 @@ export interface CommandOrigin {
 }
 
 const scratch = Buffer.allocUnsafe(32 * 1024);
+
+/** Compares a record with the command at the given position. */
+function compare(
+  record: OriginRecord,
+  offset: number,
+  position: StatementPosition | undefined,
+): 'earlier' | 'same' | 'later' {
+  if ('from' in record) return record.to <= offset ? 'earlier' : record.from <= offset ? 'same' : 'later';
+  if (!position || record.statement > position.statement) return 'later';
+  return record.statement === position.statement && record.checksum === position.checksum ? 'same' : 'earlier';
+}
 
 export class OriginReader {
   readonly #folder: string;
@@ -44,11 +58,12 @@ export class OriginReader {
   /**
    * Returns the origin of the byte at `offset`. Offsets must not decrease between calls. If the record file is missing
    * or invalid, this call and all later calls return undefined.
+   * @param statements the same position counted in statements, if the connection's decoder provides it
    */
-  originAt(offset: number): CommandOrigin | undefined {
+  originAt(offset: number, statements?: StatementPosition): CommandOrigin | undefined {
     if (this.#closed) return undefined;
     try {
-      while (!this.#record || this.#record.to <= offset) {
+      while (!this.#record || compare(this.#record, offset, statements) === 'earlier') {
         this.#record = this.#nextRecord();
         if (!this.#record) return undefined;
       }
@@ -56,8 +71,8 @@ export class OriginReader {
       this.close();
       return undefined;
     }
-    const { from, file, line, task } = this.#record;
-    if (offset < from) return undefined;
+    if (compare(this.#record, offset, statements) !== 'same') return undefined;
+    const { file, line, task } = this.#record;
     return { ...(file && line ? { line: { file: file.replaceAll(sep, '/'), line } } : {}), ...(task ? { task } : {}) };
   }
 
@@ -72,7 +87,8 @@ export class OriginReader {
     const line = this.#nextLine(this.#descriptor ?? this.#openSegment());
     if (line === undefined) return undefined;
     const parsed = v.parse(message, JSON.parse(line));
-    if ('from' in parsed) return parsed;
+    if ('ended' in parsed) throw new Error('The hook has lost track of the connection.');
+    if (!('continued' in parsed)) return parsed;
     this.#closeSegment();
     this.#segment++;
     return this.#nextRecord();

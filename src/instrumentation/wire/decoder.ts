@@ -1,4 +1,5 @@
 /** The interface of the protocol decoders, which the lab relay and the sandbox proxy share. */
+import type { StatementPosition } from '../../protocol/statement-position.ts';
 
 /** Decodes one connection. Chunks may end anywhere. After a method throws, the decoder must not be used again. */
 export interface Decoder {
@@ -8,6 +9,8 @@ export interface Decoder {
    * Position of the current command's last byte in the client's stream. Valid only while the command is being reported.
    */
   readonly offset: number;
+  /** The same position, counted in statements. Only the Postgres decoder provides it. */
+  readonly statements?: StatementPosition;
   /** Whether any reply is outstanding, including replies to unreported requests. */
   readonly awaitsReply: boolean;
   /** Whether the current command needs more data from the client, as COPY FROM does. */

@@ -3,7 +3,9 @@ import type { DecodedReply, Decoder, DecoderListener } from '../../../instrument
 import { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
 import { MessageSplitter } from '../../../instrumentation/wire/message-splitter.ts';
 import { PendingQueue } from '../../../instrumentation/wire/pending-queue.ts';
+import type { StatementPosition } from '../../../protocol/statement-position.ts';
 import { framing, headerLength, readDatabase, readError, type ServerError, startupCodes } from './messages.ts';
+import { positionAfter } from './statement-position.ts';
 import { Portal, Result, Statement } from './statements.ts';
 
 /** A client message that the server has not finished processing. */
@@ -30,14 +32,17 @@ function remember<T>(map: Map<string, T>, name: string, value: T, limit: number)
 export class PostgresDecoder implements Decoder {
   readonly #listener: DecoderListener;
   readonly #client = new MessageSplitter(framing, (bytes, start, end) => {
-    if (bytes[start] === 0) this.#onStartup(new FieldReader(bytes, start + 4, end));
-    else this.#onRequest(String.fromCharCode(bytes[start] ?? 0), new FieldReader(bytes, start + headerLength, end));
+    if (bytes[start] === 0) return this.#onStartup(new FieldReader(bytes, start + 4, end));
+    const type = String.fromCharCode(bytes[start] ?? 0);
+    this.#position = positionAfter(this.#position, type, bytes.subarray(start + headerLength, end));
+    this.#onRequest(type, new FieldReader(bytes, start + headerLength, end));
   });
   readonly #server = new MessageSplitter(framing, (bytes, start, end) =>
     this.#onResponse(String.fromCharCode(bytes[start] ?? 0), new FieldReader(bytes, start + headerLength, end)),
   );
   readonly #statements = new Map<string, Statement>();
   readonly #portals = new Map<string, Portal>();
+  #position: StatementPosition = { statement: 0, checksum: 0 };
   #current: Step | undefined;
   readonly #later = new PendingQueue<Step>();
   /** The server responds to an encryption request with a single byte. */
@@ -54,6 +59,10 @@ export class PostgresDecoder implements Decoder {
 
   get offset(): number {
     return this.#client.offset;
+  }
+
+  get statements(): StatementPosition {
+    return this.#position;
   }
 
   get awaitsReply(): boolean {

@@ -1,0 +1,78 @@
+"""Finds the line of the user's code that is calling a driver."""
+
+from __future__ import annotations
+
+import sys
+import time
+
+from .patch import safely
+from .tasks import current_task
+from .user_code import user_file
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from types import FrameType
+    from typing import Optional, Tuple
+
+    # The file, the line and the task.
+    Origin = Tuple[str, int, Optional[str]]
+
+_MAX_FRAMES = 100
+# These modules run callbacks and tasks. The frames outside them started the scheduler and did not send the command.
+_SCHEDULERS = frozenset(("asyncio.events", "asyncio.base_events", "asyncio.runners", "threading", "runpy", "weakref"))
+# Code flags. Source: https://docs.python.org/3/library/inspect.html#code-objects-bit-flags
+_ASYNCHRONOUS = 0x80 | 0x200
+_RESUMABLE = _ASYNCHRONOUS | 0x20
+
+
+class Budget:
+    """A token bucket."""
+
+    def __init__(self, per_second: int, burst: int) -> None:
+        self._per_second = per_second
+        self._burst = burst
+        self._tokens = float(burst)
+        # Keep the real clock, because a test framework may mock it later.
+        self._clock = time.monotonic
+        self._refilled = self._clock()
+
+    def take(self) -> bool:
+        now = self._clock()
+        self._tokens = min(self._burst, self._tokens + max(0.0, now - self._refilled) * self._per_second)
+        self._refilled = now
+        if self._tokens < 1:
+            return False
+        self._tokens -= 1
+        return True
+
+
+# Captures are rate-limited per category, so lock commands still get source lines during a flood of cache reads.
+LOCK_BUDGET = Budget(500, 2000)
+SQL_BUDGET = Budget(500, 2000)
+OTHER_BUDGET = Budget(200, 1000)
+
+
+def capture_origin(budget: Budget) -> Origin | None:
+    """Returns the current call's origin, or None if it is unknown or the budget is exhausted. Never raises."""
+    return safely(_caller) if safely(budget.take) else None
+
+
+def _caller() -> Origin | None:
+    frame: FrameType | None = sys._getframe(1)
+    is_in_coroutine = False
+    for _ in range(_MAX_FRAMES):
+        if frame is None or frame.f_globals.get("__name__") in _SCHEDULERS:
+            break
+        code = frame.f_code
+        # A plain function that resumes a coroutine is an event loop, or the caller of a loop that is written in C.
+        if is_in_coroutine and not code.co_flags & _RESUMABLE:
+            break
+        file = user_file(frame)
+        if file:
+            return (file, frame.f_lineno, safely(current_task)) if frame.f_lineno else None
+        # The garbage collector can run a finalizer during any line.
+        if code.co_name == "__del__":
+            break
+        is_in_coroutine = is_in_coroutine or bool(code.co_flags & _ASYNCHRONOUS)
+        frame = frame.f_back
+    return None

@@ -2,23 +2,26 @@
 
 import { delimiter, resolve } from 'node:path';
 import { type BuildContext, writeCommand } from '../build-context.ts';
+import { classArchive } from './class-archive.ts';
+import { compilerOptions, javacArguments, programOptions } from './jvm-options.ts';
 
 /**
- * The build folder is the root of the program's class path, so its other files are available as resources.
+ * The build folder is on the program's class path, so its other files are available as resources.
  * @param sources paths relative to the build folder
  * @param jars paths that are absolute or relative to the build folder
  * @returns the name of the command file
  */
 export async function compileJava(
-  { folder, home, run, tool: java }: BuildContext,
+  { folder, home, run, signal, tool: java }: BuildContext,
   sources: readonly string[],
   main: string,
   jars: readonly string[],
 ): Promise<string> {
-  const options = ['-encoding', 'UTF-8', '-proc:none', '-d', '.', '-cp', jars.join(delimiter)];
-  // Request English messages, because javac prints other languages in the console's code page.
-  await run(java, '-Duser.language=en', '-m', 'jdk.compiler/com.sun.tools.javac.Main', ...options, ...sources);
-  const quick = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx128m', '-Dfile.encoding=UTF-8'];
-  const classPath = ['.', ...jars].map((path) => resolve(home, path)).join(delimiter);
-  return writeCommand(folder, [java, ...quick, '-cp', classPath, main]);
+  // The JARs come first, because the class path must start with the class path of the archive.
+  const classPath = (root: string): string => [...jars, '.'].map((path) => resolve(root, path)).join(delimiter);
+  await run(java, ...javacArguments, ...compilerOptions, '-d', '.', '-cp', classPath(folder), ...sources);
+  const archive = await classArchive(java, jars, signal);
+  // With -Xshare:auto, the JVM ignores an archive that is missing or does not match.
+  const sharing = archive ? ['-Xshare:auto', `-XX:SharedArchiveFile=${archive}`] : [];
+  return writeCommand(folder, [java, ...programOptions, ...sharing, '-cp', classPath(home), main]);
 }

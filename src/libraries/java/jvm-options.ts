@@ -1,0 +1,29 @@
+/** Command-line options for compiling and running Java clients. All of them are valid on JDK 11 and later. */
+
+/** Options for a JVM that must start quickly and whose standard output carries a protocol. */
+export const quickStartOptions: readonly string[] = [
+  '-XX:TieredStopAtLevel=1',
+  '-XX:+UseSerialGC',
+  '-XX:-UsePerfData',
+  // By default, the JVM prints its warnings, such as one about a stale archive, on standard output.
+  '-Xlog:disable',
+  '-XX:+DisplayVMOutputToStderr',
+];
+
+/** Options for a client program. */
+export const programOptions: readonly string[] = [
+  ...quickStartOptions,
+  // A client runs for a few seconds, so compiling methods that are busy only during startup wastes CPU time.
+  '-XX:CompileThresholdScaling=5',
+  '-Xmx128m',
+  '-Dfile.encoding=UTF-8',
+];
+
+/** Options for a JVM that runs javac. Messages are in English, because others would use the console's code page. */
+export const compilerJvmOptions: readonly string[] = [...quickStartOptions, '-Duser.language=en'];
+
+/** The arguments that make `java` run javac. */
+export const javacArguments: readonly string[] = [...compilerJvmOptions, '-m', 'jdk.compiler/com.sun.tools.javac.Main'];
+
+/** Options for javac. Inline string concatenation avoids generating classes at run time for each `+` expression. */
+export const compilerOptions: readonly string[] = ['-encoding', 'UTF-8', '-proc:none', '-XDstringConcat=inline'];

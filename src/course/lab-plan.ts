@@ -6,6 +6,7 @@ import type { Schedule } from '../engine/search/fault-schedule.ts';
 import { applySchedule, type SearchPlan } from '../engine/search/search-plan.ts';
 import { labsFolder } from '../platform/package-paths.ts';
 import { mine } from '../protocol/catalogue.ts';
+import { libraryIn } from '../protocol/library-list.ts';
 import { isSearchScene, searchSceneId } from '../protocol/search-result.ts';
 import { explainVerdict } from './explain-verdict.ts';
 import { isExpected, type Lab, type Scene } from './lab.ts';
@@ -22,7 +23,9 @@ function planOf(lab: Lab, scene: Scene, code: Code): TestPlan {
     processes: scene.processes.map((process) => {
       const fixture = process.file !== undefined;
       const file = fixture ? resolve(labsFolder, process.file) : code.file;
-      return { ...process, file, fixture, trusted: (fixture || code.id !== mine) && file.startsWith(labsFolder + sep) };
+      const trusted = (fixture || code.id !== mine) && file.startsWith(labsFolder + sep);
+      // A library's client runs from the cache, where its source lines would be of no use.
+      return { ...process, file, fixture, trusted, hooks: !libraryIn(lab.id, code.id) };
     }),
     sharing,
     allowBlocking,

@@ -1,8 +1,9 @@
 /** Converts a failed build's output into an error that explains the failure. */
-import { HumanError } from '../protocol/errors.ts';
+import { CompileError, HumanError } from '../protocol/errors.ts';
 import { type Text, text } from '../protocol/text.ts';
+import { compileProblems } from './compile-problems.ts';
 
-/** Error patterns in the output of Go, javac, npm and pip, paired with advice for the user. The first match is used. */
+/** Error patterns in the output of Go, javac, Maven, npm and pip, paired with advice for the user. The first match is used. */
 const causes: readonly (readonly [RegExp, Text])[] = [
   [
     /no space left|ENOSPC/i,
@@ -24,8 +25,12 @@ const causes: readonly (readonly [RegExp, Text])[] = [
     text('Install a newer toolchain for that language.', '请安装该语言的更新版本。'),
   ],
   [
-    /dial tcp|reading http|proxyconnect|x509:|ProxyError|ConnectionError|SSLError|timed out|ECONN|ENOTFOUND|EAI_AGAIN|ETIMEDOUT|\bE40[137]\b|_CERT_/,
+    /dial tcp|reading http|proxyconnect|x509:|ProxyError|ConnectionError|SSLError|timed out|ECONN|ENOTFOUND|EAI_AGAIN|ETIMEDOUT|\bE40[137]\b|_CERT_|Could not transfer/,
     text('Check your network, proxy and package mirror, then retry.', '请检查网络、代理和软件包镜像，然后重试。'),
+  ],
+  [
+    /Could not find artifact|was not found in http|No matching distribution|Invalid requirement|Non-parseable POM/,
+    text("Check the project's list of dependencies.", '请检查项目的依赖列表。'),
   ],
 ];
 
@@ -33,23 +38,13 @@ const causes: readonly (readonly [RegExp, Text])[] = [
  * Creates the error for a failed build.
  * @param name the name of the file or library that failed to build
  * @param output the build tool's output lines, with passwords removed
- * @returns HumanError 'does-not-compile' for an error in a source file, otherwise 'not-built'
+ * @returns a CompileError for errors in source files, otherwise HumanError 'not-built'
  */
 export function buildError(name: string, program: string, output: readonly string[], exit: string): HumanError {
   const failed = (reason: string, next: Text): HumanError =>
     new HumanError('not-built', text(`Cannot build ${name}: ${reason}`, `无法构建 ${name}：${reason}`), next);
-  // Look for a compile error in the learner's file, which is compiled as lock.go or lock.java. Skip download errors.
-  // They look like compile errors because Go reports them with the line number of the import statement.
-  const location = output
-    .map((line) => /^(?:\.[/\\])?lock\.(?:go|java)(:\d+:(?! warning).*)/.exec(line)?.[1])
-    .find((found) => found !== undefined && !/@v\d|dial tcp|reading http/.test(found));
-  if (location) {
-    return new HumanError(
-      'does-not-compile',
-      text(`The code does not compile: ${name}${location}`, `代码无法编译：${name}${location}`),
-      text('Fix that line and run it again.', '请改正这一行，再重新运行。'),
-    );
-  }
+  const [problem, ...others] = compileProblems(output);
+  if (problem) return new CompileError([problem, ...others]);
   for (const [pattern, next] of causes) {
     const line = output.find((each) => pattern.test(each));
     if (line) return failed(line, next);

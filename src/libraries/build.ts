@@ -1,31 +1,21 @@
 /** Downloads a library, builds its client and caches the result. */
 
-import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import { downloadEnvironment } from '../platform/downloads/http-proxy.ts';
+import { dirname, join, resolve } from 'node:path';
 import { cacheFolder } from '../platform/files/cache-folder.ts';
-import { HumanError } from '../protocol/errors.ts';
+import { commandFile } from '../platform/programming-languages.ts';
+import { CompileError, type CompileProblem } from '../protocol/errors.ts';
 import type { Library } from '../protocol/library-list.ts';
 import { type Text, text } from '../protocol/text.ts';
-import { redactOutput } from '../redaction/process-secrets.ts';
-import { buildError } from './build-error.ts';
-import { type Build, builders, clientJdk, type Run } from './builders.ts';
+import { type Build, builders, clientJdk } from './builders.ts';
 import { findPythonWithPip, type PythonChoice } from './find-python.ts';
 import { filesOf, versionOf } from './library-files.ts';
+import { runIn } from './run-build-tool.ts';
 
 /** The file that records the name of the built program. */
 const programRecord = 'program.txt';
-
-/** Download pages for the build tools. */
-const sources: Readonly<Record<string, string>> = {
-  go: 'https://go.dev/dl',
-  npm: 'https://nodejs.org',
-};
 
 /**
  * Returns the path of the library's client program, in a form that `--client` accepts. The first call downloads and
@@ -53,6 +43,8 @@ interface Plan {
   readonly name: string;
   /** Contents of all input files, by name. */
   readonly files: ReadonlyMap<string, string>;
+  /** The absolute paths of the user's files that `files` were copied from, by name. Compile errors refer to them. */
+  readonly originals?: ReadonlyMap<string, string>;
   /** The Python or Java executable to build with. Changing the executable triggers a rebuild. */
   readonly tool?: { readonly path: string; readonly version?: number };
   /** The number of earlier builds with this ID that stay in the cache when a new build is added. */
@@ -65,7 +57,7 @@ interface Plan {
  * @throws the same errors as {@link buildLibraryClient}.
  */
 export async function buildCached(
-  { id, name, files, tool, kept = 10, build }: Plan,
+  { id, name, files, originals = new Map(), tool, kept = 10, build }: Plan,
   report: (message: Text) => void,
   signal: AbortSignal,
 ): Promise<string> {
@@ -79,7 +71,10 @@ export async function buildCached(
     await evictOldBuilds(all, id, kept);
     const staging = await mkdtemp(join(all, 'new-'));
     try {
-      for (const [file, content] of files) await writeFile(join(staging, file), content);
+      for (const [file, content] of files) {
+        await mkdir(dirname(join(staging, file)), { recursive: true });
+        await writeFile(join(staging, file), content);
+      }
       report(text(`Preparing ${name}`, `正在准备 ${name}`));
       const run = runIn(staging, name, report, signal);
       await writeFile(
@@ -89,6 +84,7 @@ export async function buildCached(
       await rename(staging, folder);
     } catch (error) {
       signal.throwIfAborted();
+      if (error instanceof CompileError) throw inOriginals(error, staging, originals);
       // A concurrent build may have finished first.
       if (!existsSync(folder)) throw error;
     } finally {
@@ -101,6 +97,26 @@ export async function buildCached(
   return join(folder, await readFile(join(folder, programRecord), 'utf8'));
 }
 
+/** Saves a command line in a command file and returns the path, which can be used in place of a client file. */
+export function programOfCommand(argv: readonly string[], signal: AbortSignal): Promise<string> {
+  const files = new Map([[commandFile, JSON.stringify(argv)]]);
+  return buildCached(
+    { id: 'command', name: argv.join(' '), files, kept: 200, build: async () => commandFile },
+    () => {},
+    signal,
+  );
+}
+
+/** Replaces the paths that a compiler printed with the paths of the user's files. */
+function inOriginals({ problems }: CompileError, folder: string, originals: ReadonlyMap<string, string>): CompileError {
+  const paths = new Map([...originals].map(([name, original]) => [resolve(folder, name), original]));
+  const moved = problems.map((problem) => {
+    const file = resolve(folder, problem.file);
+    return { ...problem, file: paths.get(file) ?? file };
+  });
+  return new CompileError(moved as [CompileProblem, ...CompileProblem[]]);
+}
+
 async function evictOldBuilds(all: string, id: string, kept: number): Promise<void> {
   const folders = (await readdir(all))
     .filter((name) => name.replace(/-\w+$/, '') === id)
@@ -111,43 +127,4 @@ async function evictOldBuilds(all: string, id: string, kept: number): Promise<vo
   );
   for (const { folder } of aged.sort((a, b) => b.made - a.made).slice(kept))
     await rm(folder, { recursive: true, force: true });
-}
-
-function runIn(folder: string, name: string, report: (message: Text) => void, signal: AbortSignal): Run {
-  return async (program, ...args) => {
-    // npm passes its project folder to child processes, which would make them install packages in the wrong folder.
-    const { npm_config_local_prefix: _, ...env } = downloadEnvironment();
-    const child = spawn(program, args, {
-      cwd: folder,
-      env,
-      signal,
-      stdio: ['ignore', 'pipe', 'pipe'],
-      windowsHide: true,
-    });
-    const output: string[] = [];
-    for (const stream of [child.stdout, child.stderr]) {
-      createInterface({ input: stream }).on('line', (raw) => {
-        const line = redactOutput(raw.trim());
-        if (line === '') return;
-        output.push(line);
-        report(text(`${name}: ${line}`, `${name}：${line}`));
-      });
-    }
-    const [code, killedBy] = await once(child, 'close').catch((error: NodeJS.ErrnoException) => {
-      throw error.code === 'ENOENT' ? noBuilder(name, program) : error;
-    });
-    if (code !== 0) throw buildError(name, program, output, killedBy ?? `exit code ${code}`);
-  };
-}
-
-function noBuilder(name: string, program: string): HumanError {
-  const source = sources[program] ?? '';
-  return new HumanError(
-    'no-builder',
-    text(
-      `Building ${name} requires ${program}, which is not on the PATH.`,
-      `构建 ${name} 需要 ${program}，但 PATH 里没有。`,
-    ),
-    text(`Install it: ${source}`, `请先安装：${source}`),
-  );
 }

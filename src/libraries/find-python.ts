@@ -3,6 +3,7 @@ import { constants } from 'node:fs';
 import { access, stat } from 'node:fs/promises';
 import { basename, dirname, join, posix, resolve, sep, win32 } from 'node:path';
 import { outputOf } from '../platform/executables/find-executable.ts';
+import { toolchainHint } from '../platform/executables/toolchains.ts';
 import { folderName, legacyFolderName } from '../platform/files/exercise-paths.ts';
 import { userPath } from '../platform/files/user-path.ts';
 import { HumanError } from '../protocol/errors.ts';
@@ -112,12 +113,13 @@ async function interpreters(
     ...interpretersOnPath(),
   ]);
   if (first) return [first, ...rest];
+  const hint = toolchainHint('python');
   throw new HumanError(
     'no-builder',
     text('Python was not found in a virtual environment or on the PATH.', '在虚拟环境和 PATH 中都没有找到 Python。'),
     text(
-      `Install it from https://www.python.org/downloads, or set ${settingName}.`,
-      `请从 https://www.python.org/downloads 安装，或设置 ${settingName}。`,
+      `If you have Python, set ${settingName} to it. ${hint.en}`,
+      `如果已安装 Python，请把 ${settingName} 指向它。${hint['zh-cn']}`,
     ),
   );
 }

@@ -1,26 +1,28 @@
 /**
- * Prepares a learner's file to be run. This module selects the Python or Java runtime, and compiles Go and Java files
- * against the client libraries pinned in `usual/`. Each version of a file is compiled only once.
+ * Prepares a learner's file to be run. A file that belongs to an exercise project is built with that project. For a
+ * standalone file, this module selects the Python or Java runtime, and compiles Go and Java against the pinned client
+ * libraries. Each version of a file is compiled only once.
  */
-import { readdirSync, readFileSync } from 'node:fs';
 import { basename, extname, join } from 'node:path';
-import { fetchJars } from '../platform/downloads/maven.ts';
 import { findJava } from '../platform/executables/find-java.ts';
+import { projectOf } from '../platform/files/exercise-projects.ts';
 import { readUserFile } from '../platform/files/size-limits.ts';
 import { decodeSource, encodingOf, guessEncoding, notUtf8 } from '../platform/files/text-encoding.ts';
-import { librariesFolder } from '../platform/package-paths.ts';
-import { commandFile, extensionOf, languages } from '../platform/programming-languages.ts';
+import { extensionOf, languages } from '../platform/programming-languages.ts';
 import { serialQueue } from '../platform/serial-queue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { type Text, text } from '../protocol/text.ts';
-import { buildCached } from './build.ts';
-import { type Build, builders, clientJdk, writeCommand } from './builders.ts';
+import { buildCached, programOfCommand } from './build.ts';
+import { writeCommand } from './build-context.ts';
+import { type Build, builders, clientJdk } from './builders.ts';
 import { findPython, type PythonChoice } from './find-python.ts';
-import { compileJava } from './java/compile-java.ts';
+import { fetchJavaLibraries } from './java-jars.ts';
+import { buildJavaProgram, qualified } from './java-program.ts';
+import { javaLibrariesUsedBy, pinnedFile } from './pinned-libraries.ts';
+import { buildProject } from './projects/build-project.ts';
+import { checkPythonEncoding, readSourceFile } from './source-files.ts';
 
 type ProgressListener = (message: Text) => void;
-
-const pinned = (name: string): [string, string] => [name, readFileSync(join(librariesFolder, 'usual', name), 'utf8')];
 
 /** Serializes builds, so that when several scenes start together, only the first compiles the file. */
 const serially = serialQueue();
@@ -57,21 +59,15 @@ async function prepare(
 ): Promise<string> {
   const extension = extensionOf(file);
   if (!languages.includes(extension)) return file;
+  const project = projectOf(file);
+  if (project) return buildProject(project, report, signal, python);
   if (extension === '.jar') return programOfCommand([await findJava(), '-jar', file], signal);
   const name = basename(file);
-  const bytes = await readUserFile(file).catch((cause: Error) => {
-    if (cause instanceof HumanError) throw cause;
-    throw new HumanError(
-      'no-file',
-      text(`Cannot read ${file}: ${cause.message}.`, `无法读取 ${file}：${cause.message}。`),
-      text('Check that it is a readable file.', '请确认它是可读的文件。'),
-      { cause },
-    );
-  });
+  const bytes = await readSourceFile(file);
   const source = decodeSource(bytes);
   if (extension === '.java')
-    return (await buildJava(name, source, report, signal)) ?? javaLauncher(file, bytes, signal);
-  const compiled = extension === '.go' && buildGo(name, source, report, signal);
+    return (await buildJava(file, source, report, signal)) ?? javaLauncher(file, bytes, signal);
+  const compiled = extension === '.go' && buildGo(file, source, report, signal);
   if (compiled) return compiled;
 
   // All other files are run without being converted to UTF-8, so reject encodings that the interpreter cannot read.
@@ -84,8 +80,7 @@ async function prepare(
     );
   }
   if (extension !== '.py') return file;
-  const declaresEncoding = /^(?:.*\n)?[ \t]*#.*coding[:=]/.test(source);
-  if (guessEncoding(bytes) !== 'utf-8' && !declaresEncoding) throw notUtf8(name);
+  checkPythonEncoding(name, bytes);
   return programOfCommand([await findPython(python, file), file], signal);
 }
 
@@ -104,7 +99,7 @@ async function javaLauncher(file: string, bytes: Buffer, signal: AbortSignal): P
 }
 
 function buildGo(
-  name: string,
+  file: string,
   source: string,
   report: ProgressListener,
   signal: AbortSignal,
@@ -113,67 +108,34 @@ function buildGo(
   const libraries = [...source.matchAll(/^\s*(?:import\s+)?(?:\w+\s+)?"(\w+\.\w+\/[^"]+)"\s*$/gm)].map(
     ([, path]) => path,
   );
-  if (libraries.some((path) => !pinned('go.mod')[1].includes(`${path} v`))) return undefined;
-  const files = new Map([pinned('go.mod'), pinned('go.sum'), ['lock.go', source]]);
-  return buildCached({ id: 'own', name, files, build: builders['go.mod'] }, report, signal);
-}
-
-/** Libraries that are provided automatically when a Java file refers to them. */
-const javaLibraries = [
-  { name: 'Jedis', used: /\bredis\.clients\./, pins: 'jedis.json' },
-  { name: 'JDBC', used: /\bjava\.sql\./, pins: 'jdbc.json' },
-  { name: 'Curator', used: /\borg\.apache\.(curator|zookeeper)\./, pins: '../curator/jars.json' },
-];
-
-/** Downloads the JARs that the source needs and returns their paths. */
-async function jarsFor(source: string, report: ProgressListener, signal: AbortSignal): Promise<string[]> {
-  const paths = new Map<string, string>();
-  for (const { name, pins } of javaLibraries.filter(({ used }) => used.test(source))) {
-    const [, jars] = pinned(pins);
-    const build: Build = ({ folder }) => fetchJars(JSON.parse(jars), folder, signal).then(() => '.');
-    const files = new Map([['jars.json', jars]]);
-    const folder = await buildCached({ id: `jars-${name.toLowerCase()}`, name, files, build }, report, signal);
-    for (const jar of readdirSync(folder)) if (jar.endsWith('.jar')) paths.set(jar, join(folder, jar));
-  }
-  return [...paths.values()];
+  if (libraries.some((path) => !pinnedFile('go.mod').includes(`${path} v`))) return undefined;
+  const files = new Map([
+    ['go.mod', pinnedFile('go.mod')],
+    ['go.sum', pinnedFile('go.sum')],
+    ['lock.go', source],
+  ]);
+  const originals = new Map([['lock.go', file]]);
+  return buildCached({ id: 'own', name: basename(file), files, originals, build: builders['go.mod'] }, report, signal);
 }
 
 async function buildJava(
-  name: string,
+  file: string,
   source: string,
   report: ProgressListener,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const classPath = await jarsFor(source, report, signal);
-  if (classPath.length === 0) return undefined;
+  const libraries = javaLibrariesUsedBy(source);
+  if (libraries.length === 0) return undefined;
+  const tool = await clientJdk(basename(file));
   // Match the behavior of `java File.java`, which runs the first class in the file. That class may be public even if
   // its name differs from the file name.
-  const [, inPackage] = /^package\s+([\w.]+)/m.exec(source) ?? [];
-  const [, first] = /^(?:\w+ +)*class\s+([^\s{]+)/m.exec(source) ?? [];
-  const files = new Map([
-    ['jars.txt', classPath.join('\n')],
-    ['lock.java', source.replace(/^public +(?=(?:\w+ +)*class\b)/m, '')],
-  ]);
-  const main = [inPackage ?? [], first].flat().join('.');
-  return buildCached(
-    {
-      id: 'own',
-      name,
-      files,
-      tool: await clientJdk(name),
-      build: (context) => compileJava(context, ['lock.java'], main, classPath),
-    },
+  const [, first = ''] = /^(?:\w+ +)*class\s+([^\s{]+)/m.exec(source) ?? [];
+  const code = source.replace(/^public +(?=(?:\w+ +)*class\b)/m, '');
+  const sources = [{ name: 'lock.java', code, original: file, isUserCode: true }];
+  const jars = await fetchJavaLibraries(libraries, report, signal);
+  return buildJavaProgram(
+    { name: basename(file), sources, main: qualified(source, first), jars, tool },
     report,
-    signal,
-  );
-}
-
-/** Saves a command line in a command file and returns the path, which can be used in place of a client file. */
-export function programOfCommand(argv: readonly string[], signal: AbortSignal): Promise<string> {
-  const files = new Map([[commandFile, JSON.stringify(argv)]]);
-  return buildCached(
-    { id: 'command', name: argv.join(' '), files, kept: 200, build: async () => commandFile },
-    () => {},
     signal,
   );
 }

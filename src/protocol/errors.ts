@@ -24,6 +24,30 @@ export class HumanError extends Error {
   }
 }
 
+/** An error that a compiler reported. */
+export interface CompileProblem {
+  readonly file: string;
+  /** One-based line number. */
+  readonly line: number;
+  readonly message: string;
+}
+
+/** The learner's code does not compile. The message describes the first problem. */
+export class CompileError extends HumanError {
+  readonly problems: readonly [CompileProblem, ...CompileProblem[]];
+
+  constructor(problems: CompileError['problems']) {
+    const [{ file, line, message }] = problems;
+    const first = `${file.split(/[/\\]/).at(-1)}:${line}: ${message}`;
+    super(
+      'does-not-compile',
+      text(`The code does not compile: ${first}`, `代码无法编译：${first}`),
+      text('Fix that line and run it again.', '请改正这一行，再重新运行。'),
+    );
+    this.problems = problems;
+  }
+}
+
 export function cancelledError(): HumanError {
   return new HumanError('cancelled', text('Canceled.', '已取消。'));
 }
@@ -38,13 +62,17 @@ export interface ErrorReport {
   readonly text: Text;
   readonly next?: Text | undefined;
   readonly stack?: string | undefined;
+  readonly problems?: CompileProblem[] | undefined;
 }
 
 /**
  * Converts a thrown value to an {@link ErrorReport}. Anything but a HumanError is reported as a bug, with its stack.
  */
 export function reportOf(error: unknown): ErrorReport {
-  if (error instanceof HumanError) return { code: error.code, text: error.text, next: error.next };
+  if (error instanceof HumanError) {
+    const problems = error instanceof CompileError && { problems: [...error.problems] };
+    return { code: error.code, text: error.text, next: error.next, ...problems };
+  }
   const e = error instanceof Error ? error : new Error(String(error));
   return {
     code: 'bug',
@@ -56,6 +84,8 @@ export function reportOf(error: unknown): ErrorReport {
 
 /** Rebuilds an error from a report created by {@link reportOf}. */
 export function errorOf(report: ErrorReport): HumanError {
+  const [problem, ...others] = report.problems ?? [];
+  if (problem) return new CompileError([problem, ...others]);
   const error = new HumanError(report.code, report.text, report.next);
   if (report.stack) error.stack = report.stack;
   return error;

@@ -13,6 +13,9 @@ export const errorReport = v.object({
   text: bilingual,
   next: v.optional(bilingual),
   stack: v.optional(v.string()),
+  problems: v.optional(
+    v.array(v.object({ file: v.string(), line: v.pipe(v.number(), v.integer(), v.minValue(1)), message: v.string() })),
+  ),
 });
 
 /** Each request receives exactly one `result` or `error` message, which may be preceded by `progress` messages. */

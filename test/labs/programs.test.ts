@@ -11,7 +11,7 @@ import type { Verdict } from '../../src/protocol/history.ts';
 import { alone } from '../support/hostile-files.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { narrowSearch, onlyAt } from '../support/narrow-search.ts';
-import { starter, withDebiansPython } from '../support/starters.ts';
+import { withDebiansPython, writeStarter } from '../support/starters.ts';
 
 const never = new AbortController().signal;
 const page = join(import.meta.dirname, '../../docs/programs.md');
@@ -51,9 +51,11 @@ describe('a lock implemented as a standalone program', function () {
   }
 
   it('has starter code that fails a scene', async () => {
-    const given = starter(redisLock.id, '.py');
-    assert.equal((await run('one-at-a-time', given)).outcome, 'holds');
-    assert.equal((await run('wrong-release', given)).outcome, 'violated');
+    const choice = { client: mine, mine: writeStarter(folder, redisLock.id, '.py') };
+    const outcomeOf = async (scene: string): Promise<string> =>
+      (await session.runInBackground({ scene, ...choice }, never)).verdict.outcome;
+    assert.equal(await outcomeOf('one-at-a-time'), 'holds');
+    assert.equal(await outcomeOf('wrong-release'), 'violated');
   });
 
   it('gets a verdict that names the command that caused the violation', async () => {

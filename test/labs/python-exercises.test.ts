@@ -4,13 +4,13 @@
  */
 
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { labs } from '../../src/labs/index.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import { testLabSession } from '../support/lab-session.ts';
-import { starter, withDebiansPython } from '../support/starters.ts';
+import { withDebiansPython, writeStarter } from '../support/starters.ts';
 
 const never = new AbortController().signal;
 
@@ -28,7 +28,8 @@ const cases = [
     scene: 'lost-answer',
     breaks: /charged twice/,
     wrong: '        return charge(session, payment)',
-    right: `        key = payment["key"]
+    right: `        import json
+        key = payment["key"]
         if session.execute("INSERT INTO idempotency_key VALUES (%s, '') ON CONFLICT DO NOTHING", [key]).rowcount:
             session.execute("UPDATE idempotency_key SET answer = %s WHERE key = %s", [json.dumps(charge(session, payment)), key])
         return session.execute("SELECT answer FROM idempotency_key WHERE key = %s", [key]).fetchone()["answer"]`,
@@ -58,9 +59,8 @@ describe('a Python exercise', function () {
 
   for (const { lab, scene, breaks, wrong, right } of cases) {
     it(`${lab}: fails initially and passes when fixed`, async () => {
-      const [given, fixed] = [join(folder, 'given.py'), join(folder, `${lab}.py`)];
-      await writeFile(given, starter(lab, '.py'));
-      await writeFile(fixed, starter(lab, '.py').replace(wrong, right));
+      const [given, fixed] = [writeStarter(folder, lab, '.py'), writeStarter(folder, lab, '.py')];
+      await writeFile(fixed, (await readFile(given, 'utf8')).replace(wrong, right));
       const session = await testLabSession(labs, { runtime: 'processes', historyFolder: folder });
       try {
         await session.open(lab, never, () => {});

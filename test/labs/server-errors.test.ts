@@ -1,9 +1,8 @@
 /** Injects the `reject` fault through the engine, into clients in each language. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { starterOf } from '../../src/course/exercises/starter-code.ts';
 import { runRequestOf } from '../../src/course/lab-plan.ts';
 import { findScene } from '../../src/course/lookup.ts';
 import type { TestPlan } from '../../src/engine/plan.ts';
@@ -22,7 +21,7 @@ import { RunModel } from '../../webview/model/run-model.ts';
 import { faultEvents } from '../../webview/story/faults.ts';
 import { stringsOf } from '../../webview/strings/strings.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { withDebiansPython } from '../support/starters.ts';
+import { withDebiansPython, writeProject } from '../support/starters.ts';
 
 const fixtures = join(import.meta.dirname, '../fixtures');
 const rejections: readonly Rejection[] = [
@@ -70,8 +69,9 @@ describe('the reject fault', function () {
 
   for (const name of ['transfer.ts', 'transfer.go', 'transfer.java', 'transfer.py']) {
     (name.endsWith('.ts') ? it : itInFullSuite)(`delivers, records and displays each error for ${name}`, async () => {
-      const source = join(folder, name);
-      writeFileSync(source, starterOf(join(fixtures, 'server-errors', name), labsFolder));
+      const fixture = join(fixtures, 'server-errors', name);
+      const source = name.endsWith('.ts') ? join(folder, name) : writeProject(folder, fixture);
+      if (name.endsWith('.ts')) copyFileSync(fixture, source);
       const file = await prepareProgram(source, () => {}, signal);
       const plan: TestPlan = {
         servers: [{ id: 'db', kind: 'postgres', content: 'CREATE TABLE t (id serial PRIMARY KEY, n int)' }],

@@ -3,25 +3,25 @@
  * src/labs/frames. Only the full suite runs the starter code for every lab.
  */
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { takesPrograms } from '../../scripts/generate/operations-table.ts';
-import { starterLanguages } from '../../src/course/exercises/starter-code.ts';
 import { isInExercise } from '../../src/course/lab.ts';
 import { labs } from '../../src/labs/index.ts';
 import { prepareProgram } from '../../src/libraries/user-program.ts';
+import { labsFolder } from '../../src/platform/package-paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import { isFailure } from '../../src/protocol/scene-evidence.ts';
 import { isFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
-import { starter, withDebiansPython } from '../support/starters.ts';
+import { writeStarter } from '../support/starters.ts';
 
 const never = new AbortController().signal;
 
 describe('the starter code', function () {
   this.timeout(600_000);
-  withDebiansPython();
   let folder: string;
 
   before(async () => {
@@ -30,9 +30,7 @@ describe('the starter code', function () {
   after(() => rm(folder, { recursive: true }));
 
   async function built(lab: string, extension: string): Promise<string> {
-    const file = join(folder, `${lab}${extension}`);
-    await writeFile(file, starter(lab, extension, 'zh-cn'));
-    return prepareProgram(file, () => {}, never);
+    return prepareProgram(writeStarter(folder, lab, extension, 'zh-cn'), () => {}, never);
   }
 
   it('compiles with the ZooKeeper and Postgres clients', async () => {
@@ -48,7 +46,8 @@ describe('the starter code', function () {
       const session = await testLabSession([lab], { runtime: 'processes', historyFolder: folder });
       try {
         await session.open(lab.id, never, () => {});
-        for (const extension of Object.values(starterLanguages)) {
+        for (const extension of ['.go', '.java', '.py']) {
+          if (!existsSync(join(labsFolder, lab.id, `exercise${extension}`))) continue;
           const program = await built(lab.id, extension);
           const runs = await Promise.all(
             scenes.map(({ id }) => session.runInBackground({ scene: id, client: mine, program }, never)),

@@ -1,15 +1,30 @@
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { commentsIn } from '../../src/course/exercises/comment-language.ts';
-import { starterOf } from '../../src/course/exercises/starter-code.ts';
+import { dirname, join } from 'node:path';
+import { starterProject } from '../../src/course/exercises/starter-code.ts';
+import { projectLayouts } from '../../src/platform/files/exercise-projects.ts';
 import { labsFolder } from '../../src/platform/package-paths.ts';
 import type { Language } from '../../src/protocol/text.ts';
 
-/** Returns a lab's starter code in another programming language, as the learner receives it. */
-export function starter(lab: string, extension: string, language: Language = 'en'): string {
-  const file = join(labsFolder, lab, `exercise${extension}`);
-  return commentsIn(starterOf(file, labsFolder), language, file);
+/**
+ * Writes the project for an exercise source, such as `exercise.go`, into a new subfolder of `parent`.
+ * @returns the path of the learner's file
+ */
+export function writeProject(parent: string, source: string, comments: Language = 'en'): string {
+  const project = starterProject(source, labsFolder, comments);
+  assert.ok(project, `${source} has no use line.`);
+  const folder = mkdtempSync(join(parent, `${project.language}-`));
+  for (const [path, content] of project.files) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), content);
+  }
+  return join(folder, projectLayouts[project.language].exercise);
+}
+
+/** Writes a lab's starter project as the learner receives it, and returns the path of the learner's file. */
+export function writeStarter(parent: string, lab: string, extension: string, comments: Language = 'en'): string {
+  return writeProject(parent, join(labsFolder, lab, `exercise${extension}`), comments);
 }
 
 /**

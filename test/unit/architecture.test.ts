@@ -28,7 +28,7 @@ const mayImport: Record<string, readonly string[]> = {
   runtimes: [...base, 'network', 'servers'],
   engine: [...base, 'network', 'servers', 'runtimes', 'checkers/core', 'driver-hooks'],
   inspector: [...base, 'network', 'servers', 'runtimes', 'instrumentation', 'driver-hooks', 'engine/servers'],
-  course: [...base, 'servers', 'runtimes', 'checkers/core', 'history', 'engine'],
+  course: [...base, 'servers', 'runtimes', 'checkers/core', 'history', 'engine', 'libraries'],
   workloads: ['protocol', 'platform', 'checkers', 'engine', 'course'],
   labs: ['protocol', 'platform', 'checkers', 'engine', 'course', 'workloads', 'patterns'],
   'workspace-labs': [...base, 'checkers', 'history', 'engine', 'course', 'workloads'],

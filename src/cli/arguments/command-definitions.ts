@@ -1,5 +1,5 @@
 /** Defines the CLI commands. Argument parsing, help text and suggestions are all based on these definitions. */
-import { starterLanguages } from '../../course/exercises/starter-code.ts';
+import { exerciseLanguageIds } from '../../protocol/exercise-languages.ts';
 import { searchSeconds } from '../../protocol/search-result.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import {
@@ -26,7 +26,6 @@ export interface Command {
   readonly examples: readonly string[];
 }
 
-export const exerciseExtensions: Readonly<Record<string, string>> = { typescript: '.ts', ...starterLanguages };
 export const verifySeed = 1;
 
 export const commands = {
@@ -49,7 +48,7 @@ export const commands = {
     options: {
       language: {
         value: '<language>',
-        choices: Object.keys(exerciseExtensions),
+        choices: exerciseLanguageIds,
         help: text(
           'Programming language (default: the language of the existing exercise, otherwise typescript).',
           '练习使用的编程语言（默认沿用已有练习的语言，否则为 typescript）。',

@@ -1,18 +1,19 @@
 import { relative } from 'node:path';
 import { ensureExercise } from '../../course/exercises/create-exercise.ts';
 import { labsFolder, typesFolder } from '../../platform/package-paths.ts';
+import { isExerciseLanguage } from '../../protocol/exercise-languages.ts';
 import { text } from '../../protocol/text.ts';
-import { type Arguments, exerciseExtensions } from '../arguments/command-definitions.ts';
+import type { Arguments } from '../arguments/command-definitions.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import { allLabs, knownLab } from '../find-labs.ts';
 import { printResult } from '../output/output.ts';
 
 /** `dlab exercise <lab>` */
 export async function exercise({ values, positionals: [id = ''] }: Arguments<'exercise'>): Promise<number> {
-  const extension = values.language && exerciseExtensions[values.language];
+  const chosen = isExerciseLanguage(values.language) ? values.language : undefined;
   const { info } = knownLab(await allLabs(), id);
   const given = { labs: labsFolder, types: typesFolder, language };
-  const { file, created } = await ensureExercise(process.cwd(), info, given, extension);
+  const { file, created } = await ensureExercise(process.cwd(), info, given, chosen);
   const path = relative(process.cwd(), file);
   const outcome = created
     ? text(`Created the exercise ${path}.`, `已创建练习 ${path}。`)

@@ -1,17 +1,19 @@
 /** Creates a lab's exercise in a workspace, with the starter code and a TypeScript project configuration. */
 
-import { constants, existsSync } from 'node:fs';
-import { copyFile, mkdir, stat, writeFile } from 'node:fs/promises';
-import { basename, dirname, extname, join, resolve } from 'node:path';
-import { exerciseFile, exerciseFolder } from '../../platform/files/exercise-paths.ts';
+import { constants, existsSync, readFileSync } from 'node:fs';
+import { copyFile, mkdir, rm, stat, writeFile } from 'node:fs/promises';
+import { dirname, extname, join, resolve } from 'node:path';
+import { exerciseFile, exerciseFolder, languageFile, projectFolder } from '../../platform/files/exercise-paths.ts';
+import { projectLayouts } from '../../platform/files/exercise-projects.ts';
 import { extensionOf } from '../../platform/programming-languages.ts';
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import { errorMessage, HumanError } from '../../protocol/errors.ts';
+import { type ExerciseLanguage, exerciseLanguages } from '../../protocol/exercise-languages.ts';
 import type { Language } from '../../protocol/text.ts';
 import { text } from '../../protocol/text.ts';
 import { commentsIn } from './comment-language.ts';
 import { refreshTypes } from './install-types.ts';
-import { starterOf } from './starter-code.ts';
+import { starterProject } from './starter-code.ts';
 import { checkInside } from './workspace-boundary.ts';
 
 /** The package files from which exercises are created. */
@@ -79,9 +81,9 @@ const companions: Readonly<Record<string, string>> = {
 };
 
 /**
- * Ensures that a lab's exercise exists in the workspace. Never overwrites an existing file.
+ * Ensures that a lab's exercise exists in the workspace. Never overwrites the learner's files.
  * @param workspace an absolute path
- * @param extension selects the language, such as '.py'; defaults to the language of the existing file, or TypeScript
+ * @param language the language to switch to; defaults to the language of the existing exercise, or TypeScript
  * @throws HumanError 'outside-workspace' if a symbolic link points outside the workspace.
  * @throws HumanError 'not-a-file', 'not-writable' or 'no-exercise' if the exercise cannot be created.
  */
@@ -89,19 +91,41 @@ export async function ensureExercise(
   workspace: string,
   lab: LabInfo,
   source: ExerciseSources,
-  extension?: string,
+  language?: ExerciseLanguage,
 ): Promise<EnsuredExercise> {
   const folder = exerciseFolder(workspace);
-  const file = exerciseFile(workspace, lab.id, extension);
-  await checkInside(workspace, file);
+  const found = exerciseFile(workspace, lab.id, language && exerciseLanguages[language].extension);
+  await checkInside(workspace, found);
   try {
+    const isStandalone = existsSync(found) && dirname(found) === folder;
+    const starter = isStandalone ? undefined : starterOf(workspace, lab, extensionOf(found), source);
+    const file = starter?.file ?? found;
     await ensureTypes(workspace, folder, source.types);
-    const created = !existsSync(file) && (await writeNew(file, exerciseOf(file, lab, source)));
+    const created = starter !== undefined && (await writeStarter(workspace, starter));
     if (!(await stat(file)).isFile()) throw notAFile(file);
+    if (language && exerciseFile(workspace, lab.id) !== file) await recordLanguage(workspace, lab, language);
     return { file, created };
   } catch (error) {
     throw error instanceof HumanError ? error : notWritable(folder, error);
   }
+}
+
+/** Writes the starter's missing files, and returns whether the learner's file was one of them. */
+async function writeStarter(workspace: string, { file, files }: Starter): Promise<boolean> {
+  let created = false;
+  for (const [path, content] of files) {
+    await checkInside(workspace, path);
+    await mkdir(dirname(path), { recursive: true });
+    if ((await writeNew(path, content)) && path === file) created = true;
+  }
+  return created;
+}
+
+async function recordLanguage(workspace: string, lab: LabInfo, language: ExerciseLanguage): Promise<void> {
+  const file = languageFile(workspace, lab.id);
+  await checkInside(workspace, file);
+  await mkdir(dirname(file), { recursive: true });
+  await writeFile(file, `${language}\n`);
 }
 
 /**
@@ -118,37 +142,52 @@ export async function ensureTypes(workspace: string, folder: string, types: stri
 }
 
 /**
- * Backs up the learner's file, then replaces it with the starter code.
- * @returns the path of the backup, `<lab>.<n>.bak.ts`
+ * Backs up the learner's file, then replaces it with the starter code. A standalone Java, Python or Go file is replaced
+ * with a project.
+ * @returns the path of the backup, such as `<lab>.<n>.bak.ts`
  * @throws the same errors as {@link ensureExercise}.
  */
 export async function restoreStarter(workspace: string, lab: LabInfo, source: ExerciseSources): Promise<string> {
+  const folder = exerciseFolder(workspace);
   const { file } = await ensureExercise(workspace, lab, source);
   try {
-    const fresh = exerciseOf(file, lab, source);
-    const backup = await backUp(file);
-    await writeFile(file, fresh);
+    const starter = starterOf(workspace, lab, extensionOf(file), source);
+    const backup = await backUp(file, join(folder, lab.id));
+    await rm(file);
+    await writeStarter(workspace, starter);
     return backup;
   } catch (error) {
-    throw error instanceof HumanError ? error : notWritable(exerciseFolder(workspace), error);
+    throw error instanceof HumanError ? error : notWritable(folder, error);
   }
 }
 
-/**
- * Returns the starter code for the learner's file.
- * @throws HumanError 'no-exercise' if the lab has no starter code in the file's language.
- */
-function exerciseOf(file: string, lab: LabInfo, { labs, language }: ExerciseSources): string {
-  const extension = extensionOf(file);
-  const source = resolve(labs, lab.exercise.file.replace(/\.ts$/, extension));
-  if (!existsSync(source)) throw noExercise(lab.id, extension);
-  return commentsIn(starterOf(source, labs), language, source);
+interface Starter {
+  /** The absolute path of the learner's file. */
+  readonly file: string;
+  /** The contents of all files, by absolute path. */
+  readonly files: ReadonlyMap<string, string>;
 }
 
-async function backUp(file: string): Promise<string> {
+/** @throws HumanError 'no-exercise' if the lab has no starter code with this extension. */
+function starterOf(workspace: string, lab: LabInfo, extension: string, { labs, language }: ExerciseSources): Starter {
+  const source = resolve(labs, lab.exercise.file.replace(/\.ts$/, extension));
+  if (!existsSync(source)) throw noExercise(lab.id, extension);
+  const project = starterProject(source, labs, language);
+  if (!project) {
+    const file = join(exerciseFolder(workspace), `${lab.id}${extension}`);
+    return { file, files: new Map([[file, commentsIn(readFileSync(source, 'utf8'), language, source)]]) };
+  }
+  const folder = projectFolder(workspace, lab.id, project.language);
+  return {
+    file: join(folder, projectLayouts[project.language].exercise),
+    files: new Map(Array.from(project.files, ([path, content]) => [join(folder, path), content])),
+  };
+}
+
+/** Copies a file to `<stem>.<n>.bak.<extension>`. A copy inside a project would be compiled along with the original. */
+async function backUp(file: string, stem: string): Promise<string> {
   for (let n = 1; ; n++) {
-    const extension = extname(file);
-    const copy = join(dirname(file), `${basename(file, extension)}.${n}.bak${extension}`);
+    const copy = `${stem}.${n}.bak${extname(file)}`;
     try {
       await copyFile(file, copy, constants.COPYFILE_EXCL);
       return copy;

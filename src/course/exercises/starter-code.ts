@@ -1,76 +1,72 @@
 /**
- * Assembles a Go, Java or Python exercise into one runnable file. The file combines the task description, the lab's
- * code in that language, and shared boilerplate files called "frames". The task description is the first comment in the
- * lab's `exercise.ts`. Frames connect to the servers and implement the protocol. An exercise selects its frames with a
- * line such as `//use redis lock`.
+ * Assembles the project for a Go, Java or Python exercise. The learner's file combines the task description, which is
+ * the first comment in the lab's `exercise.ts`, with the lab's code in that language. The support file combines shared
+ * boilerplate files called "frames", which connect to the servers and implement the protocol. An exercise selects its
+ * frames with a line such as `//use redis lock`.
  */
 import { readFileSync } from 'node:fs';
-import { extname, join } from 'node:path';
+import { extname, join, parse } from 'node:path';
+import { projectLayouts } from '../../platform/files/exercise-projects.ts';
+import { languageOfFile, type ProjectLanguage } from '../../protocol/exercise-languages.ts';
+import { type Language, text } from '../../protocol/text.ts';
+import { commentsIn } from './comment-language.ts';
+import { projectManifests } from './project-manifests.ts';
+import { type Fragment, syntaxes } from './starter-syntax.ts';
 
-interface Syntax {
-  readonly comment: string;
-  /** Separator between declarations. */
-  readonly gap: string;
-  /**
-   * Returns the file header, which appears between the task description and the code.
-   * @param imports sorted import lines
-   */
-  head(imports: readonly string[]): string;
+export interface StarterProject {
+  readonly language: ProjectLanguage;
+  /** The contents of the project's files, by '/'-separated relative path. */
+  readonly files: ReadonlyMap<string, string>;
 }
 
-const syntaxes: Readonly<Record<string, Syntax>> = {
-  '.go': {
-    comment: '//',
-    gap: '\n\n',
-    head: (imports) => `package main\n\nimport (\n${grouped(imports, /\./).replaceAll('import ', '\t')}\n)`,
-  },
-  '.java': { comment: '//', gap: '\n\n', head: (imports) => imports.join('\n') },
-  '.py': {
-    comment: '#',
-    gap: '\n\n\n',
-    head: (imports) => grouped(partition(imports, /^from/).flat(), /kazoo|psycopg|redis/),
-  },
-};
-
-/** File extensions of the languages that have starter code, by language name. */
-export const starterLanguages = { go: '.go', java: '.java', python: '.py' } as const;
-
+const useLine = /\n* *(?:#|\/\/) ?use ([a-z ]+)$/m;
 const importLine = /^(?:import|from) .*\n/gm;
 
 /**
- * Returns the starter code with both English and Chinese comments. A file without a `use` directive is returned
- * unchanged.
+ * Returns an exercise's project, or undefined if the file has no `use` line and is therefore complete by itself.
  * @param file the lab's exercise file, such as `exercise.go`
  * @param labs the folder that contains the built-in labs
+ * @param comments the language of the comments
  */
-export function starterOf(file: string, labs: string): string {
-  const extension = extname(file);
-  const own = read(file);
-  const syntax = syntaxes[extension];
-  const [line, indent = '', names = ''] = /^( *)(?:#|\/\/)use ([a-z ]+)$/m.exec(own) ?? [];
-  if (!syntax || line === undefined) return own;
-  const frames = names.split(' ').map((name) => read(join(labs, 'frames', `${name}${extension}`)));
-  const imports = new Set([own, ...frames].flatMap((source) => source.match(importLine) ?? []));
-  const framed = frames
-    .map(codeOf)
-    .join(syntax.gap)
-    .replace(/^(?=.)/gm, indent);
+export function starterProject(file: string, labs: string, comments: Language): StarterProject | undefined {
+  const language = languageOfFile(file);
+  if (language === undefined || language === 'typescript') return undefined;
+  const source = read(file);
+  const [, names] = useLine.exec(source) ?? [];
+  if (names === undefined) return undefined;
+  const syntax = syntaxes[language];
+  const layout = projectLayouts[language];
+  const frame = (name: string): string => commentsIn(read(join(labs, 'frames', name + extname(file))), comments, file);
+  const frames = fragmentOf(names.split(' ').map(frame), syntax.gap);
+  const own = fragmentOf([commentsIn(source, comments, file).replace(useLine, '')], syntax.gap);
+
   const [task = ''] = /(?:^\/\/.*\n)+/m.exec(read(file.replace(/\w+$/, 'ts'))) ?? [];
-  const head = syntax.head([...imports].map((one) => one.trim()).sort());
-  return `${task.replace(/^\/\//gm, syntax.comment)}\n${head}${syntax.gap}${codeOf(own).replace(line, () => framed)}\n`;
+  const support = parse(layout.support).base;
+  const pointer = text(
+    `${support} connects to the servers and calls your code. Its comments describe the helpers that you can use.`,
+    `${support} 负责连接服务器并调用你的代码，其中的注释说明了可以使用的辅助函数。`,
+  );
+  const notice = text(
+    'Connection and protocol code. You do not need to edit it. To restore this file, delete it and open the exercise.',
+    '连接和协议代码，无需修改。要恢复此文件，删除它后重新打开练习即可。',
+  );
+  const asComment = (lines: string): string => lines.replace(/^\/\//gm, syntax.comment);
+  const header = asComment(`${commentsIn(task, comments)}//\n// ${pointer[comments]}`);
+  const code = new Map([
+    [layout.exercise, `${header}\n\n${syntax.exercise(own, frames)}\n`],
+    [layout.support, `${asComment(`// ${notice[comments]}`)}\n\n${syntax.support(frames)}\n`],
+  ]);
+  const manifests = projectManifests(language, [...code.values()].join('\n'), file, labs);
+  // The learner's file comes last, so that the project is complete as soon as that file exists.
+  return { language, files: new Map([...manifests, ...[...code].reverse()]) };
 }
 
-const read = (file: string): string => readFileSync(file, 'utf8');
-const codeOf = (source: string): string => source.replace(importLine, '').trim();
+const read = (file: string): string => readFileSync(file, 'utf8').replaceAll('\r\n', '\n');
 
-/** Returns two lists: the lines that do not match the pattern, and the lines that match it. */
-function partition(lines: readonly string[], pattern: RegExp): string[][] {
-  return [false, true].map((matches) => lines.filter((line) => pattern.test(line) === matches));
-}
-
-/** Lists standard library imports, then a blank line, then third-party imports. */
-function grouped(imports: readonly string[], library: RegExp): string {
-  return partition(imports, library)
-    .map((lines) => lines.join('\n'))
-    .join('\n\n');
+function fragmentOf(sources: readonly string[], gap: string): Fragment {
+  const imports = new Set(sources.flatMap((source) => source.match(importLine) ?? []));
+  return {
+    imports: [...imports].map((line) => line.trim()).sort(),
+    code: sources.map((source) => source.replace(importLine, '').trim()).join(gap),
+  };
 }

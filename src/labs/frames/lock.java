@@ -22,9 +22,9 @@ static void serve(Write write) {
         var answer = new JSONObject();
         try {
             switch (asked.getString("op")) {
-                case "acquire" -> answer = new JSONObject(acquire(key, asked.optLong("ttl")));
+                case "acquire" -> answer = new JSONObject(Exercise.acquire(key, asked.optLong("ttl")));
                 case "write" -> answer.put("ok", write.to(key, asked.getString("value")));
-                case "release" -> answer.put("ok", release(key));
+                case "release" -> answer.put("ok", Exercise.release(key));
             }
         } catch (Exception error) {
             answer.put("error", error.toString());

@@ -2,6 +2,7 @@ import json
 import time
 from contextlib import suppress
 import psycopg
+import redis
 
 
 def place(order):

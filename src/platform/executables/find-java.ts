@@ -4,7 +4,8 @@ import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
 import { expandHome } from '../files/user-path.ts';
 import { expandGlob, firstExecutable, notInstalled, onPath, outputOf } from './find-executable.ts';
-import { installHint, javaPackages as origin } from './install-hints.ts';
+import { javaPackages as origin } from './install-hints.ts';
+import { toolchainHint } from './toolchains.ts';
 
 export const oldestJava = 17;
 
@@ -71,13 +72,16 @@ export async function findJdk(
   const found = path
     ? text(`${path} is too old or has no compiler`, ` ${path} 版本过低或不含编译器`)
     : text('Java was not found in JAVA_HOME or on the PATH', '在 JAVA_HOME 和 PATH 中都没有找到 Java');
-  const hint = installHint(origin);
+  const hint = toolchainHint('javac');
   throw new HumanError(
     code,
     text(
       `${name} needs JDK ${oldestJava} or later, but ${found.en}.`,
       `${name} 需要 JDK ${oldestJava} 或更高版本，但${found['zh-cn']}。`,
     ),
-    text(`Set JAVA_HOME to a suitable JDK. ${hint.en}`, `请把 JAVA_HOME 指向符合要求的 JDK。${hint['zh-cn']}`),
+    text(
+      `If you have a suitable JDK, set JAVA_HOME to it. ${hint.en}`,
+      `如果已有符合要求的 JDK，请把 JAVA_HOME 指向它。${hint['zh-cn']}`,
+    ),
   );
 }

@@ -1,7 +1,16 @@
 /** Locates exercises in a workspace. */
-import { existsSync, readdirSync } from 'node:fs';
-import { join, parse } from 'node:path';
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { join, parse, relative, sep } from 'node:path';
+import {
+  exerciseLanguages,
+  isExerciseLanguage,
+  type ProjectLanguage,
+  projectLanguages,
+} from '../../protocol/exercise-languages.ts';
 import { extensionOf, languages } from '../programming-languages.ts';
+import { projectLayouts } from './exercise-projects.ts';
+import { readUserFileSync } from './size-limits.ts';
+import { decodeSource } from './text-encoding.ts';
 
 /**
  * The workspace folder for exercises and workspace labs. The name starts with a dot so that TypeScript ignores the
@@ -21,24 +30,54 @@ export function exerciseFolder(workspace: string): string {
   return isExercises ? legacy : join(workspace, folderName);
 }
 
+/** Returns the folder of a lab's exercise project, which may not exist. */
+export function projectFolder(workspace: string, lab: string, language: ProjectLanguage): string {
+  return join(exerciseFolder(workspace), language, lab);
+}
+
+/** Returns the path of the file that records the language chosen for a lab. It contains a language ID, such as 'java'. */
+export function languageFile(workspace: string, lab: string): string {
+  return join(exerciseFolder(workspace), 'languages', `${lab}.txt`);
+}
+
 /**
- * Returns the path of the learner's file for a lab, which may not exist yet. A file in another language, such as
- * `redis-lock.py`, takes precedence over TypeScript. Extensions are matched case-insensitively.
+ * Returns the path of the learner's file for a lab, which may not exist yet. If there are several files, the recorded
+ * language decides. Without a record, other languages take precedence over TypeScript.
  * @param extension restricts the search to one language
  */
 export function exerciseFile(workspace: string, lab: string, extension?: string): string {
   const folder = exerciseFolder(workspace);
   const names = namesIn(folder).filter((name) => parse(name).name === lab);
-  const wanted = extension === undefined ? [...languages, '.ts'] : [extension];
-  // If both `.py` and `.PY` exist, prefer the lowercase extension. Also try the standard file name, which matches
-  // variants such as `Redis-Lock.py` on macOS and Windows.
+  const wanted = extension === undefined ? [...recordedExtension(workspace, lab), ...languages, '.ts'] : [extension];
+  // Extensions are matched case-insensitively. If both `.py` and `.PY` exist, prefer the lowercase extension. Also try
+  // the standard file name, which matches variants such as `Redis-Lock.py` on macOS and Windows.
   const found = wanted
     .flatMap((each) => {
       const listed = names.filter((name) => extensionOf(name) === each);
-      return [...listed.sort().reverse(), `${lab}${each}`];
+      const standalone = [...listed.sort().reverse(), `${lab}${each}`].map((name) => join(folder, name));
+      const language = projectLanguages.find((id) => exerciseLanguages[id].extension === each);
+      if (!language) return standalone;
+      return [...standalone, join(projectFolder(workspace, lab, language), projectLayouts[language].exercise)];
     })
-    .find((name) => existsSync(join(folder, name)));
-  return join(folder, found ?? `${lab}${extension ?? '.ts'}`);
+    .find((path) => existsSync(path));
+  return found ?? join(folder, `${lab}${extension ?? '.ts'}`);
+}
+
+/** Returns the ID of the lab that a path in the exercise folder would belong to. The lab may not exist. */
+export function labOfPath(workspace: string, path: string): string | undefined {
+  const [first, second] = relative(exerciseFolder(workspace), path).split(sep);
+  return first === '..' ? undefined : parse(second ?? first ?? '').name;
+}
+
+function recordedExtension(workspace: string, lab: string): string[] {
+  const file = languageFile(workspace, lab);
+  try {
+    const id = statSync(file).isFile() && decodeSource(readUserFileSync(file)).trim().toLowerCase();
+    return isExerciseLanguage(id) ? [exerciseLanguages[id].extension] : [];
+  } catch {
+    // Most labs have no record.
+    return [];
+  }
 }
 
 function namesIn(folder: string): string[] {

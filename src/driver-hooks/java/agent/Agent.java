@@ -1,0 +1,74 @@
+package distributedlab.agent;
+
+import java.lang.instrument.ClassFileTransformer;
+import java.lang.instrument.Instrumentation;
+import java.security.ProtectionDomain;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * The entry point of the Java agent, which reports the source line of each command that a driver sends.
+ *
+ * <p>The agent runs during the startup of every client in a fault search. Its code therefore avoids lambdas, streams
+ * and regular expressions, which are slow on first use.
+ */
+public final class Agent implements ClassFileTransformer {
+    private static boolean started;
+
+    /** The internal names of the classes to patch. */
+    private final Set<String> targets = new LinkedHashSet<>();
+    private final boolean tracksClasses;
+
+    private Agent(boolean tracksClasses) {
+        this.tracksClasses = tracksClasses;
+        for (Hook hook : Hook.values()) {
+            targets.add(hook.owner);
+        }
+    }
+
+    public static void premain(String options, Instrumentation instrumentation) {
+        try {
+            // The agent can be named twice, for example on the command line and in JAVA_TOOL_OPTIONS.
+            if (started || System.getenv(Settings.CHANNEL_VARIABLE) == null) {
+                return;
+            }
+            started = true;
+            boolean isLabProgram = SourceFiles.readList();
+            Agent agent = new Agent(!isLabProgram);
+            instrumentation.addTransformer(agent);
+            if (isLabProgram) {
+                // A transformer slows down the loading of every class, especially from a class data sharing archive.
+                // All drivers of a lab program are on the class path, so they can be patched now.
+                agent.loadTargets();
+                instrumentation.removeTransformer(agent);
+            }
+        } catch (Throwable ignored) {
+            // An exception from premain would stop the JVM. The program runs without source lines instead.
+        }
+    }
+
+    private void loadTargets() {
+        for (String name : targets) {
+            try {
+                Class.forName(name.replace('/', '.'), false, ClassLoader.getSystemClassLoader());
+            } catch (ClassNotFoundException | LinkageError ignored) {
+                // The program does not use this driver.
+            }
+        }
+    }
+
+    @Override
+    public byte[] transform(ClassLoader loader, String name, Class<?> old, ProtectionDomain domain, byte[] bytes) {
+        try {
+            if (targets.contains(name)) {
+                return PatchCache.patched(name, bytes);
+            }
+            if (tracksClasses && loader != null && name != null && domain != null) {
+                SourceFiles.classLoaded(name, domain.getCodeSource());
+            }
+        } catch (Throwable ignored) {
+            // The class is loaded unchanged.
+        }
+        return null;
+    }
+}

@@ -1,0 +1,213 @@
+package distributedlab.agent;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.objectweb.asm.ClassReader;
+import org.objectweb.asm.ClassVisitor;
+import org.objectweb.asm.ClassWriter;
+import org.objectweb.asm.Label;
+import org.objectweb.asm.MethodVisitor;
+import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.Type;
+
+/**
+ * Inserts the calls that {@link Hook} lists into a class file. The inserted code has no branches, so the existing stack
+ * map frames remain valid. Only {@link PatchCache} may load this class, because ASM is not on the class path.
+ */
+public final class ClassPatcher implements UnaryOperator<byte[]>, Opcodes {
+    /** The name of the method and the field that are added to each patched class. */
+    private static final String BRIDGE = "distributedLab$hook";
+    private static final String BRIDGE_TYPE =
+        "(Ljava/lang/Object;Ljava/lang/Object;Ljava/lang/Object;I)Ljava/lang/Object;";
+    private static final String FUNCTION = "java/util/function/Function";
+    private static final String FUNCTION_TYPE = "L" + FUNCTION + ";";
+    private static final int BRIDGE_VALUES = 3;
+    private static final int MAJOR_VERSION_OFFSET = 7;
+    private static final List<String> CALLBACK_METHODS = Arrays.asList("whenComplete", "handle", "thenCompose");
+
+    @Override
+    public byte[] apply(byte[] original) {
+        // ASM rejects class file versions that are newer than itself. It copies the attributes that it does not know
+        // and throws on unknown constants or instructions, so the version can safely be hidden from it.
+        byte[] bytes = original.clone();
+        bytes[MAJOR_VERSION_OFFSET] = (byte) Math.min(bytes[MAJOR_VERSION_OFFSET] & 0xff, V25);
+        ClassReader reader = new ClassReader(bytes);
+        ClassWriter writer = new ClassWriter(reader, 0);
+        reader.accept(new PatchedClass(writer, reader.getClassName()), 0);
+        byte[] patched = writer.toByteArray();
+        patched[MAJOR_VERSION_OFFSET] = original[MAJOR_VERSION_OFFSET];
+        return patched;
+    }
+
+    /** Returns the local variable that holds a value of a hook, or -1 if the method has no such value. */
+    private static int slotOf(String value, int access, String descriptor) {
+        int slot = (access & ACC_STATIC) == 0 ? 1 : 0;
+        if (value.equals(Hook.THIS)) {
+            return slot - 1;
+        }
+        for (Type parameter : Type.getArgumentTypes(descriptor)) {
+            if (parameter.getSort() >= Type.ARRAY && parameter.getInternalName().equals(value)) {
+                return slot;
+            }
+            slot += parameter.getSize();
+        }
+        return -1;
+    }
+
+    private static final class PatchedClass extends ClassVisitor {
+        private final String owner;
+
+        PatchedClass(ClassVisitor next, String owner) {
+            super(ASM9, next);
+            this.owner = owner;
+        }
+
+        @Override
+        public MethodVisitor visitMethod(int access, String name, String descriptor, String generic, String[] thrown) {
+            MethodVisitor visitor = super.visitMethod(access, name, descriptor, generic, thrown);
+            for (Hook hook : Hook.values()) {
+                if (!hook.owner.equals(owner) || hook.method != null && !hook.method.equals(name)) {
+                    continue;
+                }
+                List<Integer> slots = new ArrayList<>();
+                for (String value : hook.values) {
+                    slots.add(slotOf(value, access, descriptor));
+                }
+                if (!slots.contains(-1) && (access & ACC_BRIDGE) == 0) {
+                    visitor = new PatchedMethod(visitor, hook, slots, Type.getReturnType(descriptor));
+                }
+            }
+            return visitor;
+        }
+
+        /**
+         * Adds the method that the inserted code calls. It finds the dispatcher by reflection, because the class loader
+         * of the patched class may not see the agent:
+         *
+         * <pre>
+         * try {
+         *     if (dispatcher == null) dispatcher = (Function) systemLoader.loadClass(...).newInstance();
+         *     return dispatcher.apply(new Object[] {first, second, third, hook});
+         * } catch (Throwable error) {
+         *     return first;
+         * }
+         * </pre>
+         */
+        @Override
+        public void visitEnd() {
+            int access = ACC_PRIVATE | ACC_STATIC | ACC_SYNTHETIC;
+            cv.visitField(access, BRIDGE, FUNCTION_TYPE, null, null).visitEnd();
+            MethodVisitor code = cv.visitMethod(access, BRIDGE, BRIDGE_TYPE, null, null);
+            Label start = new Label();
+            Label found = new Label();
+            Label failed = new Label();
+            code.visitCode();
+            code.visitTryCatchBlock(start, failed, failed, "java/lang/Throwable");
+            code.visitLabel(start);
+            code.visitFieldInsn(GETSTATIC, owner, BRIDGE, FUNCTION_TYPE);
+            code.visitJumpInsn(IFNONNULL, found);
+            String loader = "java/lang/ClassLoader";
+            code.visitMethodInsn(INVOKESTATIC, loader, "getSystemClassLoader", "()Ljava/lang/ClassLoader;", false);
+            code.visitLdcInsn(Dispatcher.class.getName());
+            code.visitMethodInsn(INVOKEVIRTUAL, loader, "loadClass", "(Ljava/lang/String;)Ljava/lang/Class;", false);
+            code.visitMethodInsn(INVOKEVIRTUAL, "java/lang/Class", "newInstance", "()Ljava/lang/Object;", false);
+            code.visitTypeInsn(CHECKCAST, FUNCTION);
+            code.visitFieldInsn(PUTSTATIC, owner, BRIDGE, FUNCTION_TYPE);
+
+            code.visitLabel(found);
+            code.visitFrame(F_SAME, 0, null, 0, null);
+            code.visitFieldInsn(GETSTATIC, owner, BRIDGE, FUNCTION_TYPE);
+            code.visitIntInsn(BIPUSH, BRIDGE_VALUES + 1);
+            code.visitTypeInsn(ANEWARRAY, "java/lang/Object");
+            for (int slot = 0; slot <= BRIDGE_VALUES; slot++) {
+                code.visitInsn(DUP);
+                code.visitIntInsn(BIPUSH, slot);
+                code.visitVarInsn(slot < BRIDGE_VALUES ? ALOAD : ILOAD, slot);
+                if (slot == BRIDGE_VALUES) {
+                    code.visitMethodInsn(INVOKESTATIC, "java/lang/Integer", "valueOf", "(I)Ljava/lang/Integer;", false);
+                }
+                code.visitInsn(AASTORE);
+            }
+            code.visitMethodInsn(INVOKEINTERFACE, FUNCTION, "apply", "(Ljava/lang/Object;)Ljava/lang/Object;", true);
+            code.visitInsn(ARETURN);
+
+            code.visitLabel(failed);
+            code.visitFrame(F_SAME1, 0, null, 1, new Object[] {"java/lang/Throwable"});
+            code.visitVarInsn(ALOAD, 0);
+            code.visitInsn(ARETURN);
+            code.visitMaxs(5, BRIDGE_VALUES + 1);
+            code.visitEnd();
+            super.visitEnd();
+        }
+    }
+
+    private static final class PatchedMethod extends MethodVisitor {
+        private final Hook hook;
+        private final List<Integer> slots;
+        private final Type result;
+
+        PatchedMethod(MethodVisitor next, Hook hook, List<Integer> slots, Type result) {
+            super(ASM9, next);
+            this.hook = hook;
+            this.slots = slots;
+            this.result = result;
+        }
+
+        @Override
+        public void visitCode() {
+            super.visitCode();
+            if (hook.point == Hook.ENTRY) {
+                callHook(0);
+                mv.visitInsn(POP);
+            }
+        }
+
+        @Override
+        public void visitInsn(int opcode) {
+            if (hook.point == Hook.EXIT && opcode == RETURN) {
+                callHook(0);
+                mv.visitInsn(POP);
+            } else if (hook.point == Hook.RESULT && opcode == ARETURN) {
+                callHook(1);
+                mv.visitTypeInsn(CHECKCAST, result.getInternalName());
+            }
+            super.visitInsn(opcode);
+        }
+
+        @Override
+        public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
+            Type[] parameters = Type.getArgumentTypes(descriptor);
+            String parameter = parameters.length == 1 ? parameters[0].getInternalName() : "";
+            if (hook.point == Hook.CALLBACK && CALLBACK_METHODS.contains(name)
+                && parameter.startsWith("java/util/function/")) {
+                callHook(1);
+                mv.visitTypeInsn(CHECKCAST, parameter);
+            } else if (hook.point == Hook.CHANNEL_WRITE && owner.equals("java/nio/channels/SocketChannel")
+                && name.equals("write") && parameter.equals("java/nio/ByteBuffer")) {
+                mv.visitInsn(DUP2);
+                callHook(2);
+                mv.visitInsn(POP);
+            }
+            super.visitMethodInsn(opcode, owner, name, descriptor, isInterface);
+        }
+
+        @Override
+        public void visitMaxs(int stack, int locals) {
+            super.visitMaxs(stack + BRIDGE_VALUES + 1, locals);
+        }
+
+        /** Calls the bridge with the top {@code onStack} values of the operand stack, followed by the hook's values. */
+        private void callHook(int onStack) {
+            for (int slot : slots) {
+                mv.visitVarInsn(ALOAD, slot);
+            }
+            for (int count = onStack + slots.size(); count < BRIDGE_VALUES; count++) {
+                mv.visitInsn(ACONST_NULL);
+            }
+            mv.visitIntInsn(BIPUSH, hook.ordinal());
+            mv.visitMethodInsn(INVOKESTATIC, hook.owner, BRIDGE, BRIDGE_TYPE, false);
+        }
+    }
+}

@@ -1,0 +1,76 @@
+package distributedlab.agent;
+
+import java.io.OutputStream;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.util.function.Function;
+
+/**
+ * Receives the calls from patched classes: three values, followed by the ordinal of a {@link Hook}. The patched class
+ * catches and ignores anything that a hook throws.
+ */
+public final class Dispatcher implements Function<Object[], Object> {
+    private static final Hook[] HOOKS = Hook.values();
+
+    @Override
+    public Object apply(Object[] call) {
+        try {
+            return dispatch(HOOKS[(Integer) call[3]], call[0], call[1], call[2]);
+        } catch (Exception error) {
+            return call[0];
+        }
+    }
+
+    private static Object dispatch(Hook hook, Object first, Object second, Object third) throws Exception {
+        switch (hook) {
+            case SOCKET_STREAM:
+                return RecordingStream.wrap((OutputStream) first, (Socket) second);
+            case JEDIS_STREAM:
+                RecordingStream.bufferedByJedis(first, second);
+                break;
+            case JEDIS_COMMAND:
+                RecordingStream.jedisCommand(first, Members.call(second, "getCommand"));
+                break;
+            case JEDIS_3_COMMAND:
+                RecordingStream.jedisCommand(first, new String((byte[]) second, StandardCharsets.ISO_8859_1));
+                break;
+            case LETTUCE_CREATED:
+                QueuedCommands.created(first, Budget.ofRedisCommand(second));
+                break;
+            case LETTUCE_ENCODING:
+                NettyEncoding.started(first, second);
+                break;
+            case LETTUCE_UNWRAPPED:
+                NettyEncoding.identified(first);
+                break;
+            case REDISSON_CREATED:
+                // Redisson creates a new command object for each attempt. All of them share the array of arguments.
+                QueuedCommands.created(first, Budget.ofRedisCommand(Members.call(second, "getName")));
+                break;
+            case REDISSON_CALLBACK:
+                return Callbacks.bind(first);
+            case REDISSON_ENCODING:
+                NettyEncoding.started(first, second);
+                NettyEncoding.identified(Members.call(third, "getParams"));
+                break;
+            case LETTUCE_ENCODED:
+            case REDISSON_ENCODED:
+                NettyEncoding.finished(second);
+                break;
+            case ZOOKEEPER_CREATED:
+                QueuedCommands.created(first, Budget.LOCK);
+                break;
+            case ZOOKEEPER_ENCODED:
+                ZooKeeperPackets.encoded(first);
+                break;
+            case ZOOKEEPER_WRITE:
+                ZooKeeperPackets.writing((SocketChannel) first, (ByteBuffer) second);
+                break;
+            default:
+                break;
+        }
+        return first;
+    }
+}

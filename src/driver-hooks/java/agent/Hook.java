@@ -1,0 +1,66 @@
+package distributedlab.agent;
+
+/**
+ * The places at which the agent inserts a call to {@link Dispatcher}. Methods are matched by name and by the types of
+ * the parameters that the hook needs, so that one entry covers many driver versions. If a version has no matching
+ * method, its commands have no source lines.
+ */
+enum Hook {
+    SOCKET_STREAM("java/net/Socket", Hook.RESULT, "getOutputStream", Hook.THIS),
+
+    JEDIS_STREAM("redis/clients/jedis/util/RedisOutputStream", Hook.EXIT, "<init>", Hook.THIS, "java/io/OutputStream"),
+    JEDIS_COMMAND("redis/clients/jedis/Protocol", Hook.ENTRY, "sendCommand",
+        "redis/clients/jedis/util/RedisOutputStream", "redis/clients/jedis/CommandArguments"),
+    JEDIS_3_COMMAND("redis/clients/jedis/Protocol", Hook.ENTRY, "sendCommand",
+        "redis/clients/jedis/util/RedisOutputStream", "[B"),
+
+    LETTUCE_CREATED("io/lettuce/core/protocol/Command", Hook.EXIT, "<init>",
+        Hook.THIS, "io/lettuce/core/protocol/ProtocolKeyword", "io/lettuce/core/protocol/CommandArgs"),
+    LETTUCE_UNWRAPPED("io/lettuce/core/protocol/Command", Hook.ENTRY, "encode", Hook.THIS),
+    LETTUCE_ENCODING("io/lettuce/core/protocol/CommandEncoder", Hook.ENTRY, "encode",
+        Hook.CONTEXT, Hook.BUFFER, "io/lettuce/core/protocol/RedisCommand"),
+    LETTUCE_ENCODED("io/lettuce/core/protocol/CommandEncoder", Hook.EXIT, "encode",
+        Hook.CONTEXT, Hook.BUFFER, "io/lettuce/core/protocol/RedisCommand"),
+
+    REDISSON_CREATED("org/redisson/command/RedisExecutor", Hook.EXIT, "<init>",
+        "[Ljava/lang/Object;", "org/redisson/client/protocol/RedisCommand"),
+    REDISSON_CALLBACK("org/redisson/command/CommandAsyncService", Hook.CALLBACK, null),
+    REDISSON_ENCODING("org/redisson/client/handler/CommandEncoder", Hook.ENTRY, "encode",
+        Hook.CONTEXT, Hook.BUFFER, "org/redisson/client/protocol/CommandData"),
+    REDISSON_ENCODED("org/redisson/client/handler/CommandEncoder", Hook.EXIT, "encode",
+        Hook.CONTEXT, Hook.BUFFER, "org/redisson/client/protocol/CommandData"),
+
+    ZOOKEEPER_CREATED("org/apache/zookeeper/ClientCnxn$Packet", Hook.EXIT, "<init>", Hook.THIS),
+    ZOOKEEPER_ENCODED("org/apache/zookeeper/ClientCnxn$Packet", Hook.EXIT, "createBB", Hook.THIS),
+    ZOOKEEPER_WRITE("org/apache/zookeeper/ClientCnxnSocketNIO", Hook.CHANNEL_WRITE, null);
+
+    /** At the start of the method. */
+    static final int ENTRY = 0;
+    /** Before a void method returns normally. */
+    static final int EXIT = 1;
+    /** Before the method returns an object. The hook receives the object first, and returns a replacement. */
+    static final int RESULT = 2;
+    /** Before a callback is added to a CompletionStage. The hook receives the callback, and returns a replacement. */
+    static final int CALLBACK = 3;
+    /** Before a call to SocketChannel.write. The hook receives the channel and the buffer. */
+    static final int CHANNEL_WRITE = 4;
+
+    static final String THIS = "this";
+    private static final String CONTEXT = "io/netty/channel/ChannelHandlerContext";
+    private static final String BUFFER = "io/netty/buffer/ByteBuf";
+
+    /** The internal name of the class. */
+    final String owner;
+    final int point;
+    /** The method's name, or null for all methods. */
+    final String method;
+    /** The values that the hook receives. Each is {@link #THIS} or the internal name of a parameter's type. */
+    final String[] values;
+
+    Hook(String owner, int point, String method, String... values) {
+        this.owner = owner;
+        this.point = point;
+        this.method = method;
+        this.values = values;
+    }
+}

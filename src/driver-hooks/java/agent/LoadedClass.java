@@ -1,0 +1,110 @@
+package distributedlab.agent;
+
+import java.io.File;
+import java.io.UnsupportedEncodingException;
+import java.net.URL;
+import java.net.URLDecoder;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Finds the source file of a class from its location, using the folder conventions of build tools and editors. */
+final class LoadedClass {
+    /** Pairs of an output folder and its source root, both relative to a project. A JAR counts as "its folder/*". */
+    private static final String[][] LAYOUTS = {
+        // Maven
+        {"/target/classes", "/src/main/java"},
+        {"/target/test-classes", "/src/test/java"},
+        {"/target/*", "/src/main/java"},
+        // Gradle
+        {"/build/classes/java/main", "/src/main/java"},
+        {"/build/classes/java/test", "/src/test/java"},
+        {"/build/libs/*", "/src/main/java"},
+        // The Java extension for VS Code, with Gradle or without a build tool
+        {"/bin/main", "/src/main/java"},
+        {"/bin/test", "/src/test/java"},
+        {"/bin", "/src"},
+        // javac without -d
+        {"", ""},
+    };
+
+    private final URL location;
+    private final long loadedAt = System.currentTimeMillis();
+    /** Whether a class with the same name was loaded from another location. Their frames are indistinguishable. */
+    private final boolean hasNamesake;
+    private boolean isResolved;
+    private String sourcePath;
+
+    /** The previous class is the last one that was loaded under the same name, or null. */
+    LoadedClass(URL location, LoadedClass previous) {
+        this.location = location;
+        this.hasNamesake =
+            previous != null && (previous.hasNamesake || !previous.location.toString().equals(location.toString()));
+    }
+
+    /** See {@link SourceFiles#pathOf}. */
+    synchronized String sourcePath(StackTraceElement frame) {
+        if (!isResolved) {
+            isResolved = true;
+            try {
+                sourcePath = resolve(frame);
+            } catch (UnsupportedEncodingException | RuntimeException error) {
+                sourcePath = null;
+            }
+        }
+        return sourcePath;
+    }
+
+    private String resolve(StackTraceElement frame) throws UnsupportedEncodingException {
+        File output = output();
+        if (output == null) {
+            return null;
+        }
+        // The source launcher reports the launched file as the location of every class that it compiles.
+        if (output.getName().endsWith(".java")) {
+            return output.getName().equals(frame.getFileName()) ? ifCurrent(output, loadedAt) : SourceFiles.UNKNOWN;
+        }
+        boolean isJar = output.isFile();
+        String folder = (isJar ? output.getParent() + "/*" : output.getPath()).replace(File.separatorChar, '/');
+        List<File> sources = new ArrayList<>();
+        for (String[] layout : LAYOUTS) {
+            if (folder.endsWith(layout[0])) {
+                String project = folder.substring(0, folder.length() - layout[0].length());
+                File source = new File(project + layout[1], SourceFiles.relativePath(frame));
+                if (source.isFile()) {
+                    sources.add(source);
+                }
+            }
+        }
+        if (sources.isEmpty()) {
+            return null;
+        }
+        File compiled = isJar ? output : new File(output, frame.getClassName().replace('.', '/') + ".class");
+        return sources.size() == 1 ? ifCurrent(sources.get(0), compiled.lastModified()) : SourceFiles.UNKNOWN;
+    }
+
+    /** Returns the source's path, unless the file was edited after the class was compiled or loaded. */
+    private String ifCurrent(File source, long compiledAt) {
+        boolean isCurrent = source.isFile() && source.lastModified() <= Math.min(compiledAt, loadedAt);
+        return isCurrent && !hasNamesake ? source.getAbsolutePath() : SourceFiles.UNKNOWN;
+    }
+
+    /**
+     * Returns the folder or file that contains the class, or null if it is not local or is a library inside a Spring
+     * Boot JAR. Spring Boot uses "jar:file:/app.jar!/BOOT-INF/classes!/" up to version 3.1, and
+     * "jar:nested:/app.jar/!BOOT-INF/classes/!/" in later versions.
+     */
+    private File output() throws UnsupportedEncodingException {
+        String url = location.toString();
+        String path;
+        if (url.startsWith("file:")) {
+            path = location.getPath();
+        } else if (url.startsWith("jar:file:") && url.endsWith("-INF/classes!/")) {
+            path = url.substring("jar:file:".length(), url.indexOf("!/"));
+        } else if (url.startsWith("jar:nested:") && url.endsWith("-INF/classes/!/")) {
+            path = url.substring("jar:nested:".length(), url.indexOf("/!"));
+        } else {
+            return null;
+        }
+        return new File(URLDecoder.decode(path.replace("+", "%2B"), "UTF-8"));
+    }
+}

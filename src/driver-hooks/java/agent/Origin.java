@@ -1,0 +1,92 @@
+package distributedlab.agent;
+
+/** The line of the user's code that called a driver, and the thread that ran it. */
+final class Origin {
+    /** The drivers that write each command to the socket during the call that issues it. */
+    private static final String[] BLOCKING_DRIVERS =
+        {"org.postgresql.", "com.mysql.", "org.mariadb.jdbc.", "sun.net.www."};
+    /**
+     * Classes that run work on behalf of other callers. The frames below them belong to the code that happened to
+     * trigger the work, for example by releasing a connection, so they do not show who issued the command.
+     */
+    private static final String[] SCHEDULERS = {
+        "io.netty.", "io.reactivex.", "reactor.core.", "java.util.concurrent.ForkJoinTask",
+        "org.redisson.misc.AsyncSemaphore", "org.redisson.pubsub.AsyncSemaphore",
+        "org.apache.zookeeper.ClientCnxn$EventThread",
+    };
+
+    /** An absolute path, or {@link SourceFiles#UNKNOWN}. */
+    final String file;
+    final int line;
+    /** The thread's ID, or 0 in a callback, where the thread does not identify a task. */
+    final long thread;
+
+    private Origin(String file, int line, long thread) {
+        this.file = file;
+        this.line = line;
+        this.thread = thread;
+    }
+
+    /** Returns the origin of the current call, or null if it is unknown or the budget is exhausted. */
+    static Origin capture(Budget budget) {
+        return budget.take() ? find(true) : null;
+    }
+
+    /** Returns the origin of a socket write. Unknown drivers may buffer commands, so their writes have no origin. */
+    static Origin captureWrite() {
+        return Budget.REQUEST.take() ? find(false) : null;
+    }
+
+    boolean isSameAs(Origin other) {
+        return other != null && file.equals(other.file) && line == other.line && thread == other.thread;
+    }
+
+    private static Origin find(boolean calledByHook) {
+        StackTraceElement[] frames = new Throwable().getStackTrace();
+        boolean inDriver = calledByHook;
+        for (int index = 0; index < frames.length && !runsOtherWork(frames[index]); index++) {
+            StackTraceElement frame = frames[index];
+            if (frame.getClassName().startsWith(Callbacks.WRAPPER_PREFIX)) {
+                return inDriver ? Callbacks.runningOrigin() : null;
+            }
+            String file = SourceFiles.pathOf(frame);
+            if (file != null) {
+                long thread = isCallback(frames, index) ? 0 : Thread.currentThread().getId();
+                return inDriver ? new Origin(file, frame.getLineNumber(), thread) : null;
+            }
+            inDriver = inDriver || isIn(BLOCKING_DRIVERS, frame);
+        }
+        return null;
+    }
+
+    private static boolean isCallback(StackTraceElement[] frames, int userFrame) {
+        for (int index = userFrame + 1; index < frames.length; index++) {
+            if (runsOtherWork(frames[index])) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean runsOtherWork(StackTraceElement frame) {
+        String type = frame.getClassName();
+        String method = frame.getMethodName();
+        if (type.equals("java.util.concurrent.CompletableFuture")) {
+            return method.equals("postComplete");
+        }
+        // The failover pipelines and transactions of Jedis keep their commands until one of these methods is called.
+        if (type.startsWith("redis.clients.jedis.mcf.")) {
+            return method.equals("sync") || method.equals("exec");
+        }
+        return isIn(SCHEDULERS, frame);
+    }
+
+    private static boolean isIn(String[] prefixes, StackTraceElement frame) {
+        for (String prefix : prefixes) {
+            if (frame.getClassName().startsWith(prefix)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,102 @@
+package distributedlab.agent;
+
+import java.io.File;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+
+/** Writes the origin records for one connection. See src/driver-hooks/channel.ts for the format. */
+final class OriginWriter {
+    private static final String HEADER = "{\"version\":" + Settings.CHANNEL_VERSION + ",\"pid\":" + processId() + "}\n";
+
+    private final File folder;
+    private final int clientPort;
+    private int segment;
+    private int size;
+    private OutputStream output;
+
+    OriginWriter(File folder, int clientPort) throws IOException {
+        this.folder = folder;
+        this.clientPort = clientPort;
+        this.output = create(0);
+    }
+
+    void write(long from, long to, Origin origin) throws IOException {
+        if (size >= Settings.SEGMENT_BYTES) {
+            if (fileOf(segment).exists()) {
+                return;
+            }
+            try (OutputStream full = output) {
+                output = create(++segment);
+                size = 0;
+                append(full, "{\"continued\":true}\n");
+            }
+        }
+        StringBuilder json = new StringBuilder("{\"from\":").append(from).append(",\"to\":").append(to);
+        if (!origin.file.equals(SourceFiles.UNKNOWN) && origin.line > 0) {
+            appendEscaped(json.append(",\"file\":\""), origin.file);
+            json.append("\",\"line\":").append(origin.line);
+        }
+        if (origin.thread > 0) {
+            json.append(",\"task\":\"thread:").append(origin.thread).append('"');
+        }
+        json.append("}\n");
+        if (json.length() <= Settings.MAX_RECORD_BYTES) {
+            append(output, json.toString());
+            size += json.length();
+        }
+    }
+
+    void close() {
+        try {
+            output.close();
+        } catch (IOException ignored) {
+            // The stream is unbuffered, so no records are lost.
+        }
+    }
+
+    private OutputStream create(int index) throws IOException {
+        File file = fileOf(index);
+        // On Windows, the reader cannot delete a file that a FileOutputStream has open.
+        OutputStream stream =
+            File.separatorChar == '/' ? new FileOutputStream(file) : Files.newOutputStream(file.toPath());
+        append(stream, HEADER);
+        return stream;
+    }
+
+    private File fileOf(int index) {
+        return new File(folder, clientPort + "." + index);
+    }
+
+    private static void append(OutputStream stream, String ascii) throws IOException {
+        stream.write(ascii.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    /** Appends the contents of a JSON string, using only ASCII characters. */
+    private static void appendEscaped(StringBuilder json, String text) {
+        for (char character : text.toCharArray()) {
+            if (character < ' ' || character > '~' || character == '"' || character == '\\') {
+                json.append('\\').append('u').append(Integer.toHexString(0x10000 | character), 1, 5);
+            } else {
+                json.append(character);
+            }
+        }
+    }
+
+    /** Tries the fastest source first. ProcessHandle is slow to initialize, and Java 8 does not have it. */
+    private static long processId() {
+        try {
+            return Long.parseLong(new File("/proc/self").getCanonicalFile().getName());
+        } catch (IOException | NumberFormatException withoutProc) {
+            try {
+                Class<?> handle = Class.forName("java.lang.ProcessHandle");
+                return (Long) handle.getMethod("pid").invoke(handle.getMethod("current").invoke(null));
+            } catch (ReflectiveOperationException onJava8) {
+                return Long.parseLong(ManagementFactory.getRuntimeMXBean().getName().split("@")[0]);
+            }
+        }
+    }
+}

@@ -4,6 +4,7 @@ import { basename, dirname, join, posix } from 'node:path';
 import { root } from '../setup/project-paths.ts';
 import { run } from '../setup/run-command.ts';
 import { type Check, type Problem, runTool } from './check.ts';
+import { checkInProject } from './exercise-project.ts';
 import { exemptFiles, isLabCode } from './source-files.ts';
 
 export const gofmt: Check = async (files, { repository, scratch }) => {
@@ -26,8 +27,13 @@ export const gofmt: Check = async (files, { repository, scratch }) => {
 
 export const goVet: Check = async (files, context) => {
   const { repository, scratch } = context;
-  const programs = files.filter((file) => !isLabCode(file));
   const problems: Problem[] = [];
+  for (const file of files.filter(isLabCode)) {
+    const { located, elsewhere } = await checkInProject(file, context, vet);
+    // A compile error anywhere in the project, such as a name that lab.go also declares, prevents the analysis.
+    problems.push(...located, ...elsewhere);
+  }
+  const programs = files.filter((file) => !isLabCode(file));
   for (const [folder, group] of Map.groupBy(programs, (file) => dirname(file))) {
     const inFolder = (problem: Problem): Problem => ({ ...problem, file: posix.join(folder, problem.file) });
     if (isInModule(repository, folder)) {

@@ -1,8 +1,10 @@
 /** Lints Python with Ruff and type-checks it with mypy. */
-import { basename, dirname, join, posix } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { root } from '../setup/project-paths.ts';
 import { type Check, type Problem, runTool } from './check.ts';
-import { isLabCode } from './source-files.ts';
+import { checkInProject } from './exercise-project.ts';
+import { isFrame, isLabCode } from './source-files.ts';
 import { installPythonTools, python } from './tools.ts';
 
 export const ruff: Check = async (files, { repository }) => {
@@ -25,13 +27,24 @@ export const mypy: Check = async (files, context) => {
     });
 
   const problems: Problem[] = [];
+  for (const file of files.filter(isLabCode)) {
+    const { located, elsewhere } = await checkInProject(file, context, (folder, target) =>
+      checkFolder(folder, [join(folder, target)]),
+    );
+    // A frame shares lab.py with exempt frames, which have no annotations.
+    problems.push(...located, ...(isFrame(file) ? [] : elsewhere));
+  }
   const modules = files.filter((file) => !isLabCode(file));
-  // Check each folder separately, because modules in different folders can have the same name.
-  for (const [folder, group] of Map.groupBy(modules, (file) => dirname(file))) {
+  // Check each program separately, because modules of different programs can have the same name.
+  for (const [folder, group] of Map.groupBy(modules, (file) => importRoot(context.repository, dirname(file)))) {
     const version = `${folder}/`.startsWith('src/driver-hooks/python/') ? ['--python-version=3.8'] : [];
-    const args = [...version, ...group.map((file) => basename(file))];
-    const found = await checkFolder(join(context.repository, folder), args);
-    problems.push(...found.map((problem) => ({ ...problem, file: posix.join(folder, problem.file) })));
+    const args = [...version, ...group.map((file) => join(context.repository, file))];
+    problems.push(...(await checkFolder(context.repository, args)));
   }
   return problems;
 };
+
+/** Returns the nearest folder that is not a package. */
+function importRoot(repository: string, folder: string): string {
+  return existsSync(join(repository, folder, '__init__.py')) ? importRoot(repository, dirname(folder)) : folder;
+}

@@ -55,11 +55,11 @@ async function providePackages(needs: ReadonlySet<Prerequisite>): Promise<readon
     else if (!existsSync('/usr/sbin/dockerd') && !existsSync('/usr/bin/dockerd')) packages.push('docker.io');
   }
   if (needs.has('servers'))
-    packages.push(...(await missing(['python3', 'python3-redis', 'python3-kazoo', 'python3-psycopg'])));
+    packages.push(...(await missing(['python3', 'python3-venv', 'python3-redis', 'python3-kazoo', 'python3-psycopg'])));
   if ((needs.has('servers') || needs.has('linters')) && !(await succeeds('go', ['version'])))
     packages.push('golang-go');
   if (needs.has('servers') && !(await findPgBouncer())) packages.push('pgbouncer');
-  if (needs.has('linters') && !(await succeeds('javac', ['-version']))) packages.push('default-jdk-headless');
+  if (needs.has('linters') && !(await succeeds('java', ['-version']))) packages.push('default-jre-headless');
   if ((needs.has('pip') || needs.has('linters')) && !(await succeeds('python3', ['-m', 'pip', '--version'])))
     packages.push('python3-pip');
   if (needs.has('engine')) packages.push(...(await missing(['mmdebstrap', 'debian-archive-keyring'])));

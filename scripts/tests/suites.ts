@@ -91,7 +91,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'contract',
     files: ['test/contract/**/{zookeeper*,published-clients}.test.ts', 'test/contract/**/*.test.ts'],
-    needs: ['servers', 'addon', 'linters'],
+    needs: ['servers', 'addon', 'pip'],
     apart: true,
   },
   {

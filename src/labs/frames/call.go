@@ -11,7 +11,10 @@ import "os"
 func call[Reply any](ctx context.Context, process, operation string, request any) (reply Reply, err error) {
 	id, _ := ctx.Value(askedID{}).(int)
 	url := fmt.Sprintf("%s/%s/%s?id=%d", os.Getenv("CALL_URL"), process, operation, id)
-	response := must(http.Post(url, "application/json", bytes.NewReader(must(json.Marshal(request)))))
+	line := callerLine()
+	dialer := lineDialer(func() sourceLine { return line })
+	client := http.Client{Transport: &http.Transport{DialContext: dialer.DialContext, DisableKeepAlives: true}}
+	response := must(client.Post(url, "application/json", bytes.NewReader(must(json.Marshal(request)))))
 	defer response.Body.Close()
 	body := must(io.ReadAll(response.Body))
 	if response.StatusCode != http.StatusOK {

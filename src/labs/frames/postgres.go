@@ -9,7 +9,9 @@ func connectPostgres(name string) *sql.DB {
 	if !reached {
 		return nil
 	}
-	database := sql.OpenDB(must(pq.NewConnector(url + "&binary_parameters=yes")))
+	connector := must(pq.NewConnector(url + "&binary_parameters=yes"))
+	connector.Dialer(lineDialer(callerLine))
+	database := sql.OpenDB(connector)
 	database.Ping()
 	return database
 }

@@ -7,6 +7,7 @@ import "github.com/redis/go-redis/v9"
 func connectRedis(name string) *redis.Client {
 	options := must(redis.ParseURL(os.Getenv(name + "_URL")))
 	options.ContextTimeoutEnabled = true
+	options.Dialer = lineDialer(callerLine).DialContext
 	client := redis.NewClient(options)
 	client.Ping(context.Background())
 	return client

@@ -10,9 +10,10 @@ var open = zk.WorldACL(zk.PermAll)
 //zh-cn 从返回的 channel 可以得知 zk.StateDisconnected 和 zk.StateExpired。
 func connectZooKeeper() (*zk.Conn, <-chan zk.Event) {
 	host, timeout := os.Getenv("ZOOKEEPER_HOSTS"), must(time.ParseDuration(os.Getenv("ZOOKEEPER_SESSION_TIMEOUT")+"ms"))
+	dialer := lineDialer(func() sourceLine { return waitingLine("github.com/go-zookeeper/zk.(*Conn).request") })
 	// It waits a second each time that it is through with its list. An ensemble has three.
 	//zh-cn 每轮完一遍地址列表，它都要等一秒。真实的集群有三个地址。
-	client, events, err := zk.Connect([]string{host, host, host}, timeout, zk.WithLogInfo(false))
+	client, events, err := zk.Connect([]string{host, host, host}, timeout, zk.WithLogInfo(false), zk.WithDialer(dialer.DialTimeout))
 	check(err)
 	client.Exists("/")
 	return client, events

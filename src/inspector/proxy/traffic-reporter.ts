@@ -89,8 +89,8 @@ export class Reporter implements DecoderListener {
   }
 
   command({ operation, key, args, hasNoReply }: DecodedCommand): OnReply {
-    const offset = this.#decoder?.offset;
-    const command: Command = { connection: this.#connection, time: this.#time, operation, key, args, offset };
+    const position = { offset: this.#decoder?.offset, statements: this.#decoder?.statements };
+    const command: Command = { connection: this.#connection, time: this.#time, operation, key, args, ...position };
     const overloads = this.#overloads;
     // Any previous overload has ended. Reset the throttle so that the next overload is reported immediately.
     this.#lastGap.overload = never;

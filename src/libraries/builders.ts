@@ -13,8 +13,6 @@ import { text } from '../protocol/text.ts';
 import { type BuildContext, writeCommand } from './build-context.ts';
 import { compileJava } from './java/compile-java.ts';
 
-export { type BuildContext, type Run, writeCommand } from './build-context.ts';
-
 /** Builds the program and returns its file name. */
 export type Build = (context: BuildContext) => Promise<string>;
 

@@ -12,12 +12,14 @@ import { basename, delimiter, isAbsolute, join } from 'node:path';
 import { cacheFolder } from '../../platform/files/cache-folder.ts';
 import { librariesFolder } from '../../platform/package-paths.ts';
 import { runCommand } from '../../platform/processes/run-command.ts';
+import { compileServer } from './compile-server.ts';
 import { compilerOptions, javacArguments, programOptions } from './jvm-options.ts';
 
 /** The classes in `training/` that use a client library, by the name of the library's JAR. */
 const trainings: readonly (readonly [jar: RegExp, name: string])[] = [
   [/^jedis-/, 'JedisTraining'],
   [/^postgresql-/, 'PostgresTraining'],
+  [/^mysql-connector-j-/, 'MysqlTraining'],
   [/^curator-framework-/, 'CuratorTraining'],
 ];
 
@@ -61,7 +63,8 @@ export async function classArchive(
       try {
         const classPath = [...jars, staging].join(delimiter);
         const [list, dump] = [join(staging, 'classes.txt'), join(staging, 'classes.jsa')];
-        await run(...javacArguments, ...compilerOptions, '-d', staging, '-cp', classPath, ...sources);
+        const args = [...compilerOptions, '-d', staging, '-cp', classPath, ...sources];
+        if ((await compileServer.compile(java, args, signal))?.exitCode !== 0) await run(...javacArguments, ...args);
         await run(...programOptions, `-XX:DumpLoadedClassList=${list}`, '-cp', classPath, 'Training', ...names);
         const files = [`-XX:SharedClassListFile=${list}`, `-XX:SharedArchiveFile=${dump}`];
         await run('-Xshare:dump', '-Xlog:disable', '-Xmx128m', ...files, '-cp', jars.join(delimiter));

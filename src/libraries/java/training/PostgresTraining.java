@@ -2,10 +2,6 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 
 /**
@@ -20,15 +16,7 @@ final class PostgresTraining {
 
     static void train() throws IOException, SQLException {
         int port = StubServer.start(PostgresTraining::respond);
-        String url = "jdbc:postgresql://127.0.0.1:" + port + "/lab?sslmode=disable&user=user&password=password";
-        Connection connection = DriverManager.getConnection(url);
-        PreparedStatement statement = connection.prepareStatement("SELECT ?");
-        statement.setObject(1, 1);
-        ResultSet rows = statement.executeQuery();
-        rows.next();
-        rows.getMetaData().getColumnLabel(1);
-        rows.getObject(1);
-        connection.close();
+        Training.query("jdbc:postgresql://127.0.0.1:" + port + "/lab?sslmode=disable&user=user&password=password");
     }
 
     private static void respond(DataInputStream input, DataOutputStream output) throws IOException {

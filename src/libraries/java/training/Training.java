@@ -4,6 +4,11 @@ import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -36,6 +41,18 @@ final class Training {
         }
         // Client libraries leave threads running.
         System.exit(0);
+    }
+
+    /** Runs a query through JDBC. */
+    static void query(String url) throws SQLException {
+        Connection connection = DriverManager.getConnection(url);
+        PreparedStatement statement = connection.prepareStatement("SELECT ?");
+        statement.setObject(1, 1);
+        ResultSet rows = statement.executeQuery();
+        rows.next();
+        rows.getMetaData().getColumnLabel(1);
+        rows.getObject(1);
+        connection.close();
     }
 
     private static void useProtocol() {

@@ -6,6 +6,7 @@
 import { Module } from 'node:module';
 import { channelVariable } from '../channel.ts';
 import { ioredisHooks } from './ioredis.ts';
+import { mysql2Hooks } from './mysql2.ts';
 import { nodeRedisHooks } from './node-redis.ts';
 import { afterMethod, beforeMethod } from './patch.ts';
 import { pgHooks } from './pg.ts';
@@ -14,7 +15,7 @@ import { hookSockets } from './sockets.ts';
 import { noteCompiled } from './source-position.ts';
 import { zooKeeperHooks } from './zookeeper.ts';
 
-const hooks = [...ioredisHooks, ...nodeRedisHooks, ...pgHooks, ...zooKeeperHooks];
+const hooks = [...ioredisHooks, ...mysql2Hooks, ...nodeRedisHooks, ...pgHooks, ...zooKeeperHooks];
 /** Nested sandboxes with different cache folders each add their own copy of the preload. */
 const installed = Symbol.for('distributed-lab.source-lines');
 

@@ -310,7 +310,7 @@ zk.stop()`,
 describe('sandbox proxy: MariaDB', () => {
   serve('mariadb');
 
-  it('reports only the thread ID, and can drop a reply', async () => {
+  it('reports the thread ID and statements, and can drop a reply', async () => {
     const { host, port, user, password } = proxied();
     const client = await mysql.createConnection({ host, port, user, password });
     client.on('error', () => {});
@@ -319,6 +319,26 @@ describe('sandbox proxy: MariaDB', () => {
     via.faults.dropNextReply('app', true);
     await client.ping();
     await assert.rejects(client.query('SELECT 1'), { code: 'ECONNRESET' });
-    assert.deepEqual([via.sink.commands, via.sink.gaps], [[], []]);
+    const statements = via.sink.commands.map(({ args }) => args);
+    assert.deepEqual([statements, via.sink.gaps], [[['SELECT CONNECTION_ID() AS id'], ['SELECT 1']], []]);
+  });
+
+  it('forwards a compressed connection without decoding it', async () => {
+    const client = await mysql.createConnection({ uri: connectionUrl('mariadb', proxied()), compress: true });
+    assert.deepEqual((await client.query('SELECT 1 AS n'))[0], [{ n: 1 }]);
+    await client.end();
+    assert.deepEqual([via.sink.commands, via.sink.gaps], [[], ['unreadable']]);
+  });
+
+  it('redacts passwords in account statements and in their errors', async () => {
+    const client = await mysql.createConnection(connectionUrl('mariadb', proxied()));
+    await client.query("CREATE USER ann IDENTIFIED BY 'hunter2'");
+    await client.query("SET PASSWORD FOR ann = PASSWORD('hunter2')");
+    await client.execute('SELECT LENGTH(PASSWORD(?)) AS n', ['hunter2']);
+    await assert.rejects(client.query("GRANT ALL ON *.* TO ann IDENTIFIED 'hunter2'"), /hunter2/);
+    await client.end();
+    assert.equal(via.sink.lines[0], 'query CREATE USER ann IDENTIFIED (redacted) -> {"rowCount":0,"rows":[]}');
+    assert.equal(via.sink.replies.length, 4);
+    assert.doesNotMatch(JSON.stringify(via.sink), new RegExp(`hunter2|${node.endpoint.password}`));
   });
 });

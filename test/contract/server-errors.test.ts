@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Redis } from 'ioredis';
+import mysql from 'mysql2/promise';
 import pg from 'pg';
 import type { Database } from '../../src/learner-api/api.ts';
 import { Link } from '../../src/network/link.ts';
@@ -241,6 +242,16 @@ describe('injected server errors', function () {
         assert.deepEqual((await database.query('SELECT n FROM t')).rows, []);
       });
       assert.match(lines.join('\n'), /^fail .*\(1317\)$[\s\S]*^info .*\(1927\)$/m);
+    });
+
+    it('interrupts a prepared statement, but not the statements with which a driver sets up', async () => {
+      const { host, port, user, password } = address;
+      const client = await mysql.createConnection({ host, port, user, password });
+      reject('1317', 'SELECT');
+      await client.query('SELECT @@session.autocommit');
+      await assert.rejects(client.execute('SELECT ? AS v', ['a']), { code: 'ER_QUERY_INTERRUPTED' });
+      assert.deepEqual((await client.execute('SELECT ? AS v', ['b']))[0], [{ v: 'b' }]);
+      await client.end();
     });
   });
 });

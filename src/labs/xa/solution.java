@@ -60,14 +60,17 @@ class Exercise {
         return decision.getString("outcome").equals("commit");
     }
 
-    static int end(Session session, String xid, boolean commit) throws SQLException {
+    // Commits or rolls back a branch. Returns false if the database reports the branch as unknown.
+    // zh-cn 提交或回滚一个分支。如果数据库报告该分支不存在，则返回 false。
+    static boolean end(Session session, String xid, boolean commit) throws SQLException {
         try {
-            return session.update((commit ? "XA COMMIT " : "XA ROLLBACK ") + xid);
+            session.update((commit ? "XA COMMIT " : "XA ROLLBACK ") + xid);
+            return true;
         } catch (SQLException error) {
             if (error.getErrorCode() != ER_XAER_NOTA) {
                 throw error;
             }
-            return 0;
+            return false;
         }
     }
 

@@ -4,12 +4,16 @@ import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { crc32 } from 'node:zlib';
 import fc from 'fast-check';
 import { channelVariable, maxRecordBytes, segmentBytes } from '../../../src/driver-hooks/channel.ts';
 import { OriginWriter } from '../../../src/driver-hooks/node/origin-writer.ts';
 import { budget } from '../../../src/driver-hooks/node/token-bucket.ts';
 import { OriginReader } from '../../../src/driver-hooks/origin-reader.ts';
 import { SourceLines } from '../../../src/inspector/origins/source-lines.ts';
+import { checksumBytes } from '../../../src/protocol/statement-position.ts';
+import { PostgresDecoder } from '../../../src/servers/postgres/connector/decoder.ts';
+import { message } from '../../support/postgres-messages.ts';
 
 describe('source line channel', () => {
   const line = { file: '/应用/shop.mjs', line: 7 };
@@ -41,6 +45,49 @@ describe('source line channel', () => {
       reader.close();
     });
     fc.assert(property, { seed: 1 });
+  });
+
+  it('matches Postgres statements by position, until the hook misses a statement', () => {
+    const statement = fc.record({
+      sql: fc.constantFrom('SELECT 1', "SELECT '值'", `SELECT ${'1'.repeat(checksumBytes)}`),
+      protocol: fc.constantFrom('simple', 'extended', 'prepared'),
+      recorded: fc.boolean(),
+      reported: fc.boolean(),
+    });
+    const property = fc.property(fc.array(statement), fc.nat(20), (all, missed) => {
+      const texts: Buffer[] = [];
+      let content = header;
+      for (const [i, { sql, protocol, recorded }] of all.entries()) {
+        if (i === missed) continue;
+        const sent = { simple: [sql], extended: [sql, ''], prepared: ['name'] }[protocol];
+        texts.push(...sent.map((text) => Buffer.from(text).subarray(0, checksumBytes)));
+        const position = { statement: texts.length, checksum: crc32(Buffer.concat(texts)) };
+        if (recorded) content += `${JSON.stringify({ ...position, ...line, line: i + 1 })}\n`;
+      }
+      writeFileSync(join(folder, '1.0'), content);
+      const reader = new OriginReader(folder, 1, 5);
+      const decoder = new PostgresDecoder({ admit: () => true, command: () => () => {} });
+      const execute = (name: string): Buffer[] => [message('B', '', name, 0, 0, 0), message('E', '', 0, 0)];
+      for (const [i, { sql, protocol, recorded, reported }] of all.entries()) {
+        const extended = [message('P', '', sql, 0), ...execute('')];
+        decoder.fromClient(
+          Buffer.concat({ simple: [message('Q', sql)], extended, prepared: execute('name') }[protocol]),
+        );
+        if (!reported) continue;
+        const found = reader.originAt(decoder.offset, decoder.statements)?.line?.line;
+        // A missed statement cannot be distinguished from the next one if their texts are equal.
+        const [lost, next] = [all[missed], all[missed + 1]];
+        const isRepeated = lost?.sql === next?.sql || (lost?.protocol === 'prepared' && next?.protocol === 'prepared');
+        if (i < missed) assert.equal(found, recorded ? i + 1 : undefined);
+        else if (!isRepeated) assert.equal(found, undefined);
+      }
+      reader.close();
+    });
+    fc.assert(property, { seed: 1 });
+  });
+
+  it('ignores the records that follow the end marker', () => {
+    assert.equal(firstOrigin(`${header}{"ended":true}\n${record()}`), undefined);
   });
 
   it('stops writing while the reader is idle, then continues in new segments and leaves no files', () => {
@@ -86,7 +133,7 @@ describe('source line channel', () => {
     assert.deepEqual((await SourceLines.open({ cache: folder })).environment(env), env);
     const channel = env[channelVariable] ?? '';
     assert.equal(statSync(channel).mode & 0o077, 0);
-    assert.deepEqual(readdirSync(channel), ['node-preload-1.cjs']);
+    assert.match(readdirSync(channel).sort().join(), /^node-preload-1\.cjs,python-hooks-\w+$/);
     const output = await promisify(execFile)(process.execPath, ['-p', 'require("pg"), Error.stackTraceLimit'], { env });
     assert.deepEqual({ ...output }, { stdout: '33\n', stderr: '' });
   });

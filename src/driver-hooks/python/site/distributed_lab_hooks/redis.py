@@ -58,8 +58,8 @@ def _with_spans(pack: Method, connection: Any, commands: Sequence[Any], chunks: 
     last = max((i for i, command in enumerate(commands) if isinstance(command, _QueuedCommand)), default=-1)
     for command in commands[: last + 2]:
         # The pipeline adds MULTI and EXEC while the program is calling `execute`.
-        is_implicit = command in (("MULTI",), ("EXEC",))
-        origin = capture_origin(OTHER_BUDGET) if is_implicit else getattr(command, "origin", None)
+        is_implicit = isinstance(command[0], str) and command[0] in ("MULTI", "EXEC")
+        origin = getattr(command, "origin", None) or (capture_origin(OTHER_BUDGET) if is_implicit else None)
         spans.append((size_of(pack(connection, [command])), origin))
         remaining -= spans[-1][0]
     packed = _PackedCommands(chunks)

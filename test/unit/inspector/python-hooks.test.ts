@@ -1,0 +1,163 @@
+/** Tests that the Python hooks leave programs unchanged, and the parts of them that need no database. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdirSync, readdirSync, realpathSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { createServer as createTcpServer, type Server, type Socket } from 'node:net';
+import { delimiter, join } from 'node:path';
+import { promisify } from 'node:util';
+import { channelVariable } from '../../../src/driver-hooks/channel.ts';
+import { type CommandOrigin, OriginReader } from '../../../src/driver-hooks/origin-reader.ts';
+import { installPythonHooks, withPythonHooks } from '../../../src/driver-hooks/python/install.ts';
+import { listenOnLoopback } from '../../../src/network/listen.ts';
+import { scratchFolder } from '../../support/scratch-folder.ts';
+
+describe('Python hooks', function () {
+  this.timeout(120_000);
+  const scratch = scratchFolder();
+  const channel = (): string => scratch.path('channel');
+  let server: Server | undefined;
+  let port = 0;
+  afterEach(() => server?.close());
+
+  async function listen(created: Server): Promise<void> {
+    server = created;
+    port = await listenOnLoopback(created);
+    mkdirSync(join(channel(), String(port)), { recursive: true });
+  }
+
+  const readerOf = ({ remotePort = 0 }: Socket): OriginReader =>
+    new OriginReader(join(channel(), String(port)), remotePort, undefined);
+
+  /** Starts a server that looks up the origin of each byte and replies with one byte. */
+  async function listenForBytes(): Promise<(CommandOrigin | undefined)[]> {
+    const origins: (CommandOrigin | undefined)[] = [];
+    await listen(
+      createTcpServer((socket) => {
+        const reader = readerOf(socket);
+        socket.on('close', () => reader.close());
+        socket.on('data', (bytes) => {
+          for (const _ of bytes) origins.push(reader.originAt(origins.length));
+          socket.write('.');
+        });
+      }),
+    );
+    return origins;
+  }
+
+  const connect = 'import os, socket; server = socket.create_connection(("127.0.0.1", os.environ["PORT"]))';
+
+  /** Runs a program, which must print no errors, and returns its output. */
+  async function run(lines: readonly string[], name = 'app.py', pythonPath = scratch.path('path')): Promise<string> {
+    const file = await scratch.write(name, lines.join('\n'));
+    const PYTHONPATH = withPythonHooks(pythonPath, await installPythonHooks(scratch.path('hooks')));
+    const env = { ...process.env, PYTHONPATH, [channelVariable]: channel(), PORT: String(port) };
+    const { stdout, stderr } = await promisify(execFile)('python3', ['-X', 'dev', realpathSync(file)], { env });
+    assert.equal(stderr, '');
+    return stdout.trim();
+  }
+
+  it('installs one copy at a stable path, and adds it to PYTHONPATH once', async () => {
+    const folder = scratch.path('hooks');
+    const [hooks = '', ...others] = await Promise.all([1, 2, 3].map(() => installPythonHooks(folder)));
+    assert.deepEqual(others, [hooks, hooks]);
+    assert.deepEqual(
+      readdirSync(folder).map((name) => join(folder, name)),
+      [hooks],
+    );
+    assert.equal(withPythonHooks('', hooks), hooks);
+    assert.equal(withPythonHooks(`lib${delimiter}${hooks}`, hooks), `${hooks}${delimiter}lib`);
+  });
+
+  it('imports the next sitecustomize once, also behind a second copy of the hooks, and leaves sys.path', async () => {
+    await scratch.write('path/sitecustomize.py', 'print("chained"); value = 7');
+    const path = [await installPythonHooks(scratch.path('other')), scratch.path('path')].join(delimiter);
+    const program = [
+      'import sitecustomize, sys',
+      'print(sitecustomize.value, any("python-hooks" in entry for entry in sys.path))',
+      'print(sum(type(finder).__name__ == "ImportWatcher" for finder in sys.meta_path))',
+    ];
+    assert.equal(await run(program, 'app.py', path), 'chained\n7 False\n1');
+  });
+
+  it('imports no driver, and tolerates drivers that it does not recognize', async () => {
+    const drivers = ['redis.client', 'redis.connection', 'kazoo.client', 'psycopg.pq', 'psycopg2.extensions'];
+    for (const name of drivers) await scratch.write(`path/${name.replace('.', '/')}.py`, 'class PGconn: pass');
+    const program = [
+      'import sys',
+      'print([name for name in ("redis", "kazoo", "psycopg", "psycopg2", "asyncio") if name in sys.modules])',
+      `import ${drivers.join(', ')}`,
+      'print(type(redis.client.__loader__).__name__, sorted(vars(redis.client.__loader__)))',
+    ];
+    assert.equal(await run(program), "[]\nSourceFileLoader ['name', 'path']");
+  });
+
+  it('sends normally if the channel cannot be written', async () => {
+    const origins = await listenForBytes();
+    const remove = `import shutil; shutil.rmtree(os.environ["${channelVariable}"])`;
+    const program = [connect, remove, 'server.sendall(b"1"); print(server.recv(1)); server.close()'];
+    assert.equal(await run(program), "b'.'");
+    writeFileSync(channel(), '');
+    assert.equal(await run(program.toSpliced(1, 1)), "b'.'");
+    assert.deepEqual(origins, [undefined, undefined]);
+  });
+
+  it('locates a urllib request that a hidden module sends, in a folder with special characters', async () => {
+    const origins: unknown[] = [];
+    await listen(
+      createServer(({ socket }, response) => {
+        const reader = readerOf(socket);
+        origins.push(reader.originAt(0)?.line);
+        reader.close();
+        response.end();
+      }),
+    );
+    const lab = [
+      'import os, urllib.request as urllib',
+      '__tracebackhide__ = True',
+      'def call(): urllib.build_opener(urllib.ProxyHandler({})).open("http://127.0.0.1:" + os.environ["PORT"], b"{}").close()',
+    ];
+    await scratch.write('源码 "a"/lab.py', lab.join('\n'));
+    await run(['from lab import call', 'call()', 'call()'], '源码 "a"/app.py');
+    const file = realpathSync(scratch.path('源码 "a"/app.py'));
+    assert.deepEqual(origins, [
+      { file, line: 2 },
+      { file, line: 3 },
+    ]);
+  });
+
+  it('does not treat launchers, installed packages or the caller of a finalizer as the origin', async () => {
+    const origins = await listenForBytes();
+    const library = [
+      connect,
+      'def send(): server.sendall(b"1"); server.recv(1)',
+      'class Garbage:',
+      '    def __del__(self): send()',
+    ];
+    await scratch.write('path/library.py', library.join('\n'));
+    await scratch.write('path/library-1.dist-info/METADATA', '');
+    await run(['from library import *', 'send()', 'Garbage()', 'server.close()']);
+    assert.deepEqual(
+      origins.splice(0).map((origin) => origin?.line?.line),
+      [2, undefined],
+    );
+    await run(['from library import *', 'send()', 'server.close()'], 'bin/launcher');
+    assert.deepEqual(origins, [undefined]);
+  });
+
+  it('continues in new segments, and stops capturing when the burst is exhausted', async () => {
+    const origins = await listenForBytes();
+    // With a stopped clock, the budget is never refilled. The long path fills a segment after about 1,000 records.
+    const program = [
+      'import time; time.monotonic = lambda: 0.0',
+      connect,
+      'for _ in range(2100): server.sendall(b"1"); server.recv(1)',
+      'server.close()',
+    ];
+    await run(program, `${'x'.repeat(250)}/${'y'.repeat(250)}/app.py`);
+    assert.deepEqual(
+      origins.map((origin) => origin?.line?.line),
+      [...Array(2000).fill(3), ...Array(100).fill(undefined)],
+    );
+  });
+});

@@ -23,12 +23,13 @@ export interface Contender {
 }
 
 /**
- * Returns whether the actor is a known thread. Redisson tokens include a thread ID, so the thread can be identified
- * even if the process behind a pooled connection is unknown.
+ * Returns whether the token names the actor's thread, as Redisson tokens do. Such a token identifies the thread even if
+ * the process behind a pooled connection is unknown. A thread ID from a driver hook is unique only within its client.
  */
-const isThread = ({ task }: Actor): boolean => task?.startsWith('thread:') ?? false;
+const namesThread = ({ task }: Actor, token = ''): boolean =>
+  task !== undefined && task === `thread:${/:(-?\d+)(?::write)?$/.exec(token)?.[1]}`;
 const idOf = (actor: Actor, token?: string): string =>
-  `${isThread(actor) ? '' : actor.client}\0${actor.task}\0${token}`;
+  `${namesThread(actor, token) ? '' : actor.client}\0${actor.task}\0${token}`;
 
 export class Contenders {
   readonly #all = new BoundedMap<string, Contender>(lockLimits.partiesPerLock);
@@ -39,7 +40,7 @@ export class Contenders {
 
   refused(actor: Actor, token: string, time: number): Contender {
     if (this.#all.has(idOf(actor, token))) this.#all.delete(idOf(actor));
-    else if (!isThread(actor)) this.#count(actor, undefined, time);
+    else if (!namesThread(actor, token)) this.#count(actor, undefined, time);
     return this.#count(actor, token, time);
   }
 

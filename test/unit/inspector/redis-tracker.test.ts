@@ -203,6 +203,17 @@ describe('RedisTracker', () => {
     assert.equal(redis.state, 'lock:x a');
   });
 
+  it('distinguishes Java programs that retry from threads with the same ID', () => {
+    tryLock('a')('OK');
+    const origin = { task: 'thread:1' };
+    for (const attempt of [1, 2, 3]) {
+      for (const client of ['b', 'c']) redis.send(client, 'setnx lock:x 1', origin)(0);
+      redis.send('d', `setnx lock:x fresh-${attempt}`, origin)(0);
+      redis.advance(100);
+    }
+    assert.equal(redis.state, 'lock:x a < b c d');
+  });
+
   it('ignores samples that are older than traffic', () => {
     tryLock('a')('OK');
     sample({ type: 'none' }, 0);

@@ -37,7 +37,8 @@ export interface Greeting {
 /** Reads the fields that precede the capabilities, and returns the thread ID. */
 function readThreadId(packet: Packet): number {
   if (packet.uint(1) !== protocolVersion) throw new RangeError('The server uses an unknown protocol.');
-  const _version = packet.terminated();
+  // The server's version.
+  packet.terminated();
   const threadId = packet.uint(4);
   // The first part of the authentication challenge, and a filler.
   packet.skip(9);
@@ -78,7 +79,8 @@ export function readLogin(packet: Packet, greeting: Greeting): Capabilities & { 
   if (agreed & flags.mysqlOnly || !(agreed & flags.protocol41))
     throw new RangeError('The connection uses an unsupported protocol variant.');
   const extended = requested & flags.mysql ? 0 : fields.readUInt32LE(28) & greeting.extended;
-  const _user = packet.terminated();
+  // The username and the authentication data precede the database name.
+  packet.terminated();
   if (agreed & flags.encodedAuthData) packet.encodedBytes();
   else if (agreed & flags.secureConnection) packet.skip(packet.uint(1));
   else packet.terminated();

@@ -132,7 +132,8 @@ export interface Completion {
 export function readOk(packet: Packet): Completion {
   packet.skip(1);
   const affectedRows = packet.encodedInt() ?? 0;
-  const _lastInsertId = packet.encodedInt();
+  // The last insert ID.
+  packet.encodedInt();
   return { affectedRows, status: packet.uint(2) };
 }
 

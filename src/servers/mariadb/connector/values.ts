@@ -33,7 +33,8 @@ export function readColumn(packet: Packet, hasExtendedMetadata: boolean): Column
   // The catalog, the schema, the table's alias and the table.
   for (let field = 0; field < 4; field++) packet.encodedBytes();
   const name = String(packet.encodedBytes());
-  const _originalName = packet.encodedBytes();
+  // The name without its alias.
+  packet.encodedBytes();
   if (hasExtendedMetadata) packet.encodedBytes();
   const fixed = packet.encodedBytes();
   return {

@@ -4,10 +4,12 @@ import { fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
+import { setUpProject } from './host/actions/exercise-language.ts';
 import type { Host } from './host/actions/host.ts';
 import { openLesson } from './host/actions/lab-actions.ts';
 import { handlePanelMessage } from './host/actions/panel-message-handler.ts';
 import { registerCommands } from './host/actions/register-commands.ts';
+import { CompileDiagnostics } from './host/editor/compile-diagnostics.ts';
 import { DocumentViewer } from './host/editor/document-viewer.ts';
 import { SourceFollower } from './host/editor/source-follower.ts';
 import { Diagnostics } from './host/editor/verdict-diagnostics.ts';
@@ -85,6 +87,7 @@ export function activate(context: vscode.ExtensionContext): void {
     viewer: code,
     source: new SourceFollower(code, session, panel),
     exercises,
+    compileErrors: new CompileDiagnostics(),
     progress: new ProgressTracker(exercises, session, panel, log),
     pastRuns: new PastRuns(session, panel, log),
     faultMap,
@@ -105,6 +108,8 @@ export function activate(context: vscode.ExtensionContext): void {
     registerStatusBar(session),
     syncContextKeys(session),
     new Diagnostics(session),
+    host.compileErrors,
+    exercises.onDidSelect(({ file, created }) => created && showingErrors(log, () => setUpProject(host, file))),
     faultMap,
     host.coverage,
     registerTests(host, workspace.onDidChange),

@@ -5,6 +5,7 @@ import { text } from '../../src/protocol/text.ts';
 import { findPgBouncer } from '../../test/contract/patterns/conditions/support/pgbouncer.ts';
 import { chromiumPath } from '../../test/support/chromium.ts';
 import { installCheckstyle, installPythonTools } from '../lint/tools.ts';
+import { isFullSuite } from '../../test/support/full-suite.ts';
 import { install, mayInstall, missing, unlockSudo } from '../setup/apt.ts';
 import { installChinese } from '../setup/chinese-language-pack.ts';
 import { installCodeServer } from '../setup/code-server.ts';
@@ -58,6 +59,7 @@ async function providePackages(needs: ReadonlySet<Prerequisite>): Promise<readon
     packages.push(...(await missing(['python3', 'python3-venv', 'python3-redis', 'python3-kazoo', 'python3-psycopg'])));
   if ((needs.has('servers') || needs.has('linters')) && !(await succeeds('go', ['version'])))
     packages.push('golang-go');
+  if (needs.has('servers') && isFullSuite && !(await succeeds('mvn', ['--version']))) packages.push('maven');
   if (needs.has('servers') && !(await findPgBouncer())) packages.push('pgbouncer');
   if (needs.has('linters') && !(await succeeds('java', ['-version']))) packages.push('default-jre-headless');
   if ((needs.has('pip') || needs.has('linters')) && !(await succeeds('python3', ['-m', 'pip', '--version'])))

@@ -4,6 +4,7 @@ import { labsFolder } from '../platform/package-paths.ts';
 import type { InterviewCard, LabInfo, SceneInfo } from '../protocol/catalogue.ts';
 import { text } from '../protocol/text.ts';
 import { oldestVersions } from '../servers/core/versions.ts';
+import { describeLanguages } from './exercises/describe-languages.ts';
 import { badGuide, type Guide, guideFile, readGuide } from './guides/parse-guide.ts';
 import type { Lab } from './lab.ts';
 
@@ -63,6 +64,7 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
       ...lab.exercise,
       text: text(en.exercise.text, zh.exercise.text),
       hints: en.exercise.hints.map((hint, i) => text(hint, zh.exercise.hints[i] ?? '')),
+      languages: await describeLanguages(lab.exercise, hints),
     },
     ...cardOf(lab, en, zh, folder),
     ...(lab.meanings ? { meanings: lab.meanings } : {}),

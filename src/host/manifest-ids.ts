@@ -33,6 +33,7 @@ export const commands = {
   hint: 'distributedLab.hint',
   showSolution: 'distributedLab.showSolution',
   markDone: 'distributedLab.markDone',
+  changeLanguage: 'distributedLab.changeExerciseLanguage',
   resetExercise: 'distributedLab.resetExercise',
   questions: 'distributedLab.questions',
   askQuestion: 'distributedLab.askQuestion',
@@ -110,5 +111,6 @@ export const settingKeys = [
   'inspector.lockKeys',
   'inspector.ignoreKeys',
   'pythonPath',
+  'exerciseLanguage',
 ] as const;
 export type SettingKey = (typeof settingKeys)[number];

@@ -1,4 +1,5 @@
 /** Converts a failed build's output into an error that explains the failure. */
+import { expandHome } from '../platform/files/user-path.ts';
 import { CompileError, HumanError } from '../protocol/errors.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { compileProblems } from './compile-problems.ts';
@@ -43,7 +44,8 @@ const causes: readonly (readonly [RegExp, Text])[] = [
 export function buildError(name: string, program: string, output: readonly string[], exit: string): HumanError {
   const failed = (reason: string, next: Text): HumanError =>
     new HumanError('not-built', text(`Cannot build ${name}: ${reason}`, `无法构建 ${name}：${reason}`), next);
-  const [problem, ...others] = compileProblems(output);
+  // Redaction has shortened the home folder to '~'.
+  const [problem, ...others] = compileProblems(output).map((each) => ({ ...each, file: expandHome(each.file) }));
   if (problem) return new CompileError([problem, ...others]);
   for (const [pattern, next] of causes) {
     const line = output.find((each) => pattern.test(each));

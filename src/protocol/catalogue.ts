@@ -1,5 +1,6 @@
 /** Static lab metadata, used by tree views, quick picks, the panel and the CLI. */
 import * as v from 'valibot';
+import { projectLanguages } from './exercise-languages.ts';
 import { meanings } from './lab-data-annotations.ts';
 import type { Text } from './text.ts';
 import { text } from './text.ts';
@@ -31,6 +32,16 @@ export const sceneInfo = v.object({
 });
 export type SceneInfo = v.InferOutput<typeof sceneInfo>;
 
+/** An exercise in a language other than TypeScript. */
+const exerciseVariant = v.object({
+  language: v.picklist(projectLanguages),
+  /** The solution in that language, if there is one. */
+  solution: v.optional(v.string()),
+  /** For each hint, the part of that solution that replaces the hint's TypeScript example. */
+  examples: v.optional(v.array(v.nullable(bilingual))),
+});
+export type ExerciseVariant = v.InferOutput<typeof exerciseVariant>;
+
 /** A lab's exercise. File paths are relative to the labs folder and use '/' as the separator. */
 export const exercise = v.object({
   /** The starter file. */
@@ -41,6 +52,8 @@ export const exercise = v.object({
   text: bilingual,
   /** Hints in Markdown, each revealing more than the previous one. */
   hints: v.array(bilingual),
+  /** The other languages that have starter code. */
+  languages: v.optional(v.array(exerciseVariant)),
 });
 
 /** An interview question about the lab's topic. All text is Markdown. */

@@ -32,7 +32,10 @@ export const fromPanel = v.variant('type', [
   v.object({ type: v.literal('share') }),
   v.object({ type: v.literal('fault'), ...faultRequest.entries }),
   /** A button on the exercise card was clicked. */
-  v.object({ type: v.literal('exercise'), action: v.picklist(['open', 'hint', 'solution', 'done', 'break', 'next']) }),
+  v.object({
+    type: v.literal('exercise'),
+    action: v.picklist(['open', 'hint', 'solution', 'language', 'done', 'break', 'next']),
+  }),
   /** Replays the run in which the learner's code failed a scene. */
   v.object({ type: v.literal('failure'), scene: name }),
   v.object({ type: v.literal('interview'), request: interviewRequest }),

@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import { HumanError } from './errors.ts';
+import { exerciseLanguageIds } from './exercise-languages.ts';
 import { keyPatterns } from './inspector/controls.ts';
 import { inspectedKinds } from './inspector/records.ts';
 import { searchSeconds } from './search-result.ts';
@@ -50,6 +51,8 @@ export const settings = v.object({
   historyFolder: v.optional(v.string(), ''),
   /** The interpreter or virtual environment for Python programs. If empty, it is detected automatically. */
   pythonPath: v.optional(v.string(), ''),
+  /** The programming language of new exercises in the editor. */
+  exerciseLanguage: v.optional(v.picklist(['ask', ...exerciseLanguageIds]), 'ask'),
   sandbox: v.optional(
     v.object({
       /** The servers that the sandbox starts. */

@@ -46,7 +46,10 @@ async function withFiles(history: History, sharing: ShareOptions): Promise<Whole
   const named = [...new Set([...(main === undefined ? [] : [main]), ...filesNamed(history)])];
   const files = await readFiles(named, history.header.startedAt, sharing);
   const scenes = lab.scenes.filter(({ id }) => id === scene);
-  const whole: WholeRun = { history, shared: { lab: { ...lab, scenes, exercise: { ...exercise, hints: [] } }, files } };
+  const whole: WholeRun = {
+    history,
+    shared: { lab: { ...lab, scenes, exercise: { ...exercise, hints: [], languages: [] } }, files },
+  };
   const own = folder === undefined ? named : [...named, folder];
   return redactRun(whole, own, sharing.maskable);
 }

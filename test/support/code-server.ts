@@ -50,6 +50,7 @@ const quiet = {
   'editor.semanticHighlighting.enabled': false,
   'editor.stickyScroll.enabled': false,
   'workbench.settings.enableNaturalLanguageSearch': false,
+  'distributedLab.exerciseLanguage': 'typescript',
   // Render the terminal as DOM elements, so that tests can read its text.
   'terminal.integrated.gpuAcceleration': 'off',
   'remote.autoForwardPorts': false,

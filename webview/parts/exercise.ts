@@ -2,6 +2,7 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import type { LabInfo } from '../../src/protocol/catalogue.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
+import { hintsFor } from '../../src/protocol/exercise-hints.ts';
 import {
   asShownResult,
   fileOfRevision,
@@ -34,7 +35,9 @@ const signs = {
 export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeof nothing {
   const { t, view, act } = frame;
   if (view.client !== mine) return nothing;
-  const { hints, text } = lab.exercise;
+  const { text, languages = [] } = lab.exercise;
+  const file = frame.exercise?.revision ? fileOfRevision(frame.exercise.revision) : `${lab.id}.ts`;
+  const hints = hintsFor(lab.exercise, file);
   const taken = Math.min(hints.length, frame.exercise?.hints ?? 0);
   const scenes = lab.scenes
     .filter(({ id, beyond }) => !beyond && !isSearchScene(id))
@@ -46,7 +49,6 @@ export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeo
     searchState !== 'violated' &&
     scenes.every(({ state, stale }) => !stale && (state === 'holds' || state === 'untested'));
   const isSolved = allHold && (!lab.searched || searchState === 'holds');
-  const file = frame.exercise?.revision ? fileOfRevision(frame.exercise.revision) : `${lab.id}.ts`;
   const ask = (action: Action) => () => act.post({ type: 'exercise', action });
   return html`<section class="exercise card" aria-labelledby="exercise-title">
     <h3 id="exercise-title">${t.exercise}<span class="dim">${file}</span></h3>
@@ -63,6 +65,7 @@ export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeo
       <vscode-button appearance="secondary" ?disabled=${taken === hints.length} @click=${ask('hint')}>${taken === 0 ? t.hint : t.nextHint}</vscode-button>
       <vscode-button appearance="secondary" @click=${ask('solution')}>${t.solution}</vscode-button>
       <vscode-button appearance="secondary" ?disabled=${done === 'passed' || isSearchScene(view.scene)} @click=${ask('done')}>${done === 'marked' ? t.takeMarkBack : t.markDone}</vscode-button>
+      ${languages.length > 0 ? html`<vscode-button appearance="secondary" @click=${ask('language')}>${t.changeLanguage}</vscode-button>` : nothing}
     </div>
     <ol class="hints" aria-live="polite">${hints.slice(0, taken).map((hint, i) => hintLine(frame, hint, i, taken))}</ol>
   </section>`;

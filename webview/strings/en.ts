@@ -59,6 +59,7 @@ export const en = {
   yourCode: 'Your code',
   everyPlace: 'Fault search',
   openFile: 'Open file',
+  changeLanguage: 'Change language',
   hint: 'Hint',
   nextHint: 'Next hint',
   hintNumber: (n: number, of: number) => `Hint ${n} of ${of}`,

@@ -48,6 +48,7 @@ export const zhCn: typeof en = {
   yourCode: '写自己的',
   everyPlace: '故障搜索',
   openFile: '打开文件',
+  changeLanguage: '切换语言',
   hint: '提示',
   nextHint: '下一条提示',
   hintNumber: (n, of) => `提示 ${n}/${of}`,

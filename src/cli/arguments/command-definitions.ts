@@ -41,8 +41,8 @@ export const commands = {
   exercise: {
     summary: text("Create a lab's exercise file.", '创建实验的练习文件。'),
     details: text(
-      'Writes the starter code to .distributed-lab/ in the current folder and prints the task. An existing exercise file is never overwritten.',
-      '把初始代码写入当前文件夹的 .distributed-lab/，并输出练习要求。不会覆盖已有的练习文件。',
+      'Writes the starter code to .distributed-lab/ in the current folder and prints the task. Java, Python and Go exercises are projects with their own folder. An existing exercise file is never overwritten.',
+      '把初始代码写入当前文件夹的 .distributed-lab/，并输出练习要求。Java、Python 和 Go 的练习是带独立文件夹的项目。不会覆盖已有的练习文件。',
     ),
     argument: { name: 'lab' },
     options: {
@@ -50,8 +50,8 @@ export const commands = {
         value: '<language>',
         choices: exerciseLanguageIds,
         help: text(
-          'Programming language (default: the language of the existing exercise, otherwise typescript).',
-          '练习使用的编程语言（默认沿用已有练习的语言，否则为 typescript）。',
+          'Programming language, which --client mine then uses (default: the language of the existing exercise, otherwise typescript).',
+          '练习使用的编程语言，之后 --client mine 会使用该语言（默认沿用已有练习的语言，否则为 typescript）。',
         ),
       },
     },

@@ -5,13 +5,14 @@ import { join, posix } from 'node:path';
 import { HumanError } from '../../protocol/errors.ts';
 import type { Language } from '../../protocol/text.ts';
 import { text } from '../../protocol/text.ts';
+import { solutionCode } from '../exercises/solution-code.ts';
 import { readTranslations, translateComments } from './translate-comments.ts';
 
 /**
  * Matches the packaged files that users are allowed to open: guides and the source code of labs, patterns and library
  * clients.
  */
-const readable = /^\/((labs|patterns)\/[^?#\\]+\.(ts|md)|libraries\/[\w-]+\/(lock|Client)\.\w+)$/;
+const readable = /^\/((labs|patterns)\/[^?#\\]+\.(ts|md|go|java|py)|libraries\/[\w-]+\/(lock|Client)\.\w+)$/;
 
 /**
  * Returns the document path for a file named in a history or the catalog.
@@ -37,6 +38,7 @@ export async function readDocument(dist: string, path: string, language: Languag
   try {
     const content = await readFile(join(dist, normal), 'utf8');
     if (normal.endsWith('.md')) return forReader(content);
+    if (/\/solution\.(go|java|py)$/.test(normal)) return solutionCode(content, language, normal);
     return language === 'en'
       ? content
       : translateComments(content, await readTranslations(join(dist, posix.dirname(normal))));

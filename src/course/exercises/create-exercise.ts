@@ -153,8 +153,8 @@ export async function restoreStarter(workspace: string, lab: LabInfo, source: Ex
   try {
     const starter = starterOf(workspace, lab, extensionOf(file), source);
     const backup = await backUp(file, join(folder, lab.id));
-    await rm(file);
     await writeStarter(workspace, starter);
+    await (file === starter.file ? writeFile(file, starter.files.get(file) ?? '') : rm(file));
     return backup;
   } catch (error) {
     throw error instanceof HumanError ? error : notWritable(folder, error);
@@ -174,7 +174,7 @@ function starterOf(workspace: string, lab: LabInfo, extension: string, { labs, l
   if (!existsSync(source)) throw noExercise(lab.id, extension);
   const project = starterProject(source, labs, language);
   if (!project) {
-    const file = join(exerciseFolder(workspace), `${lab.id}${extension}`);
+    const file = exerciseFile(workspace, lab.id, extension);
     return { file, files: new Map([[file, commentsIn(readFileSync(source, 'utf8'), language, source)]]) };
   }
   const folder = projectFolder(workspace, lab.id, project.language);

@@ -1,7 +1,8 @@
 /** Computes the revision of an exercise: its file name and a digest of its code. */
 import { createHash } from 'node:crypto';
 import { stat } from 'node:fs/promises';
-import { basename, dirname, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
+import { projectInputs, projectOf } from '../../platform/files/exercise-projects.ts';
 import { readUserFile } from '../../platform/files/size-limits.ts';
 import { decodeSource } from '../../platform/files/text-encoding.ts';
 import { isModule, isReadable } from '../../platform/programming-languages.ts';
@@ -16,16 +17,21 @@ const relativeImport = /\b(?:from|import|require)[\s(]{0,40}['"](\.{1,2}\/[^'"\n
 const maxFiles = 100;
 
 /**
- * Covers the file and, for TypeScript, the files that it imports by a relative path. Line endings, the encoding and the
- * folder's location are ignored, so that a checkout on another machine has the same revision.
+ * Covers the file, the rest of its project and, for TypeScript, the files that it imports by a relative path. Line
+ * endings, the encoding and the folder's location are ignored, so a checkout on another machine has the same revision.
  * @param unsaved returns a file's text in the editor, if it has unsaved changes
  */
 export async function readRevision(file: string, unsaved?: (path: string) => string | undefined): Promise<Revision> {
   const hash = createHash('sha256');
-  const files = new Set([file]);
+  const project = projectOf(file);
+  // The run reports a project that cannot be read.
+  const inputs = project
+    ? (await projectInputs(project).catch(() => [])).map((path) => join(project.folder, path))
+    : [];
+  const files = new Set([file, ...inputs]);
   for (const path of files) {
     // A missing file counts as empty. The run reports the problem.
-    const code = unsaved?.(path) ?? (await contentOf(path).catch(() => ''));
+    const code = unsaved?.(path) ?? (await contentOf(path, project !== undefined).catch(() => ''));
     hash.update(`${code.replace(/\r\n?/g, '\n')}\0`);
     if (!isModule(path)) continue;
     for (const [, name = ''] of code.matchAll(relativeImport)) {
@@ -36,8 +42,8 @@ export async function readRevision(file: string, unsaved?: (path: string) => str
 }
 
 /** Returns a file's text. A binary, such as a JAR, is represented by its size and modification time. */
-async function contentOf(path: string): Promise<string> {
+async function contentOf(path: string, isInProject: boolean): Promise<string> {
   const stats = await stat(path);
-  const isText = stats.isFile() && (isReadable(path) || path.endsWith('.json'));
+  const isText = stats.isFile() && (isInProject || isReadable(path) || path.endsWith('.json'));
   return isText ? decodeSource(await readUserFile(path)) : `${stats.size} ${stats.mtimeMs}`;
 }

@@ -2,6 +2,7 @@
  * Runs a scene on the learner's code with the debugger attached to one client. A breakpoint pauses only that client.
  */
 import * as vscode from 'vscode';
+import { isModule } from '../../platform/programming-languages.ts';
 import { mine } from '../../protocol/catalogue.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
@@ -40,6 +41,7 @@ export async function debugScene(
   const { lab, scene } = resolved;
   // Fail before prompting if code cannot run in this workspace.
   const folder = await host.exercises.workspace(lab);
+  if (!isModule((await host.exercises.ensure(lab)).fsPath)) throw notDebuggable();
   const process = target.process ?? (await pickProcess(scene));
   if (process === undefined) return undefined;
   const ended = new AbortController();
@@ -60,6 +62,17 @@ export async function debugScene(
   const reason: unknown = ended.signal.reason;
   if (reason instanceof HumanError && reason.code === 'no-debugger') throw reason;
   return result;
+}
+
+function notDebuggable(): HumanError {
+  return new HumanError(
+    'no-debugger',
+    text('Only TypeScript exercises can be debugged in a scene.', '只有 TypeScript 练习支持在场景中调试。'),
+    text(
+      'Run the scene instead. Select a command in the panel to see its source line.',
+      '请改为运行场景，然后在面板中选择命令，即可查看对应的源码行。',
+    ),
+  );
 }
 
 /** The debug session of one run. */

@@ -2,6 +2,7 @@
 import { relative } from 'node:path';
 import * as vscode from 'vscode';
 import { byTrack, type LabInfo, mine } from '../../protocol/catalogue.ts';
+import { noSolutionNotice, solutionFor } from '../../protocol/exercise-hints.ts';
 import { documentUri } from '../editor/document-viewer.ts';
 import { saveIfDirty } from '../exercises/exercise-files.ts';
 import { commands } from '../manifest-ids.ts';
@@ -48,15 +49,20 @@ export async function showHint(host: Host, target: Target = {}): Promise<void> {
   offerCommand(all, vscode.l10n.t('Show Solution'), commands.showSolution, { lab: lab.id });
 }
 
-/** Compares the learner's file with the solution. */
+/** Compares the learner's file with the solution. Shows the TypeScript solution if there is none in their language. */
 export async function showSolution(host: Host, { lab: id }: Target = {}): Promise<void> {
   const lab = await resolveLab(host, id);
   if (!lab) return;
   const file = await host.exercises.ensure(lab);
   await host.progress.change(lab, (before) => (before.solutionSeen ? before : { ...before, solutionSeen: true }));
-  const title = vscode.l10n.t('{0}: your code ↔ solution', localize(lab.title));
   const options = { viewColumn: vscode.ViewColumn.One, preview: true };
-  await vscode.commands.executeCommand('vscode.diff', file, documentUri(lab.exercise.solution), title, options);
+  const solution = solutionFor(lab.exercise, file.fsPath);
+  if (solution === undefined) {
+    await vscode.window.showTextDocument(documentUri(lab.exercise.solution), options);
+    return void vscode.window.showInformationMessage(localize(noSolutionNotice(file.fsPath)));
+  }
+  const title = vscode.l10n.t('{0}: your code ↔ solution', localize(lab.title));
+  await vscode.commands.executeCommand('vscode.diff', file, documentUri(solution), title, options);
 }
 
 /** Toggles whether a scene is marked as done, regardless of its verdict. */

@@ -1,6 +1,7 @@
 /** The extension components that user actions depend on. They are created in extension.ts. */
 import type * as vscode from 'vscode';
 import type { LabInfo } from '../../protocol/catalogue.ts';
+import type { CompileDiagnostics } from '../editor/compile-diagnostics.ts';
 import type { DocumentViewer } from '../editor/document-viewer.ts';
 import type { SourceFollower } from '../editor/source-follower.ts';
 import type { ExerciseFiles } from '../exercises/exercise-files.ts';
@@ -22,6 +23,7 @@ export interface Host {
   readonly viewer: DocumentViewer;
   readonly source: SourceFollower;
   readonly exercises: ExerciseFiles;
+  readonly compileErrors: CompileDiagnostics;
   readonly progress: ProgressTracker;
   readonly pastRuns: PastRuns;
   readonly faultMap: SearchDecorations;

@@ -2,6 +2,7 @@ import * as vscode from 'vscode';
 import type { FromPanel } from '../../protocol/panel-messages.ts';
 import { contexts } from '../manifest-ids.ts';
 import { markDone, openExercise, showHint, showSolution, startNextLab } from './exercise-actions.ts';
+import { changeLanguage } from './exercise-language.ts';
 import type { Host } from './host.ts';
 import { leaveReplay, openGuide, refreshPanel, resetLab, selectAndShow } from './lab-actions.ts';
 import { abortScene, runScene } from './run-scene.ts';
@@ -47,6 +48,7 @@ const exerciseActions = {
   open: openExercise,
   hint: showHint,
   solution: showSolution,
+  language: changeLanguage,
   done: markDone,
   break: async (host: Host): Promise<void> => (await import('./break-my-code.ts')).breakMyCode(host, {}, false),
   next: startNextLab,

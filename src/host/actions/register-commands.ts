@@ -9,6 +9,7 @@ import { showingErrors } from '../ui/notifications.ts';
 import type { LabNode } from '../views/labs-tree.ts';
 import type { DebugTarget } from './debug-scene.ts';
 import { markDone, openExercise, resetExercise, runExercise, showHint, showSolution } from './exercise-actions.ts';
+import { changeLanguage } from './exercise-language.ts';
 import type { Host, Target } from './host.ts';
 import { chooseClient, nextScene, openGuide, openPanel, resetLab, startLab, stopServers } from './lab-actions.ts';
 import { RunOnSave } from './run-on-save.ts';
@@ -56,6 +57,7 @@ export function registerCommands(
     [commands.showSolution]: (node) => showSolution(host, target(node)),
     [commands.markDone]: (node) => markDone(host, target(node)),
     [commands.resetExercise]: (node) => resetExercise(host, target(node)),
+    [commands.changeLanguage]: (node) => changeLanguage(host, target(node)),
     [commands.questions]: async () => (await import('./interview-questions.ts')).showQuestions(host),
     [commands.askQuestion]: async (node) => (await import('./interview-questions.ts')).askQuestion(host, target(node)),
   };

@@ -66,7 +66,7 @@ export function onExerciseSaved(host: Host, saved: (lab: LabInfo) => void): vsco
   return vscode.workspace.onDidSaveTextDocument(async ({ uri }) => {
     // Check `saving` before the first await, because the flag is cleared as soon as the save finishes.
     if (host.exercises.saving || isDebugging()) return;
-    const lab = host.exercises.labOf(uri, await host.catalogue());
+    const lab = host.exercises.labOf(uri, await host.catalogue(), true);
     if (lab) saved(lab);
   });
 }

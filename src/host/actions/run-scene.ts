@@ -77,12 +77,21 @@ export async function prepareExercise(
   host: Host,
   { file, revision }: Attempt,
 ): Promise<{ mine: string; revision: string; program?: string }> {
-  if (isModule(file)) return { mine: file, revision };
-  const program = await build(host, vscode.l10n.t('Preparing your code'), async () => {
+  return isModule(file)
+    ? { mine: file, revision }
+    : { mine: file, revision, program: await compileExercise(host, file) };
+}
+
+/**
+ * Returns the program for a learner's file that is not TypeScript. Compile errors are also listed in the Problems view.
+ * @throws HumanError if compilation fails.
+ */
+export function compileExercise(host: Host, file: string): Promise<string> {
+  const compilation = build(host, vscode.l10n.t('Preparing your code'), async () => {
     const python = extensionOf(file) === '.py' ? await editorPython(vscode.Uri.file(file)) : undefined;
     return { method: 'compile', mine: file, python };
   });
-  return { mine: file, revision, program };
+  return host.compileErrors.track(compilation);
 }
 
 /** Builds a client that uses a third-party library. Does nothing for other clients. */

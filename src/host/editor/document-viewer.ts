@@ -80,7 +80,7 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
   addSharedFiles(files: readonly SharedFile[]): void {
     // Register only the files written by the user who shared the run. Their paths are bare file names. Built-in files
     // already ship with the extension.
-    const own = files.filter(({ file }) => /^[^/\\]+\.ts$/.test(file));
+    const own = files.filter(({ file }) => /^[^/\\?#]+\.(ts|go|java|py)$/.test(file));
     for (const { file, code } of own) this.#generated.set(documentPath(file), code[displayLanguage()]);
   }
 

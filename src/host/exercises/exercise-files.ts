@@ -1,15 +1,18 @@
 /** Locates, creates and resets the learner's exercise files in the workspace. */
 import { existsSync } from 'node:fs';
-import { parse } from 'node:path';
+import { sep } from 'node:path';
 import * as vscode from 'vscode';
-import type { ExerciseSources } from '../../course/exercises/create-exercise.ts';
-import { exerciseFile } from '../../platform/files/exercise-paths.ts';
+import type { EnsuredExercise, ExerciseSources } from '../../course/exercises/create-exercise.ts';
+import { exerciseFile, labOfPath } from '../../platform/files/exercise-paths.ts';
+import { projectOf } from '../../platform/files/exercise-projects.ts';
 import { serialQueue } from '../../platform/serial-queue.ts';
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import { HumanError } from '../../protocol/errors.ts';
+import type { ExerciseLanguage } from '../../protocol/exercise-languages.ts';
 import { text } from '../../protocol/text.ts';
 import { localFolders } from '../settings/current-settings.ts';
 import { displayLanguage } from '../ui/display-language.ts';
+import { languageForNewExercise } from './language-choice.ts';
 
 export class ExerciseFiles {
   /** Whether a file is being saved for a run. That save must not trigger another run. */
@@ -17,6 +20,11 @@ export class ExerciseFiles {
   readonly #dist: string;
   /** The panel, a code lens and the tests may request the same file at once. */
   readonly #enqueue = serialQueue();
+  /** The requests in progress, by lab ID. Concurrent requests share one prompt. */
+  readonly #pending = new Map<string, Promise<vscode.Uri>>();
+  readonly #selected = new vscode.EventEmitter<EnsuredExercise>();
+  /** Fires when an exercise is created or switched to another language. */
+  readonly onDidSelect: vscode.Event<EnsuredExercise> = this.#selected.event;
 
   /** @param dist the package's dist folder */
   constructor(dist: string) {
@@ -24,23 +32,41 @@ export class ExerciseFiles {
   }
 
   /**
-   * Creates a lab's exercise in the workspace if it is missing. An existing file is never changed.
+   * Creates a lab's exercise in the workspace if it is missing, prompting for its language if necessary. An existing
+   * file is never changed.
+   * @param language the language to switch to
    * @returns the learner's file
    * @throws HumanError 'no-folder', 'untrusted-workspace', 'outside-workspace', 'not-a-file' or 'not-writable' if the
-   * file cannot be created or used.
+   * file cannot be created or used, or 'cancelled' if the user dismisses the prompt.
    */
-  async ensure(lab: LabInfo): Promise<vscode.Uri> {
+  async ensure(lab: LabInfo, language?: ExerciseLanguage): Promise<vscode.Uri> {
     const { ensureExercise } = await import('../../course/exercises/create-exercise.ts');
     const workspace = await this.workspace(lab);
-    const { file } = await this.#enqueue(() => ensureExercise(workspace, lab, this.#given()));
-    return vscode.Uri.file(file);
+    const ensured = async (): Promise<vscode.Uri> => {
+      const isNew = !existsSync(exerciseFile(workspace, lab.id));
+      const chosen = language ?? (isNew ? await languageForNewExercise(lab, workspace) : undefined);
+      const exercise = await this.#enqueue(() => ensureExercise(workspace, lab, this.#given(), chosen));
+      if (chosen) this.#selected.fire(exercise);
+      return vscode.Uri.file(exercise.file);
+    };
+    if (language) return ensured();
+    const pending = this.#pending.get(lab.id) ?? ensured().finally(() => this.#pending.delete(lab.id));
+    this.#pending.set(lab.id, pending);
+    return pending;
   }
 
-  /** Returns the lab that an exercise file belongs to. The file may be in any workspace folder. */
-  labOf(uri: vscode.Uri, labs: readonly LabInfo[]): LabInfo | undefined {
-    const folder = uri.scheme === 'file' && vscode.workspace.getWorkspaceFolder(uri);
-    const lab = labs.find(({ id }) => id === parse(uri.fsPath).name);
-    return folder && lab && exerciseFile(folder.uri.fsPath, lab.id) === uri.fsPath ? lab : undefined;
+  /**
+   * Returns the lab whose current exercise is this file. The file may be in any workspace folder.
+   * @param wholeProject whether the other files of an exercise project count too
+   */
+  labOf(uri: vscode.Uri, labs: readonly LabInfo[], wholeProject = false): LabInfo | undefined {
+    const folder = uri.scheme === 'file' && vscode.workspace.getWorkspaceFolder(uri)?.uri.fsPath;
+    const id = folder && labOfPath(folder, uri.fsPath);
+    const lab = labs.find((each) => each.id === id);
+    if (!folder || !lab) return undefined;
+    const file = exerciseFile(folder, lab.id);
+    const project = wholeProject ? projectOf(file) : undefined;
+    return file === uri.fsPath || (project && uri.fsPath.startsWith(project.folder + sep)) ? lab : undefined;
   }
 
   /**

@@ -1,13 +1,13 @@
 /** Stores the learner's progress in the workspace, and publishes the part that applies to the current code. */
-import { parse } from 'node:path';
 import * as vscode from 'vscode';
 import type { LabProgress } from '../../course/exercises/progress.ts';
 import type { ProgressFile } from '../../course/exercises/progress-file.ts';
-import { exerciseFile } from '../../platform/files/exercise-paths.ts';
+import { exerciseFile, labOfPath } from '../../platform/files/exercise-paths.ts';
 import { serialQueue } from '../../platform/serial-queue.ts';
 import { type LabInfo, mine } from '../../protocol/catalogue.ts';
 import type { WindowSession } from '../labs/window-session.ts';
 import type { LabPanel } from '../panel/lab-panel.ts';
+import { localFolders } from '../settings/current-settings.ts';
 import { showError, showingErrors } from '../ui/notifications.ts';
 import type { ExerciseFiles } from './exercise-files.ts';
 import { onSourceChange, unsavedText } from './source-changes.ts';
@@ -104,9 +104,10 @@ export class ProgressTracker {
   }
 
   #sourceChanged(path: string): void {
+    // A new file can join an exercise project or take the place of the exercise.
+    const owners = localFolders().map((folder) => labOfPath(folder, path));
     for (const [lab, sources] of this.#sources) {
-      // A new file in another language can take the place of the exercise.
-      if (this.#timers.has(lab) || !(sources.has(path) || parse(path).name === lab)) continue;
+      if (this.#timers.has(lab) || !(sources.has(path) || owners.includes(lab))) continue;
       const publish = (): void => {
         this.#timers.delete(lab);
         void showingErrors(this.#log, () => this.#publish(lab));

@@ -3,7 +3,10 @@ import { trustedFolder } from './current-settings.ts';
 
 /** The part of the Python extension's API that is used here. See the npm package `@vscode/python-extension`. */
 interface PythonApi {
-  readonly environments: { getActiveEnvironmentPath(resource?: vscode.Uri): { readonly path: string } };
+  readonly environments: {
+    getActiveEnvironmentPath(resource?: vscode.Uri): { readonly path: string };
+    updateActiveEnvironmentPath(path: string, resource?: vscode.Uri): Promise<void>;
+  };
 }
 
 /**
@@ -16,12 +19,21 @@ export async function editorPython(file?: vscode.Uri): Promise<Record<'selected'
   return { selected: await selectedPython(file), workspace: trustedFolder(file) };
 }
 
+/** Selects an interpreter in the Python extension, for the workspace folder that contains `resource`. */
+export async function selectPython(interpreter: string, resource: vscode.Uri): Promise<void> {
+  const api = await pythonExtension()?.activate();
+  await api?.environments.updateActiveEnvironmentPath(interpreter, resource);
+}
+
+const pythonExtension = (): vscode.Extension<PythonApi> | undefined =>
+  vscode.extensions.getExtension('ms-python.python');
+
 /**
  * Returns the interpreter that the Python extension has selected for a file. Returns undefined if the workspace is
  * untrusted, because a workspace can control which interpreter is selected.
  */
 async function selectedPython(file?: vscode.Uri): Promise<string | undefined> {
-  const extension = vscode.extensions.getExtension<PythonApi>('ms-python.python');
+  const extension = pythonExtension();
   if (!extension || !vscode.workspace.isTrusted) return undefined;
   const timeout = Promise.withResolvers<undefined>();
   const timer = setTimeout(() => timeout.resolve(undefined), activationTimeout);

@@ -37,12 +37,12 @@ export class SceneTests {
     this.#controller.items.replace(await Promise.all(labs.map((lab, i) => this.#itemOf(lab, i))));
   }
 
-  /** Recreates a lab's test item when its exercise is first opened, so that the item links to the new file. */
+  /** Recreates a lab's test item when its exercise is created or changes language, so that the item links to the new file. */
   async opened({ uri }: vscode.TextDocument): Promise<void> {
     const labs = await this.#host.catalogue();
     const lab = this.#host.exercises.labOf(uri, labs);
     const item = lab && this.#controller.items.get(lab.id);
-    if (item && !item.uri) this.#controller.items.add(await this.#itemOf(lab, labs.indexOf(lab)));
+    if (item && item.uri?.fsPath !== uri.fsPath) this.#controller.items.add(await this.#itemOf(lab, labs.indexOf(lab)));
   }
 
   /**

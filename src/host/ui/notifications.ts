@@ -39,6 +39,8 @@ const errorsWithoutDoctor = new Set([
   'file-too-deep',
   'bad-setting',
   'bad-path',
+  'does-not-compile',
+  'project-too-large',
 ]);
 
 /** Logs an error and shows it with its next step, without waiting for the user. Cancellations are only logged. */
@@ -88,10 +90,11 @@ function punctuated(sentence: string): string {
 }
 
 /** Returns an error's buttons as a map from title to command. */
-function buttonsFor({ code, text, next }: ErrorReport): Map<string, [string, ...unknown[]]> {
+function buttonsFor({ code, text, next, problems }: ErrorReport): Map<string, [string, ...unknown[]]> {
   const buttons: ReturnType<typeof buttonsFor> = new Map();
   const setting = /distributedLab\.[\w.]+/.exec(`${text.en} ${next?.en ?? ''}`)?.[0].replace(/\.$/, '');
   if (setting) buttons.set(vscode.l10n.t('Open Settings'), ['workbench.action.openSettings', `@id:${setting}`]);
+  if (problems) buttons.set(vscode.l10n.t('Show Problems'), ['workbench.actions.view.problems']);
   if (code === 'no-folder') buttons.set(vscode.l10n.t('Open Folder'), ['vscode.openFolder']);
   if (code === 'untrusted-workspace') buttons.set(vscode.l10n.t('Manage Trust'), ['workbench.trust.manage']);
   if (!errorsWithoutDoctor.has(code) && !code.startsWith('history'))

@@ -63,16 +63,54 @@ describe('an exercise in a workspace', function () {
 
   it('can be created in Python, and remains in Python when reopened or reset', async () => {
     const language = 'zh-cn';
-    const { file, created } = await ensureExercise(workspace, lab, { labs, types, language }, '.py');
-    assert.deepEqual([file, created], [at('redis-lock.py'), true]);
+    const { file, created } = await ensureExercise(workspace, lab, { labs, types, language }, 'python');
+    assert.deepEqual([file, created], [at('python', 'redis-lock', 'exercise.py'), true]);
     const python = readFileSync(file, 'utf8');
     assert.match(python, /^# 在一台 Redis 上写一把锁/);
     assert.doesNotMatch(python, /Write a lock|zh-cn/);
     assert.match(python, /^def acquire\(key, ttl\):$/m);
+    assert.match(readFileSync(at('python', 'redis-lock', 'requirements.txt'), 'utf8'), /^redis==[\d.]+\n$/);
     writeFileSync(file, '# mine\n');
     assert.deepEqual(await create(), { file, created: false });
     assert.equal(await restoreStarter(workspace, lab, { labs, types, language }), at('redis-lock.1.bak.py'));
     assert.equal(readFileSync(file, 'utf8'), python);
+  });
+
+  it('stays in the language that was chosen last, and keeps the files in other languages', async () => {
+    const files = new Map();
+    for (const language of ['go', 'typescript', 'python', 'java', 'typescript', 'go', 'python']) {
+      const { file, created } = await ensureExercise(workspace, lab, { labs, types, language: 'en' }, language);
+      assert.equal(created, !files.has(language));
+      if (created) writeFileSync(file, language);
+      files.set(language, file);
+      assert.deepEqual(await create(), { file, created: false });
+    }
+    for (const [language, file] of files) assert.equal(readFileSync(file, 'utf8'), language);
+    writeFileSync(at('languages', 'redis-lock.txt'), '\ufeffJava \r\n');
+    assert.equal((await create()).file, files.get('java'));
+    writeFileSync(at('languages', 'redis-lock.txt'), '../cobol');
+    assert.equal((await create()).file, files.get('go'));
+  });
+
+  it("restores a project's missing files and leaves the others unchanged", async () => {
+    const { file } = await ensureExercise(workspace, lab, { labs, types, language: 'en' }, 'java');
+    const [support, pom] = [join(file, '..', 'Lab.java'), at('java', 'redis-lock', 'pom.xml')];
+    const original = readFileSync(support, 'utf8');
+    rmSync(support);
+    writeFileSync(pom, '<project/>');
+    assert.deepEqual(await create(), { file, created: false });
+    assert.deepEqual([readFileSync(support, 'utf8'), readFileSync(pom, 'utf8')], [original, '<project/>']);
+  });
+
+  it('keeps using a single-file exercise until it is reset', async () => {
+    mkdirSync(at());
+    writeFileSync(at('redis-lock.java'), '// mine\n');
+    const source = { labs, types, language: 'en' } as const;
+    const standalone = { file: at('redis-lock.java'), created: false };
+    assert.deepEqual([await create(), await ensureExercise(workspace, lab, source, 'java')], [standalone, standalone]);
+    assert.equal(readFileSync(await restoreStarter(workspace, lab, source), 'utf8'), '// mine\n');
+    const file = at('java', 'redis-lock', 'src', 'main', 'java', 'exercise', 'Exercise.java');
+    assert.deepEqual(await create(), { file, created: false });
   });
 
   it("can be a learner's file in any language, but cannot be reset without starter code", async () => {

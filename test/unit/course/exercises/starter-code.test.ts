@@ -24,7 +24,7 @@ describe('starter code in Go, Java and Python', () => {
       for (const extension of id === 'xa' ? ['.java'] : ['.go', '.java', '.py']) {
         const [english, chinese] = [starter(id, extension), starter(id, extension, 'zh-cn')];
         assert.match(english, /^(\/\/|#) [A-Z]/);
-        assert.doesNotMatch(english, /zh-cn|\p{Script=Han}|(\/\/|#) ?use [a-z ]+\n|ioredis|resolves/u);
+        assert.doesNotMatch(english, /zh-cn|\p{Script=Han}|(\/\/|#) ?use [a-z ]+\n|ioredis|resolves? to/u);
         for (const block of chinese.match(comments) ?? []) assert.match(block, /\p{Script=Han}/u);
         const code = english.replace(comments, '');
         assert.equal(chinese.replace(comments, ''), code);

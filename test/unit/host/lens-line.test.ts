@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { lineOfExport } from '../../../src/host/exercises/default-export-line.ts';
+import { lensLine } from '../../../src/host/exercises/lens-line.ts';
 
 describe('the line of the default export', () => {
   for (const [code, line] of [
@@ -9,6 +9,6 @@ describe('the line of the default export', () => {
     ['// export default later\nexport const lock = 1;', 0],
     ['', 0],
   ] as const) {
-    it(`is ${line} in ${JSON.stringify(code)}`, () => assert.equal(lineOfExport(code), line));
+    it(`is ${line} in ${JSON.stringify(code)}`, () => assert.equal(lensLine(code), line));
   }
 });

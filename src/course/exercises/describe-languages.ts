@@ -1,0 +1,37 @@
+/** Finds a lab's starter code and solutions in languages other than TypeScript. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { readUserFile } from '../../platform/files/size-limits.ts';
+import { decodeSource } from '../../platform/files/text-encoding.ts';
+import { labsFolder } from '../../platform/package-paths.ts';
+import type { ExerciseVariant } from '../../protocol/catalogue.ts';
+import { exerciseLanguages, projectLanguages } from '../../protocol/exercise-languages.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { hintCode } from './solution-code.ts';
+
+/**
+ * @param exercise the lab's TypeScript files, as absolute paths or relative to the labs folder
+ * @param hints the number of hints in the guide
+ */
+export async function describeLanguages(
+  exercise: { readonly file: string; readonly solution: string },
+  hints: number,
+): Promise<ExerciseVariant[]> {
+  const variants: ExerciseVariant[] = [];
+  for (const language of projectLanguages) {
+    const [starter, solution] = [exercise.file, exercise.solution]
+      .map((file) => (file.endsWith('.ts') ? file.replace(/\.ts$/, exerciseLanguages[language].extension) : undefined))
+      .map((file) => (file && existsSync(resolve(labsFolder, file)) ? file : undefined));
+    if (starter)
+      variants.push({ language, ...(solution && { solution, examples: await examplesIn(solution, hints) }) });
+  }
+  return variants;
+}
+
+async function examplesIn(solution: string, hints: number): Promise<(Text | null)[]> {
+  const source = decodeSource(await readUserFile(resolve(labsFolder, solution))).replaceAll('\r\n', '\n');
+  return Array.from({ length: hints }, (_, i) => {
+    const en = hintCode(source, i + 1, 'en', solution);
+    return en === undefined ? null : text(en, hintCode(source, i + 1, 'zh-cn', solution) ?? en);
+  });
+}

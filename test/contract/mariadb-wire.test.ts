@@ -5,16 +5,15 @@ import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import mysql from 'mysql2/promise';
 import type { ClientLink } from '../../src/protocol/client-messages.ts';
-import type { ServerNode } from '../../src/runtimes/runtime.ts';
 import { rowsOf, withMariaDb } from '../../src/servers/mariadb/connection.ts';
 import { maxPayload } from '../../src/servers/mariadb/connector/packets.ts';
 import { addresses, recorded } from '../../src/servers/mariadb/connector/wire.ts';
 import { connect } from '../../src/servers/mariadb/connector.ts';
+import { type OwnServer, startOwnServer } from '../support/attached-server.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { connectorJ, goClient, javaClient, mariaDbConnectorJ, pythonClient } from '../support/mysql-drivers.ts';
 import { type RecordingSink, useProxies } from '../support/recording-proxy.ts';
 import { relayed, traced } from '../support/wire-relay.ts';
-import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
 
 const item = { id: -7, name: '张三', price: '12.50', added: '2024-02-29 01:02:03', note: null };
 const invoke = (...args: unknown[]): string => `invoke mariadb.query ${JSON.stringify(args)}`;
@@ -25,9 +24,8 @@ const urlOf = (link: ClientLink, suffix = 'URL'): string => addresses(link, 'A')
 
 describe('MariaDB wire tracing', function () {
   this.timeout(300_000);
-  const testRuntime = processesRuntime();
   const openProxy = useProxies();
-  let node: ServerNode;
+  let node: OwnServer;
   let server: ClientLink;
   /** What the sandbox proxy saw during the last call to `trace`. */
   let sink: RecordingSink;
@@ -35,15 +33,20 @@ describe('MariaDB wire tracing', function () {
   const direct = (sql: string) => withMariaDb(node.endpoint, (client) => rowsOf(client, sql));
 
   before(async () => {
-    node = await testRuntime.runtime.start(uniqueId('mariadb'), 'mariadb', startOptions());
+    // The server offers TLS, as MariaDB 11.4 and later do by default.
+    node = await startOwnServer('mariadb', (args, { cert, key }) => [
+      ...args,
+      `--ssl-cert=${cert}`,
+      `--ssl-key=${key}`,
+      '--max-allowed-packet=64M',
+    ]);
     server = { ...node.endpoint, kind: 'mariadb' };
-    await direct('SET GLOBAL max_allowed_packet = 64 * 1024 * 1024');
   });
   beforeEach(() =>
     direct(`CREATE OR REPLACE TABLE items (id int PRIMARY KEY, name varchar(20), price decimal(6, 2), added datetime,
       note text) CHARSET utf8mb4`),
   );
-  after(() => testRuntime.close());
+  after(() => node?.close());
 
   /** Sends a program's traffic through a sandbox proxy and a lab relay, and returns the relay's trace. */
   async function trace(use: (link: ClientLink) => Promise<unknown>): Promise<string[]> {
@@ -235,6 +238,15 @@ describe('MariaDB wire tracing', function () {
       withMysql2(async () => {}, { ssl: {} }),
       { code: 'HANDSHAKE_NO_SSL_SUPPORT' },
     );
+  });
+
+  it('forwards a TLS connection through the sandbox proxy without decoding it', async () => {
+    const proxy = await openProxy('mariadb', server);
+    const uri = urlOf({ ...server, port: proxy.port });
+    const client = await mysql.createConnection({ uri, ssl: { rejectUnauthorized: false } });
+    assert.deepEqual((await client.query('SELECT 1 AS n'))[0], [{ n: 1 }]);
+    await client.end();
+    assert.deepEqual([proxy.sink.commands, new Set(proxy.sink.gaps)], [[], new Set(['unreadable'])]);
   });
 
   it('forwards a local file whose sequence numbers wrap around', async () => {

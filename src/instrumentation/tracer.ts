@@ -28,8 +28,8 @@ export interface Command<T> {
   readonly key?: string | undefined;
   /** The arguments sent to the service. */
   readonly args: unknown;
-  /** The caller's source line. Set this field if the caller is no longer on the stack. */
-  readonly line?: SourceLine | undefined;
+  /** The caller's source line, or null if it is unknown. Set this field if the caller is not on the stack. */
+  readonly line?: SourceLine | null | undefined;
   /**
    * Whether the server processes commands in the order they are issued. If so, this command must not overtake a paused
    * command from the same operation.
@@ -203,7 +203,8 @@ export class Tracer {
     const current = this.#current.getStore();
     if (current === undefined) return send(() => {});
     const { op: parent, operation: during } = current;
-    const { operation, service, args, line = this.lineOf(new Error()) } = command;
+    const { operation, service, args } = command;
+    const line = command.line === undefined ? this.lineOf(new Error()) : (command.line ?? undefined);
     if (line) current.lastLine = line;
     const issued = { ...command, line, parent };
     if (!this.points.isArmed) return this.#sent(issued, send);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
 
 const compareAndDelete = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
@@ -19,10 +19,13 @@ describe('the exercise in another language', function () {
 
   /** Runs dlab and returns its stdout followed by its stderr. */
   const dlab = (...args: string[]): Promise<string> =>
-    new Promise((resolve) => {
+    new Promise((done) => {
       const all = [join(root, 'bin', 'dlab.mjs'), '--locale', 'en', ...args];
-      execFile(process.execPath, all, { cwd }, (_, out, errors) => resolve(out + errors));
+      execFile(process.execPath, all, { cwd }, (_, out, errors) => done(out + errors));
     });
+  /** Creates the exercise project and returns the path of the learner's file. */
+  const create = async (language: string): Promise<string> =>
+    resolve(cwd, JSON.parse(await dlab('exercise', 'redis-lock', '--language', language, '--json')).file);
   const run = (...clientFlags: string[]): Promise<string> =>
     dlab('run', 'redis-lock', '--scene', 'wrong-release', '--runtime', 'processes', '--json', ...clientFlags);
 
@@ -34,23 +37,26 @@ describe('the exercise in another language', function () {
     ],
     ['java', 'client.del(key) == 1', `client.eval("${compareAndDelete}", 1, key, name).equals(1L)`],
   ] as const) {
-    it(`${language}: fails initially, passes when fixed, and reports the line of a compile error`, async () => {
-      await dlab('exercise', 'redis-lock', '--language', language);
-      const file = join(cwd, '.distributed-lab', `redis-lock.${language}`);
+    it(`${language}: fails initially at the right line, passes when fixed, and reports the line of a compile error`, async () => {
+      const file = await create(language);
       const given = await readFile(file, 'utf8');
-      assert.match(await run('--client', file), /"name":"held-by-two"/);
+      const line = given.split('\n').findIndex((one) => one.includes(wrong)) + 1;
+      const failed = await run('--client', file);
+      assert.match(failed, /"name":"held-by-two"/);
+      assert.ok(failed.includes(`${basename(file)}","line":${line}}`), failed);
+      assert.doesNotMatch(failed, /Lines are inferred|Picked up/);
       await writeFile(file, given.replace(wrong, right));
       assert.match(await run('--client', file), /"verdict":"holds"/);
       await writeFile(file, given.replace(wrong, 'nothing'));
-      const line = given.split('\n').findIndex((one) => one.includes(wrong)) + 1;
-      assert.match(await run('--client', file), new RegExp(`does not compile: redis-lock\\.${language}:${line}:`));
+      assert.match(await run('--client', file), new RegExp(`does not compile: ${basename(file)}:${line}:`));
     });
   }
 
   it('runs with --command, which accepts quoted arguments', async () => {
-    await dlab('exercise', 'redis-lock', '--language', 'python');
-    const file = join(cwd, '.distributed-lab', 'redis-lock.py');
-    assert.match(await run('--command', `/usr/bin/python3 -B "${file}"`), /"name":"held-by-two"/);
+    const file = await create('python');
+    const failed = await run('--command', `/usr/bin/python3 -B "${file}"`);
+    assert.match(failed, /"name":"held-by-two"/);
+    assert.match(failed, /exercise\.py","line":\d+/);
     assert.match(await run('--command', 'no-such-program'), /no-such-program, which is not on the PATH/);
     assert.match(await run('--command', 'python3 "lock.py'), /no unmatched quotes/);
     assert.match(await run('--command', 'python3', '--client', 'naive'), /not both/);

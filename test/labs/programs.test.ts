@@ -5,9 +5,11 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
+import { resultsByLine } from '../../src/host/search/line-results.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
+import { programOfCommand } from '../../src/libraries/build.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
-import type { Verdict } from '../../src/protocol/history.ts';
+import type { SourceLine, Verdict } from '../../src/protocol/history.ts';
 import { alone } from '../support/hostile-files.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { narrowSearch, onlyAt } from '../support/narrow-search.ts';
@@ -43,6 +45,10 @@ describe('a lock implemented as a standalone program', function () {
     return (await session.runInBackground({ scene, client: mine, mine: file }, never)).verdict;
   }
 
+  function lineOf(code: string, text: string, name = 'lock.py'): SourceLine {
+    return { file: join(folder, name), line: code.split('\n').findIndex((line) => line.includes(text)) + 1 };
+  }
+
   for (const { id } of redisLock.scenes) {
     it(`passes when it is correct: ${id}`, async () => {
       const verdict = await run(id, right);
@@ -64,6 +70,22 @@ describe('a lock implemented as a standalone program', function () {
     const verdict = await run('wrong-release', wrong);
     assert.equal(verdict.outcome, 'violated', verdict.sentence.en);
     assert.match(verdict.cause?.en ?? '', /^A's DEL at .* deleted B's lock/);
+    assert.deepEqual(verdict.line, lineOf(wrong, 'client.delete(key)'));
+    assert.doesNotMatch(verdict.diagnosis?.reaction.en ?? '', /inferred/);
+  });
+
+  it('gets a line inferred from its source text if it reports no lines', async () => {
+    // The -I option makes Python ignore PYTHONPATH, and therefore the hooks.
+    const wrong = right.replace('client.eval(release_own, 1, key, token)', 'client.delete(key)');
+    const file = join(folder, 'lock.py');
+    await writeFile(file, wrong);
+    const program = await programOfCommand(['python3', '-I', file], never);
+    const { verdict } = await session.runInBackground(
+      { scene: 'wrong-release', client: mine, mine: file, program },
+      never,
+    );
+    assert.deepEqual(verdict.line, lineOf(wrong, 'client.delete(key)'));
+    assert.match(verdict.diagnosis?.reaction.en ?? '', /Lines are inferred/);
   });
 
   it('is searched at every injection point', async () => {
@@ -82,6 +104,10 @@ describe('a lock implemented as a standalone program', function () {
     );
     const broke = afterSet.flatMap(({ trials }) => trials.filter(({ outcome }) => outcome === 'broke'));
     assert.ok(broke.length > 0, JSON.stringify(places));
+    assert.deepEqual(
+      resultsByLine(file, places).map(({ line, state }) => [line + 1, state]),
+      [[lineOf(right, 'client.set(').line, 'broke']],
+    );
     // Clock skew cannot be injected into an external program, so the result must not include any clock skew fault
     // cases.
     assert.ok(places.every(({ trials }) => trials.every(({ name }) => !name.startsWith('clock'))));

@@ -46,7 +46,7 @@ export async function adaptProgram(
     }
   }
   if ('part' in runs)
-    environment.CALL_URL = await startCallGateway((line) => createCall(calling, tracer, line), tasks, lines);
+    environment.CALL_URL = await startCallGateway((line) => createCall(calling, tracer, line ?? null), tasks, lines);
   const program = new ProgramProcess(file, hooks?.arguments ?? [], environment, tasks);
   await program.begin({ name, ...('part' in runs ? { part: runs.part } : {}) });
   return {

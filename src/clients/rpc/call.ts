@@ -31,8 +31,8 @@ interface Post {
   readonly limit: number;
 }
 
-/** @param line the line to record, if the caller is a program and therefore not on the stack */
-export function createCall({ ports, token, limit }: PeerCalls, tracer: Tracer, line?: SourceLine): Call {
+/** @param line for a program, which is not on the stack: the line to record, or null if it is unknown */
+export function createCall({ ports, token, limit }: PeerCalls, tracer: Tracer, line?: SourceLine | null): Call {
   return async <Reply>(to: string, operation: string, request: unknown): Promise<Reply> => {
     const port = ports[to];
     if (port === undefined) throw new Error(`${tracer.name} has no link to a process named ${to}.`);

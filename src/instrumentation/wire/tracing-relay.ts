@@ -216,7 +216,7 @@ class RelayConnection {
   ): Promise<unknown> {
     const { tracer, service, within } = this.#relaying;
     const refused = (error: Error): boolean => error instanceof Refused && !endsSession(error);
-    const line = this.#lineAt?.(offset, statements);
+    const line = this.#lineAt?.(offset, statements) ?? null;
     return within(this, () => tracer.command({ operation, key, args, service, line, refused }, send));
   }
 

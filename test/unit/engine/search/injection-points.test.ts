@@ -4,8 +4,15 @@ import { describeFault } from '../../../../src/engine/search/descriptions.ts';
 import { type FaultCasePlan, injectionsAt, laterVisits } from '../../../../src/engine/search/fault-case-plan.ts';
 import type { PlannedFault, Schedule } from '../../../../src/engine/search/fault-schedule.ts';
 import { InjectionCoverage } from '../../../../src/engine/search/injection-coverage.ts';
-import { boundaryOf, findPoints, type InjectionPoint } from '../../../../src/engine/search/injection-points.ts';
-import type { HistoryEvent, Verdict } from '../../../../src/protocol/history.ts';
+import {
+  boundaryOf,
+  findPoints,
+  type InjectionPoint,
+  isCommandOf,
+} from '../../../../src/engine/search/injection-points.ts';
+import { CrashPoints } from '../../../../src/instrumentation/crash-points.ts';
+import type { HistoryEvent, Invoke, Verdict } from '../../../../src/protocol/history.ts';
+import { isFullyTested } from '../../../../src/protocol/injection-results.ts';
 import { text } from '../../../../src/protocol/text.ts';
 
 let ops = 0;
@@ -110,6 +117,58 @@ describe('injection points', () => {
       ...['A order before BEGIN', 'A order after BEGIN', 'A order after UPDATE', 'A order after COMMIT PREPARED'],
     ]);
     assert.equal(boundaryOf(points[3] as InjectionPoint).words, 'COMMIT PREPARED');
+  });
+
+  describe('of a program that reports only some source lines', () => {
+    const [order, sent] = invocation('A', 'order', ['postgres.query', 7, ['UPDATE stock SET left = 1']]) as [
+      Invoke,
+      Invoke,
+    ];
+    const located = { ...sent, line: { file: '/Shop.java', line: 7 } };
+    const { line: _, ...unlocated } = { ...sent, op: ops++ };
+    const pointsOf = (...commands: Invoke[]): readonly InjectionPoint[] =>
+      findPoints([order, ...commands], [{ process: 'A' }]).filter(({ side }) => side === 'after');
+
+    /** Returns whether the point matches the command with a line and the command without one. */
+    const matched = (point: InjectionPoint): boolean[] =>
+      [located, unlocated].map((command: Invoke) => {
+        const points = new CrashPoints(() => {});
+        points.arm(0, { ...boundaryOf(point), nth: 1 });
+        const { operation, value: args, line } = command;
+        const pauses = Boolean(points.at({ ...point, operation, args, line, words: '', parent: order.op }));
+        assert.equal(isCommandOf(point, command), pauses);
+        return pauses;
+      });
+
+    it('have the same name with and without a line', () => {
+      assert.deepEqual(pointsOf(located, unlocated).map(label), Array(2).fill('A order after UPDATE stock'));
+    });
+
+    it('match every line if the run reported none for the command', () => {
+      assert.deepEqual(pointsOf(unlocated).map(matched), [[true, true]]);
+    });
+
+    it('keep the commands without a line apart from the others', () => {
+      assert.deepEqual(pointsOf(located, unlocated).map(matched), [
+        [true, false],
+        [false, true],
+      ]);
+    });
+
+    it('leave the search complete if the line is never missing again', () => {
+      const map = new InjectionCoverage({ visited: [{ process: 'A' }], each: [{ id: 'kill' }] });
+      map.record({ seed: 0, faults: [] }, { events: [order, located, unlocated], verdict: verdict('holds') });
+      for (const schedule of map.schedules(1)) {
+        const faults = schedule.faults[0]?.from.at?.line ? [crashEvent] : [];
+        map.record(schedule, { events: [order, located, ...faults], verdict: verdict('holds') });
+      }
+      const places = map.result.places ?? [];
+      assert.deepEqual(
+        places.map(({ trials }) => trials[0]?.outcome),
+        ['holds', 'holds', 'unreached'],
+      );
+      assert.ok(isFullyTested(places));
+    });
   });
 
   it('each get every applicable fault case', () => {

@@ -1,0 +1,149 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"math"
+	"time"
+)
+
+const (
+	maxStepAttempts = 4
+	unlimited       = math.MaxInt
+	firstBackoff    = 40 * time.Millisecond
+	maxBackoff      = 200 * time.Millisecond
+)
+
+type State string
+
+const (
+	running      State = "running"
+	compensating State = "compensating"
+	approved     State = "approved"
+	rejected     State = "rejected"
+)
+
+type Order struct {
+	ID       string `json:"id"`
+	Customer string `json:"customer"`
+	Item     string `json:"item"`
+	Quantity int    `json:"quantity"`
+	Amount   int    `json:"amount"`
+}
+
+type Outcome struct {
+	State string `json:"state"`
+}
+
+type Saga struct {
+	order Order
+	state State
+}
+
+var database = connectPostgres("POSTGRES")
+
+// Reserve before charging, so that a sold-out item never causes a visible charge and refund.
+// zh-cn 先预留再扣款，这样商品售罄时，客户不会看到先扣款再退款。
+var steps = []struct{ service, operation, compensation string }{
+	{"order-service", "open", "reject"},
+	{"stock-service", "reserve", "unreserve"},
+	{"account-service", "charge", "refund"},
+	{"order-service", "approve", ""},
+}
+
+// ask retries with backoff. If it returns an error, the operation may or may not have taken effect.
+// zh-cn ask 会退避重试。返回错误时，操作可能已经生效，也可能没有。
+func ask(ctx context.Context, service, operation string, order Order, maxAttempts int) (Outcome, error) {
+	backoff := firstBackoff
+	for attempts := 1; ; attempts++ {
+		outcome, err := call[Outcome](ctx, service, operation, order)
+		if err == nil || attempts == maxAttempts {
+			return outcome, err
+		}
+		time.Sleep(backoff)
+		if backoff *= 2; backoff > maxBackoff {
+			backoff = maxBackoff
+		}
+	}
+}
+
+func logState(order Order, state State) {
+	update(database, "UPDATE saga_log SET state = $2 WHERE id = $1", order.ID, state)
+}
+
+// runSteps runs every step from the start. Steps that already ran return their earlier result.
+// zh-cn runSteps 从头执行所有步骤。已经执行过的步骤会返回上次的结果。
+func runSteps(ctx context.Context, order Order) bool {
+	// hint 2
+	for _, step := range steps {
+		maxAttempts := maxStepAttempts
+		if step.compensation == "" {
+			maxAttempts = unlimited
+		}
+		outcome, err := ask(ctx, step.service, step.operation, order, maxAttempts)
+		if err != nil || outcome.State != "done" {
+			logState(order, compensating)
+			return false
+		}
+	}
+	// end hint 2
+	return true
+}
+
+// compensate undoes all steps in reverse order, because even an unacknowledged step can take effect.
+// zh-cn compensate 按相反的顺序补偿所有步骤，因为没有收到响应的步骤也可能生效。
+func compensate(ctx context.Context, order Order) {
+	for i := len(steps) - 1; i >= 0; i-- {
+		if step := steps[i]; step.compensation != "" {
+			must(ask(ctx, step.service, step.compensation, order, unlimited))
+		}
+	}
+}
+
+func drive(ctx context.Context, order Order, from State) State {
+	if from == running && runSteps(ctx, order) {
+		logState(order, approved)
+		return approved
+	}
+	compensate(ctx, order)
+	logState(order, rejected)
+	return rejected
+}
+
+func place(ctx context.Context, order Order) any {
+	update(database, "INSERT INTO saga_log VALUES ($1, $2, 'running')", order.ID, string(must(json.Marshal(order))))
+	return JSON{"order": order.ID, "state": drive(ctx, order, running)}
+}
+
+// unfinishedSagas reads all rows first, so that recovery holds no connection while it waits for a service.
+// zh-cn unfinishedSagas 先读完所有行，这样恢复过程等待其他服务时不会占用连接。
+func unfinishedSagas() []Saga {
+	// hint 3
+	rows := must(database.Query("SELECT request, state FROM saga_log WHERE state IN ('running', 'compensating')"))
+	defer rows.Close()
+	var sagas []Saga
+	for rows.Next() {
+		var saga Saga
+		var request []byte
+		check(rows.Scan(&request, &saga.state))
+		check(json.Unmarshal(request, &saga.order))
+		sagas = append(sagas, saga)
+	}
+	check(rows.Err())
+	// end hint 3
+	return sagas
+}
+
+func recoverAll(ctx context.Context, _ any) any {
+	sagas := unfinishedSagas()
+	// hint 3
+	for _, saga := range sagas {
+		drive(ctx, saga.order, saga.state)
+	}
+	// end hint 3
+	return nil
+}
+
+func main() {
+	serve(Parts{"coordinator": {"order": on(place), "recover": on(recoverAll)}})
+}

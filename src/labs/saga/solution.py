@@ -1,0 +1,103 @@
+from __future__ import annotations
+
+import math
+import time
+from typing import Any, Literal, NamedTuple
+from urllib.error import URLError
+
+from psycopg.types.json import Jsonb
+
+from lab import Database, call, serve
+
+Order = dict[str, Any]
+Outcome = Literal["done", "refused", "compensated", "unknown"]
+State = Literal["running", "compensating", "approved", "rejected"]
+
+MAX_STEP_ATTEMPTS = 4
+FIRST_BACKOFF_SECONDS = 0.04
+MAX_BACKOFF_SECONDS = 0.2
+
+
+class Step(NamedTuple):
+    service: str
+    operation: str
+    compensation: str | None = None
+
+
+# Reserve before charging, so that a sold-out item never causes a visible charge and refund.
+# zh-cn 先预留再扣款，这样商品售罄时，客户不会看到先扣款再退款。
+STEPS = [
+    Step("order-service", "open", "reject"),
+    Step("stock-service", "reserve", "unreserve"),
+    Step("account-service", "charge", "refund"),
+    Step("order-service", "approve"),
+]
+
+database = Database("POSTGRES")
+
+
+# Retries with backoff. Returns "unknown" if every attempt fails.
+# zh-cn 退避重试。所有尝试都失败时返回 "unknown"。
+def ask(service: str, operation: str, order: Order, max_attempts: float) -> Outcome:
+    failures = 0
+    backoff = FIRST_BACKOFF_SECONDS
+    while True:
+        try:
+            outcome: Outcome = call(service, operation, order)["state"]
+        except URLError:
+            failures += 1
+            if failures >= max_attempts:
+                return "unknown"
+            time.sleep(backoff)
+            backoff = min(2 * backoff, MAX_BACKOFF_SECONDS)
+        else:
+            return outcome
+
+
+def log_state(order: Order, state: State) -> None:
+    database.execute("UPDATE saga_log SET state = %s WHERE id = %s", [state, order["id"]])
+
+
+# Runs every step from the start. Steps that already ran return their earlier result.
+# zh-cn 从头执行所有步骤。已经执行过的步骤会返回上次的结果。
+def run_steps(order: Order) -> bool:
+    # hint 2
+    for service, operation, compensation in STEPS:
+        max_attempts = MAX_STEP_ATTEMPTS if compensation else math.inf
+        if ask(service, operation, order, max_attempts) != "done":
+            log_state(order, "compensating")
+            return False
+    # end hint 2
+    return True
+
+
+# Compensates all steps in reverse order, because even an unacknowledged step can take effect.
+# zh-cn 按相反的顺序补偿所有步骤，因为没有收到响应的步骤也可能生效。
+def compensate(order: Order) -> None:
+    for service, _, compensation in reversed(STEPS):
+        if compensation:
+            ask(service, compensation, order, math.inf)
+
+
+def drive(order: Order, start: State) -> State:
+    state: State = "approved" if start == "running" and run_steps(order) else "rejected"
+    if state == "rejected":
+        compensate(order)
+    log_state(order, state)
+    return state
+
+
+def place(order: Order) -> dict[str, str]:
+    database.execute("INSERT INTO saga_log VALUES (%s, %s, 'running')", [order["id"], Jsonb(order)])
+    return {"order": order["id"], "state": drive(order, "running")}
+
+
+def recover_all(_: None) -> None:
+    # hint 3
+    unfinished = "SELECT request, state FROM saga_log WHERE state IN ('running', 'compensating')"
+    for row in database.execute(unfinished).fetchall():
+        drive(row["request"], row["state"])
+    # end hint 3
+
+
+serve(coordinator={"order": place, "recover": recover_all})

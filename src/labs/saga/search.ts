@@ -23,10 +23,13 @@ const workload: Workload<ShopOrder> = {
   start({ stage, tracker }) {
     const coordinator = stage.client('coordinator');
     tracker.onRestart('coordinator', () => succeeds(coordinator.ask('recover', {})));
-    let [mayHaveGivenUp, failedCalls] = [false, 0];
+    let [mayHaveGivenUp, logLinkFaulted, failedCalls] = [false, false, 0];
     stage.listen((event) => {
-      if ((event.type !== 'info' && event.type !== 'fail') || event.process !== 'coordinator' || !event.service) return;
-      mayHaveGivenUp ||= event.service === 'orders' || ++failedCalls >= maxAttempts;
+      if (event.type === 'fault' && event.target === 'coordinator>orders') logLinkFaulted = true;
+      if ((event.type !== 'info' && event.type !== 'fail') || event.process !== 'coordinator') return;
+      // A program that writes to a broken connection sends no command, so only the error of its operation is recorded.
+      if (!event.service) mayHaveGivenUp ||= logLinkFaulted;
+      else mayHaveGivenUp ||= event.service === 'orders' || ++failedCalls >= maxAttempts;
     });
     return {
       send: (order) => coordinator.ask('order', order),

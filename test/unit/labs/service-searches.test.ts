@@ -8,6 +8,7 @@ import { reliableMessageSearch } from '../../../src/labs/reliable-message/search
 import { sagaSearch } from '../../../src/labs/saga/search.ts';
 import { tccSearch } from '../../../src/labs/tcc/search.ts';
 import { twoPhaseCommit } from '../../../src/labs/two-phase-commit/lab.ts';
+import type { Unrecorded } from '../../../src/protocol/history.ts';
 import { scenarioOf } from '../../support/narrow-search.ts';
 import { ServicesScript } from '../checkers/support/service-history-builder.ts';
 
@@ -139,6 +140,34 @@ describe('the saga search', () => {
     assert.equal(verdictOf(search, script), 'holds: left-for-operator');
     script.state(800, 'orders', 'saga_log/order-1', { id: 'order-1', state: 'rejected' });
     assert.equal(verdictOf(search, script), 'violated: left-open');
+  });
+
+  /** Returns whether the workload restarts the coordinator, and so runs its recovery, after these events. */
+  async function restartsAfter(...events: readonly Partial<Unrecorded>[]): Promise<boolean> {
+    const listeners: ((event: Partial<Unrecorded>) => void)[] = [];
+    let restarted = false;
+    const nothing = (): void => {};
+    const stage = {
+      client: nothing,
+      listen: listeners.push.bind(listeners),
+      fault: nothing,
+      heal(): void {
+        restarted = true;
+      },
+    };
+    const tracker = { onRestart: nothing, waitUntilIdle: nothing, allUp: nothing };
+    const driver = await search.workload?.start({ stage, tracker } as never);
+    for (const event of events) for (const listener of listeners) listener(event);
+    await driver?.settle?.();
+    return restarted;
+  }
+
+  it('runs recovery when an order fails on a broken log connection, although no command was recorded', async () => {
+    const severed = (target: string): Partial<Unrecorded> => ({ type: 'fault', fault: 'sever', target });
+    const threw = { type: 'info', process: 'coordinator', operation: 'order' } as const;
+    assert.equal(await restartsAfter(severed('coordinator>orders'), threw), true);
+    assert.equal(await restartsAfter(severed('coordinator>orders')), false);
+    assert.equal(await restartsAfter(severed('coordinator>stock-service'), threw), false);
   });
 });
 

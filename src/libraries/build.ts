@@ -117,6 +117,10 @@ function inOriginals({ problems }: CompileError, folder: string, originals: Read
   return new CompileError(moved as [CompileProblem, ...CompileProblem[]]);
 }
 
+/** Builds that were used within this time stay in the cache, up to `maxRecent` for each ID. */
+const recentMs = 3_600_000;
+const maxRecent = 60;
+
 async function evictOldBuilds(all: string, id: string, kept: number): Promise<void> {
   const folders = (await readdir(all))
     .filter((name) => name.replace(/-\w+$/, '') === id)
@@ -125,6 +129,8 @@ async function evictOldBuilds(all: string, id: string, kept: number): Promise<vo
   const aged = await Promise.all(
     folders.map(async (folder) => ({ folder, made: (await stat(folder).catch(() => undefined))?.mtimeMs ?? 0 })),
   );
-  for (const { folder } of aged.sort((a, b) => b.made - a.made).slice(kept))
+  // A fault search in another window keeps starting its program long after it was built.
+  const recent = aged.filter(({ made }) => Date.now() - made < recentMs).length;
+  for (const { folder } of aged.sort((a, b) => b.made - a.made).slice(Math.max(kept, Math.min(recent, maxRecent))))
     await rm(folder, { recursive: true, force: true });
 }

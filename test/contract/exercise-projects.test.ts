@@ -1,9 +1,10 @@
 /** Builds exercise projects with the real compilers and package managers. */
 import assert from 'node:assert/strict';
-import { appendFileSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { readRevision } from '../../src/course/exercises/revision.ts';
+import { buildCached } from '../../src/libraries/build.ts';
 import { prepareProgram } from '../../src/libraries/user-program.ts';
 import { projectOf } from '../../src/platform/files/exercise-projects.ts';
 import { runCommand } from '../../src/platform/processes/run-command.ts';
@@ -94,4 +95,18 @@ describe('an exercise project', function () {
       assert.match(error.next.en, install);
     });
   }
+});
+
+describe('the build cache', () => {
+  it("keeps a program that a search may be running while the learner's code is built many more times", async () => {
+    const id = `test${process.pid}`;
+    const built = [];
+    for (let n = 0; n < 12; n++) {
+      const plan = { id, name: id, files: new Map([['program', String(n)]]), build: async () => 'program' };
+      built.push(await buildCached(plan, () => {}, never));
+    }
+    const kept = built.filter((program) => existsSync(program));
+    for (const program of kept) rmSync(dirname(program), { recursive: true });
+    assert.deepEqual(kept, built);
+  });
 });

@@ -1,11 +1,20 @@
 import java.net.URI;
+import redis.clients.jedis.ConnectionPoolConfig;
+import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.RedisClient;
 import redis.clients.jedis.exceptions.JedisConnectionException;
+import redis.clients.jedis.util.JedisURIHelper;
 
 // The lab brings Jedis along. A command throws JedisConnectionException when the network fails.
 //zh-cn Jedis 由实验提供。网络出错时，命令会抛出 JedisConnectionException。
 static RedisClient connectRedis(String name) {
-    var client = RedisClient.create(URI.create(System.getenv(name + "_URL")));
+    var uri = URI.create(System.getenv(name + "_URL"));
+    var pool = new ConnectionPoolConfig();
+    // JMX would double the time that the program takes to start.
+    //zh-cn 启用 JMX 会让程序的启动时间翻倍。
+    pool.setJmxEnabled(false);
+    var client = RedisClient.builder().hostAndPort(JedisURIHelper.getHostAndPort(uri))
+        .clientConfig(DefaultJedisClientConfig.builder(uri).build()).poolConfig(pool).build();
     try {
         client.ping();
     } catch (JedisConnectionException error) {

@@ -1,4 +1,5 @@
 /** Finds Java for servers, libraries and learners' programs. */
+import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
@@ -40,6 +41,22 @@ export async function findJava(): Promise<string> {
   return found;
 }
 
+/** Compiler versions by executable. The key changes when the executable is replaced. */
+const versions = new Map<string, number>();
+
+/** Starting Java to ask for its version would take a third of a warm build, so the answer is cached. */
+async function compilerVersion(java: string): Promise<number> {
+  const { ino, mtimeMs } = await stat(java);
+  const key = `${ino} ${mtimeMs} ${java}`;
+  const known = versions.get(key);
+  // Check again if there was no compiler, because the user may have installed one since.
+  if (known) return known;
+  const modules = await outputOf(java, ['--list-modules'], 30_000);
+  const version = Number(/^jdk\.compiler@(\d+)/m.exec(modules)?.[1] ?? 0);
+  versions.set(key, version);
+  return version;
+}
+
 interface JdkSearch {
   /** The error code to use if no JDK is found. */
   readonly code?: string;
@@ -61,8 +78,7 @@ export async function findJdk(
   const skipped: Jdk[] = [];
   for (const path of new Set((await Promise.all(locations.map(expandGlob))).flat())) {
     if (!(await firstExecutable([path]))) continue;
-    const modules = await outputOf(path, ['--list-modules'], 30_000);
-    const jdk = { path, version: Number(/^jdk\.compiler@(\d+)/m.exec(modules)?.[1] ?? 0) };
+    const jdk = { path, version: await compilerVersion(path) };
     if (jdk.version >= oldestJava) return jdk;
     skipped.push(jdk);
   }

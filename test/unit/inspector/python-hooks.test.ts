@@ -145,6 +145,36 @@ describe('Python hooks', function () {
     assert.deepEqual(origins, [undefined]);
   });
 
+  it('attributes the exit from a with block to the with statement, or to no line before Python 3.10', async () => {
+    const origins = await listenForBytes();
+    const library = [
+      connect,
+      '__tracebackhide__ = True',
+      'class Block:',
+      '    def __enter__(self): pass',
+      '    def __exit__(self, *error): server.sendall(b"1"); return server.recv(1)',
+      '    async def __aenter__(self): pass',
+      '    async def __aexit__(self, *error): return self.__exit__()',
+    ];
+    await scratch.write('path/library.py', library.join('\n'));
+    const program = [
+      'import asyncio, sys; from library import *',
+      'async def main():',
+      '    with Block():',
+      '        Block().__exit__(None, None, None)',
+      '    with Block():',
+      '        raise ValueError',
+      '    async with Block():',
+      '        await Block().__aexit__()',
+      'asyncio.run(main()); server.close(); print(sys.version_info >= (3, 10))',
+    ];
+    const isExact = (await run(program)) === 'True';
+    assert.deepEqual(
+      origins.map((origin) => origin?.line?.line),
+      isExact ? [4, 3, 5, 8, 7] : [4, undefined, undefined, 8, undefined],
+    );
+  });
+
   it('continues in new segments, and stops capturing when the burst is exhausted', async () => {
     const origins = await listenForBytes();
     // With a stopped clock, the budget is never refilled. The long path fills a segment after about 1,000 records.

@@ -9,6 +9,9 @@ from .patch import safely
 from .tasks import current_task
 from .user_code import user_file
 
+if sys.version_info < (3, 10):
+    from .with_blocks import is_leaving_block
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from types import FrameType
@@ -57,6 +60,12 @@ def capture_origin(budget: Budget) -> Origin | None:
     return safely(_caller) if safely(budget.take) else None
 
 
+def _has_exact_line(frame: FrameType) -> bool:
+    if sys.version_info < (3, 10):
+        return not is_leaving_block(frame)
+    return bool(frame.f_lineno)
+
+
 def _caller() -> Origin | None:
     frame: FrameType | None = sys._getframe(1)
     is_in_coroutine = False
@@ -69,7 +78,7 @@ def _caller() -> Origin | None:
             break
         file = user_file(frame)
         if file:
-            return (file, frame.f_lineno, safely(current_task)) if frame.f_lineno else None
+            return (file, frame.f_lineno, safely(current_task)) if _has_exact_line(frame) else None
         # The garbage collector can run a finalizer during any line.
         if code.co_name == "__del__":
             break

@@ -88,7 +88,8 @@ describe('the source lines of a program', function () {
       for (const extension of isFullSuite ? extensions : ['.go']) {
         it(`${extension}: point to the code that sent each command`, async () => {
           const code = await starter(extension);
-          const { events } = await readHistory((await session().runInBackground({ scene, ...code }, never)).file);
+          const { events } = (await readHistory((await session().runInBackground({ scene, ...code }, never)).file))
+            .history;
           for (const [operation, pattern] of Object.entries(expected)) {
             const sent = events.filter((event) => event.type === 'invoke').filter((one) => one.operation === operation);
             assert.ok(sent.length > 0, operation);

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import type { Direction } from '../../../src/network/link.ts';
 import { possibleErrors, type Rejection, serverErrorIn, serverErrors } from '../../../src/protocol/server-errors.ts';
 import { errorInjectorFor } from '../../../src/servers/error-injectors.ts';
+import * as mariaDb from '../../support/mariadb-packets.ts';
 import { message } from '../../support/postgres-messages.ts';
 
 const options = { seed: 1, numRuns: 200 };
@@ -51,7 +52,7 @@ describe('possible server errors', () => {
 });
 
 describe('error injectors', () => {
-  function connect({ error }: Rejection) {
+  function connect({ error, greeting }: Rejection & { greeting?: Buffer }) {
     const injector = errorInjectorFor({ kind: serverErrors[error].server, version: '8.0' });
     assert.ok(injector);
     const connection = injector.connect();
@@ -61,11 +62,12 @@ describe('error injectors', () => {
         connection[direction].intercept?.(bytes.subarray(at, at + chunkSize), (one) => output.push(one));
       return Buffer.concat(output);
     };
+    if (greeting) send('replies', greeting);
     return { injector, connection, send };
   }
 
   const tls = Buffer.from([22, 3, 1, 0, 200, 1, 0]);
-  const cases: readonly (Rejection & { requests: Buffer; encrypted: Buffer })[] = [
+  const cases: readonly (Rejection & { greeting?: Buffer; requests: Buffer; encrypted: Buffer })[] = [
     {
       error: 'OOM',
       command: 'INCR',
@@ -81,8 +83,9 @@ describe('error injectors', () => {
     {
       error: '1317',
       command: 'SELECT',
-      requests: Buffer.from('\x02\0\0\x01\0\0\x09\0\0\0\x03SELECT 1'),
-      encrypted: Buffer.concat([Buffer.from([2, 0, 0, 1, 0, 8]), tls]),
+      greeting: mariaDb.greeting(7),
+      requests: Buffer.concat([mariaDb.login(0), mariaDb.packet(0, [3], 'SELECT 1')]),
+      encrypted: Buffer.concat([mariaDb.packet(1, mariaDb.loginFields(mariaDb.ssl)), tls]),
     },
   ];
 

@@ -8,22 +8,23 @@ import { ProgramRewriter } from '../../../src/servers/mariadb/connector/program-
 import { startsTls } from '../../../src/servers/mariadb/connector/wire.ts';
 import { branchIdIn, withReadableXid } from '../../../src/servers/mariadb/connector/xid.ts';
 import { MariaDbErrorRewriter } from '../../../src/servers/mariadb/error-rewriter.ts';
+import {
+  compress,
+  encoded,
+  greeting,
+  int,
+  join,
+  login,
+  loginFields,
+  ok,
+  packet,
+  response,
+  ssl,
+} from '../../support/mariadb-packets.ts';
 
 const options = { seed: 49, numRuns: 150 };
 const chunkSizes = fc.array(fc.oneof(fc.integer({ min: 1, max: 7 }), fc.constant(300)), { minLength: 1 });
 const texts = fc.string({ unit: fc.constantFrom('a', '锁', '\0', '?', "'", 'x'.repeat(130)) });
-
-type Part = Buffer | string | readonly number[];
-const join = (...parts: Part[]): Buffer => Buffer.concat(parts.map((part) => Buffer.from(part as string)));
-const int = (value: number, width: number): Buffer => Buffer.from(Uint32Array.of(value).buffer).subarray(0, width);
-const packet = (sequence: number, ...parts: Part[]): Buffer =>
-  join(int(join(...parts).length, 3), [sequence], ...parts);
-const response = (...payloads: Buffer[]): Buffer => join(...payloads.map((payload, i) => packet(i + 1, payload)));
-
-function encoded(text: string): Buffer {
-  const length = Buffer.byteLength(text);
-  return join(length < 251 ? [length] : join([0xfc], int(length, 2)), text);
-}
 
 function chunks(bytes: Buffer, sizes: readonly number[]): Buffer[] {
   const all: Buffer[] = [];
@@ -31,25 +32,6 @@ function chunks(bytes: Buffer, sizes: readonly number[]): Buffer[] {
     all.push(bytes.subarray(at, at + (sizes[all.length % sizes.length] ?? 1)));
   return all;
 }
-
-const [compress, ssl] = [0x20, 0x800];
-const greeting = (threadId: number, offered = 0xfffe): Buffer =>
-  packet(
-    0,
-    [10],
-    '11.8\0',
-    int(threadId, 4),
-    Buffer.alloc(9),
-    int(offered, 2),
-    [8, 2, 0, 0xff, 1],
-    Buffer.alloc(7),
-    int(0x1d, 4),
-  );
-const loginFields = (flags: number, extended = 0): Buffer =>
-  join(int(0x8208 | flags, 4), Buffer.alloc(24), int(extended, 4));
-const login = (flags: number, extended = 0): Buffer =>
-  packet(1, loginFields(flags, extended), 'ann\0', encoded('secret'), 'lab\0');
-const ok = (affectedRows = 0, status = 2): Buffer => join([0, affectedRows, 0], int(status, 2), [0, 0]);
 
 /** Builds one statement's traffic, and the arguments and reply that it must decode to. */
 function exchange(kind: string, text: string, id: number, capabilities: Capabilities) {

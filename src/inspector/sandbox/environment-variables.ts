@@ -43,6 +43,8 @@ function serverVariables(kind: InspectedKind, endpoint: Endpoint): Variables {
         ...prefixed(['MARIADB_'], { URL, JDBC_URL: jdbcUrl(kind, endpoint) ?? '' }),
         // The command-line client reads MYSQL_TCP_PORT and MYSQL_PWD.
         ...prefixed(['MYSQL_'], { URL, HOST, PORT, USER, PASSWORD, DATABASE, TCP_PORT: PORT, PWD: PASSWORD }),
+        // MySQL Connector/J accepts only its own scheme. By default it uses TLS, which the proxy cannot decode.
+        MYSQL_JDBC_URL: `${jdbcUrl(kind, endpoint)?.replace('jdbc:mariadb:', 'jdbc:mysql:')}&sslMode=DISABLED`,
       };
   }
 }

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, delimiter, dirname, join, resolve } from 'node:path';
 import { fetchJars } from '../../platform/downloads/maven.ts';
-import { findJdk } from '../../platform/executables/find-java.ts';
+import { findJava, findJdk } from '../../platform/executables/find-java.ts';
 import { driverHooksFolder } from '../../platform/package-paths.ts';
 import { runCommand } from '../../platform/processes/run-command.ts';
 import { channelVariable, channelVersion, maxRecordBytes, segmentBytes } from '../channel.ts';
@@ -73,17 +73,32 @@ async function build(sources: Sources, home: string, signal: AbortSignal): Promi
   }
 }
 
+const probes = new Map<string, Promise<boolean>>();
+
+/** Returns whether Java starts with the agent. A path with non-ASCII characters stops the JVM in some locales. */
+function isLoadable(jar: string): boolean | Promise<boolean> {
+  if (/^[ -~]*$/.test(jar)) return true;
+  const probe =
+    probes.get(jar) ??
+    findJava()
+      .then((java) => runCommand(java, [javaAgentOption(jar), '-version'], { timeout: 30_000, windowsHide: true }))
+      .then(Boolean, () => false);
+  probes.set(jar, probe);
+  return probe;
+}
+
 /** Returns the path of the agent's JAR if {@link installJavaAgent} has already installed it in `folder`. */
 export async function installedJavaAgent(folder: string): Promise<string | undefined> {
   const sources = await readSources().catch(() => undefined);
   const jar = sources && jarOf(folder, sources);
-  return jar && existsSync(jar) ? jar : undefined;
+  return jar && existsSync(jar) && (await isLoadable(jar)) ? jar : undefined;
 }
 
 /**
  * Installs the agent in `folder` unless it is already there, and returns the path of its JAR. A JVM fails to start if
- * its agent is missing, so the JAR is never deleted: an open terminal may still need it after the extension is upgraded.
- * Returns undefined if the agent cannot be built, for example without a JDK or network access.
+ * its agent is missing, so the JAR is never deleted: an open terminal may need it after the extension is upgraded.
+ * Returns undefined if the agent cannot be built, for example without a JDK or network access, or if Java cannot load
+ * it from `folder`.
  * @throws the signal's abort reason.
  */
 export async function installJavaAgent(folder: string, signal: AbortSignal): Promise<string | undefined> {
@@ -93,7 +108,7 @@ export async function installJavaAgent(folder: string, signal: AbortSignal): Pro
     const sources = await readSources();
     const jar = jarOf(folder, sources);
     if (!existsSync(jar)) await build(sources, dirname(jar), signal);
-    return jar;
+    return (await isLoadable(jar)) ? jar : undefined;
   } catch {
     signal.throwIfAborted();
     // A concurrent installation may have finished first.

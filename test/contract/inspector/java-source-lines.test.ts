@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { root } from '../../../scripts/setup/project-paths.ts';
 import { channelVariable } from '../../../src/driver-hooks/channel.ts';
-import { installJavaAgent, withJavaAgent } from '../../../src/driver-hooks/java/install.ts';
+import { installJavaAgent, javaAgentOption, withJavaAgent } from '../../../src/driver-hooks/java/install.ts';
 import { OriginReader } from '../../../src/driver-hooks/origin-reader.ts';
 import type { Command } from '../../../src/inspector/traffic.ts';
 import type { Jars } from '../../../src/platform/downloads/maven.ts';
@@ -23,6 +23,7 @@ import { runCommand } from '../../../src/platform/processes/run-command.ts';
 import { isFullSuite, itInFullSuite } from '../../support/full-suite.ts';
 import { currentDrivers, jarFiles, jedis, olderDrivers, springBootLoaders } from '../../support/java-drivers.ts';
 import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
+import { withEnvironment } from '../../support/with-environment.ts';
 
 type Sent = Pick<Command, 'operation' | 'args' | 'origin'>;
 
@@ -191,6 +192,35 @@ describe('source lines of Java programs', function () {
     describeDrivers('with older drivers', olderDrivers);
     describeDrivers('with the source list of a lab program', currentDrivers, true);
   }
+
+  describe('installation', () => {
+    it('returns no agent and leaves no files if the download fails', async () => {
+      const mirror = createServer((_request, response) => response.writeHead(404).end());
+      await once(mirror.listen(0, '127.0.0.1'), 'listening');
+      const DISTRIBUTED_LAB_MAVEN = `http://127.0.0.1:${(mirror.address() as AddressInfo).port}`;
+      const target = join(folder, 'offline');
+      try {
+        assert.equal(
+          await withEnvironment({ DISTRIBUTED_LAB_MAVEN }, () => installJavaAgent(target, never)),
+          undefined,
+        );
+      } finally {
+        mirror.close();
+      }
+      assert.deepEqual(await readdir(target), []);
+    });
+
+    itInFullSuite('returns an agent in a non-ASCII folder only if Java can start with it', async () => {
+      const usable = await withEnvironment({ LC_ALL: 'C.UTF-8' }, () => installJavaAgent(join(folder, '张三'), never));
+      assert.ok(usable);
+      await cp(join(folder, '张三'), join(folder, '李四'), { recursive: true });
+      await withEnvironment({ LC_ALL: 'C' }, async () => {
+        const jar = await installJavaAgent(join(folder, '李四'), never);
+        const starting = runCommand(java, [javaAgentOption(usable), '-version']);
+        assert.equal(jar !== undefined, await starting.then(Boolean, () => false));
+      });
+    });
+  });
 
   describe('project layouts', () => {
     let jars: string[];

@@ -46,10 +46,14 @@ describe('an exercise in another language', function () {
 
         // A compile error appears at its line.
         const squiggle = window.page.locator('.editor-instance .squiggly-error').first();
-        const isUnderlined = async (code) => {
-          await squiggle.waitFor();
-          assert.equal((await squiggle.boundingBox()).y, (await window.line(code).boundingBox()).y);
-        };
+        // The editor replaces these elements when it redraws, so both are read in one step.
+        const isUnderlined = (code) =>
+          window.until(`(() => {
+          const top = (element) => element?.getBoundingClientRect().top;
+          const lines = [...document.querySelectorAll('.editor-instance .view-line')];
+          const line = lines.find((each) => each.textContent.replaceAll('\\xa0', ' ').includes(${JSON.stringify(code)}));
+          return line && top(line) === top(document.querySelector('.editor-instance .squiggly-error'));
+        })()`);
         const panel = new PanelPage(window);
         await panel.scene(2);
         await window.replaceText(file, starter.replace(release, typo));

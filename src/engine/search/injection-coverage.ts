@@ -255,7 +255,11 @@ export class InjectionCoverage {
 
   /** The coverage to include in the search result. Empty if no fault cases were planned. */
   get result(): Pick<SearchResult, 'places'> {
-    const points = this.#rows().map((entries): PointResult => {
+    const rows = this.#rows();
+    const inAnyOperation = (point: InjectionPoint): string => pointKey({ ...point, during: '' });
+    const reached = rows.flat().filter(({ end }) => end && end.outcome !== 'unreached');
+    const tested = new Set(reached.map(({ point }) => inAnyOperation(point)));
+    const points = rows.map((entries): PointResult => {
       const [{ point, fault, visit }] = entries;
       const injected = entries.filter(({ end }) => end && end.outcome !== 'unreached');
       const ways = injected.length > 0 ? injected.map(({ behind }) => behind) : entries.map(({ planned }) => planned);
@@ -266,8 +270,10 @@ export class InjectionCoverage {
         outcome: 'untried',
         ...end,
       }));
+      // A program's background command is attributed to the latest operation, which can differ between runs.
+      const hasMoved = point.background && line && tested.has(inAnyOperation(point));
       // An unlocated point can be a command whose line was missing in only one run.
-      const isUsual = this.usualPoints.includes(point) && !point.unlocated;
+      const isUsual = this.usualPoints.includes(point) && !point.unlocated && !hasMoved;
       const incidental = injected.length === 0 && (fault.follows || visit !== undefined || !isUsual);
       const more = {
         ...(line && { line }),

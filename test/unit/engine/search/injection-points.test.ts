@@ -171,6 +171,26 @@ describe('injection points', () => {
     });
   });
 
+  it("leave the search complete if a program's renewal was tested after another operation", () => {
+    const withRenewal = (operation: string, line: number): HistoryEvent[] => {
+      const [invoked, command, renewal] = invocation('A', operation, ['redis.set', 9], ['redis.eval', line]);
+      return [invoked, command, { ...invoked, type: 'ok' }, renewal] as HistoryEvent[];
+    };
+    /** The renewal follows `acquire` only in the first run. */
+    const isComplete = (lineAfterWrite: number): boolean => {
+      const map = new InjectionCoverage({ visited: [{ process: 'A' }], each: [{ id: 'kill' }] });
+      const [acquire, write] = [withRenewal('acquire', 12), withRenewal('write', lineAfterWrite)];
+      map.record({ seed: 0, faults: [] }, { events: [...acquire, ...write], verdict: verdict('holds') });
+      for (const schedule of map.schedules(1)) {
+        const { during, operation } = schedule.faults[0]?.from.at ?? {};
+        const faults = during === 'acquire' && operation === 'redis.eval' ? [] : [crashEvent];
+        map.record(schedule, { events: [...acquire.slice(0, 3), ...write, ...faults], verdict: verdict('holds') });
+      }
+      return isFullyTested(map.result.places ?? []);
+    };
+    assert.deepEqual([isComplete(12), isComplete(20)], [true, false]);
+  });
+
   it('each get every applicable fault case', () => {
     const attempts = injectionsAt(findPoints(run, casePlan.visited), casePlan);
     const of = (id: string): string[] => attempts.flatMap((one) => (one.caseId === id ? [label(one.point)] : []));

@@ -147,7 +147,10 @@ describe('toolchains', function () {
   it('blames the network only for network errors', () => {
     const explain = (...lines: string[]): string => buildError('Mine', 'tool', lines, 'exit code 1').message;
     assert.match(explain('lock.go:3:2: example.test/a@v1.0.0: dial tcp: i/o timeout'), /network/);
-    assert.match(explain('lock.java:1: warning: old', 'lock.java:7: error: timed out'), /does not compile: Mine:7:/);
+    assert.match(
+      explain('lock.java:1: warning: old', 'lock.java:7: error: timed out'),
+      /does not compile: .*:7: timed out/,
+    );
     for (const cause of ['Unrecognized option: -m', 'No module named pip', 'no space left on device']) {
       const message = explain(cause, 'Error: giving up');
       assert.ok(message.includes(cause) && !message.includes('network'), message);

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { takesPrograms } from '../../scripts/generate/operations-table.ts';
@@ -14,7 +14,7 @@ import { prepareProgram } from '../../src/libraries/user-program.ts';
 import { labsFolder } from '../../src/platform/package-paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import { isFailure } from '../../src/protocol/scene-evidence.ts';
-import { isFullSuite } from '../support/full-suite.ts';
+import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { writeStarter } from '../support/starters.ts';
 
@@ -36,6 +36,20 @@ describe('the starter code', function () {
   it('compiles with the ZooKeeper and Postgres clients', async () => {
     for (const extension of ['.go', '.java'])
       assert.ok(!(await built('zk-session-pause', extension)).startsWith(folder));
+  });
+
+  itInFullSuite("does not record the JDBC driver's connection setup as a command of the exercise", async () => {
+    const session = await testLabSession(labs, { runtime: 'processes', historyFolder: folder });
+    try {
+      await session.open('tcc', never, () => {});
+      // Concurrent requests make the service open a second connection.
+      const choice = { scene: 'cancel-beside-try', client: mine, program: await built('tcc', '.java') };
+      const history = await readFile((await session.runInBackground(choice, never)).file, 'utf8');
+      assert.match(history, /UPDATE account/);
+      assert.ok(!history.includes('SET application_name'));
+    } finally {
+      await session.close();
+    }
   });
 
   for (const lab of labs.filter((one) => (isFullSuite ? takesPrograms(one) : one.id === 'reliable-message'))) {

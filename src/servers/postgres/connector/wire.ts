@@ -17,7 +17,8 @@ export const addresses: WireProtocol['addresses'] = (
   const at = `${host}:${port}/${path}?sslmode=disable`;
   return {
     URL: `postgresql://${who}:${secret}@${at}&application_name=${name}`,
-    JDBC_URL: `jdbc:postgresql://${at}&user=${who}&password=${secret}&ApplicationName=${name}`,
+    // Without a minimum version, pgjdbc sets the name with a statement that would be recorded as the program's own.
+    JDBC_URL: `jdbc:postgresql://${at}&user=${who}&password=${secret}&ApplicationName=${name}&assumeMinServerVersion=12`,
   };
 };
 

@@ -1,5 +1,5 @@
 /** Generates the files that make an exercise an ordinary project for its language's tools. */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { javaLibrariesUsedBy, mavenCoordinates, pinnedFile } from '../../libraries/pinned-libraries.ts';
 import { oldestJava } from '../../platform/executables/find-java.ts';
@@ -33,9 +33,7 @@ export function projectManifests(
       return [
         ['go.mod', pinnedFile('go.mod').replace(/^module .*/, 'module exercise')],
         ['go.sum', pinnedFile('go.sum')],
-        ...(existsSync(join(labs, 'frames', 'lines.go'))
-          ? [['lines.go', readFileSync(join(labs, 'frames', 'lines.go'), 'utf8')] as [string, string]]
-          : []),
+        ['lines.go', readFileSync(join(labs, 'frames', 'lines.go'), 'utf8')],
       ];
   }
 }

@@ -6,6 +6,7 @@ import { labsFolder } from '../../src/platform/package-paths.ts';
 import { withTypes } from '../support/code-server.ts';
 import { begin, theServer } from '../support/editor.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
+import { wrongLock } from '../support/learner-code.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import type { Window } from '../support/vscode.ts';
 
@@ -35,6 +36,22 @@ async function untilHintInView(window: Window, number: number): Promise<void> {
         );
       }),
   );
+}
+
+/**
+ * Delays a webview's next focus report until the webview has lost the focus again, as happens on a busy machine. Runs
+ * in the frame that VS Code wraps around the page.
+ */
+function delayFocusReport(pageFrame) {
+  const { body, defaultView } = pageFrame.contentDocument;
+  const port = MessagePort.prototype;
+  const { postMessage } = port;
+  port.postMessage = function (message, ...rest) {
+    if (message?.channel !== 'did-focus') return postMessage.call(this, message, ...rest);
+    port.postMessage = postMessage;
+    defaultView.addEventListener('blur', () => postMessage.call(this, message), { once: true });
+    body.dataset.focusReport = 'delayed';
+  };
 }
 
 describe('the exercise in VS Code', function () {
@@ -139,6 +156,41 @@ describe('the exercise in VS Code', function () {
     await untilStale(true);
     await window.save();
     assert.deepEqual(window.violations, []);
+  });
+
+  it('saves with the keyboard after a click on a source link, even if the panel reports its focus late', async () => {
+    const window = await begin({ '.distributed-lab/redis-lock.ts': wrongLock });
+    const panel = new PanelPage(window);
+    await window.openExercise();
+    await panel.scene(2);
+    // Start the run from the editor, so that the panel does not have the focus before the click on the link.
+    await window.line('import type').click();
+    await window.command('Distributed Lab: Run Scene on My Code');
+    await panel.verdict('Failed');
+
+    const frame = await window.panel();
+    const link = frame.locator('.verdict vscode-link', { hasText: /redis-lock\.ts:\d+/ }).first();
+    await (await frame.frameElement()).evaluate(delayFocusReport);
+    await link.hover();
+    await window.page.mouse.down();
+    await frame.locator('body[data-focus-report=delayed]').waitFor();
+    const panelGroup = window.page.locator('.editor-group-container').last();
+    await panelGroup.evaluate((group) => {
+      new MutationObserver(() => group.matches('.active') && group.toggleAttribute('data-was-active', true)).observe(
+        group,
+        { attributeFilter: ['class'] },
+      );
+    });
+    await window.page.mouse.up();
+    await panelGroup.and(window.page.locator('[data-was-active]:not(.active)')).waitFor();
+
+    await window.page.keyboard.press('End');
+    await window.page.keyboard.type(' // saved');
+    const dirty = window.page.locator('.tab.dirty');
+    await dirty.waitFor();
+    await window.page.keyboard.press('Control+s');
+    await dirty.waitFor({ state: 'detached' });
+    assert.match(await written('redis-lock.ts'), /\.del\(.* \/\/ saved/);
   });
 
   it('shows three hints, marks a scene as done, and opens the solution as a diff', async () => {

@@ -110,7 +110,12 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
   #show(uri: vscode.Uri, options: vscode.TextDocumentShowOptions): Promise<vscode.TextEditor> {
     // Reuse the preview tab, so that switching clients does not accumulate tabs.
     const defaults = { viewColumn: vscode.ViewColumn.One, preview: true };
-    return this.enqueue(() => vscode.window.showTextDocument(uri, { ...defaults, ...options }));
+    return this.enqueue(async () => {
+      const editor = await vscode.window.showTextDocument(uri, { ...defaults, ...options });
+      // A webview reports its focus from a timer. If it reports a click after the editor has opened, VS Code activates
+      // the webview's group, and commands such as Save no longer apply to the editor. Activate the editor again.
+      return options.preserveFocus ? editor : vscode.window.showTextDocument(uri, { ...defaults, ...options });
+    });
   }
 }
 

@@ -78,6 +78,7 @@ export const chores = {
     commands: ['workbench.action.closeAllEditors', 'workbench.action.closePanel', 'notifications.clearAll'],
   },
   resetLab: { key: 'Control+Alt+F8', commands: ['distributedLab.resetLab'] },
+  discard: { key: 'Control+Alt+F9', commands: ['workbench.action.revertAndCloseActiveEditor'] },
 } as const;
 
 const keybindings = Object.values(chores).map(({ key, commands }) => ({

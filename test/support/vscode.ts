@@ -134,8 +134,14 @@ export class Window {
     }
   }
 
-  /** Closes all editors, notifications and the bottom panel. */
+  /** Closes all editors, notifications and the bottom panel. Discards unsaved changes, which outlast a reload. */
   async clear(): Promise<void> {
+    const unsaved = this.page.locator('.tab.dirty');
+    for (let left = await unsaved.count(); left > 0; left--) {
+      await unsaved.first().click();
+      await this.page.keyboard.press(chores.discard.key);
+      await unsaved.nth(left - 1).waitFor({ state: 'detached' });
+    }
     // Test results and the Debug Console open the bottom panel.
     const open = this.page.locator('.tabs-container .tab, .part.panel').or(this.message(''));
     const any = open.filter({ visible: true }).first();
@@ -261,10 +267,13 @@ export class Window {
     return this.page.locator('.editor-instance .view-line').filter({ hasText: snippet }).first();
   }
 
-  /** Saves the editor that has the focus. */
+  /** Saves the visible editor that has unsaved changes. */
   async save(): Promise<void> {
+    const tab = this.page.locator('.tab.active.dirty');
+    // After a recent click in a webview, the webview's group can be the active one although the editor has the focus.
+    await tab.click();
     await this.page.keyboard.press('Control+s');
-    await this.page.locator('.tab.active.dirty').waitFor({ state: 'detached' });
+    await tab.waitFor({ state: 'detached' });
   }
 
   /** Pastes `text` over an open editor's content without saving it. */

@@ -149,3 +149,9 @@ class JsonScanner {
     while (/[ \t\r\n]/.test(this.#json[this.#at] ?? '')) this.#at++;
   }
 }
+
+/** Converts an offset to a line and a column, both counted from 1. */
+export function positionOf(json: string, offset: number): { line: number; column: number } {
+  const before = json.slice(0, offset).split(/\r\n|\r|\n/);
+  return { line: before.length, column: (before.at(-1) ?? '').length + 1 };
+}

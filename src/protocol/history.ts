@@ -7,6 +7,7 @@
  */
 
 import * as v from 'valibot';
+import { appFinding } from './app/evidence.ts';
 import { diagnosis } from './diagnosis.ts';
 import { faultKinds } from './faults.ts';
 import { runSummary } from './run-summary.ts';
@@ -310,6 +311,8 @@ export const verdict = v.object({
   diagnosis: v.optional(diagnosis),
   /** The result in the terms of the lab's domain. Absent in older histories and in runs that neither passed nor failed. */
   summary: v.optional(runSummary),
+  /** For a failure of the user's service: the `invariant`, the offending `rows` or `output`, and the `lesson` that teaches the fix. */
+  finding: v.optional(appFinding),
   /** The time interval in which the violation occurred. */
   interval: v.optional(v.object({ from: time, to: time })),
   /**

@@ -8,7 +8,19 @@ import { processRedactor } from './process-secrets.ts';
 import { mapStrings, type Redactor } from './redactor.ts';
 
 /** The fields that can contain text from a program or a server. */
-const dataFields = ['key', 'value', 'token', 'queue', 'error', 'reason', 'sentence', 'cause', 'diagnosis', 'summary'];
+const dataFields = [
+  'key',
+  'value',
+  'token',
+  'queue',
+  'error',
+  'reason',
+  'sentence',
+  'cause',
+  'diagnosis',
+  'summary',
+  'finding',
+];
 const credentialCommands = /\.(?:auth|config|acl|migrate|hello)$/i;
 /** In a stored history, `text` and `words` may have been truncated to these lengths without a trailing ellipsis. */
 const truncatedAt = { text: 2000, words: 200 };

@@ -1,7 +1,7 @@
 /** Parses `lab.json`, validates it against the schema, and checks its consistency. */
 import * as v from 'valibot';
 import { type JsonError, parseJson, schemaError } from '../history/json-errors.ts';
-import { offsetOf } from '../history/json-position.ts';
+import { offsetOf, positionOf } from '../history/json-position.ts';
 import { text } from '../protocol/text.ts';
 import { inconsistency } from './consistency.ts';
 import { LabFileError } from './lab-file-error.ts';
@@ -34,9 +34,4 @@ function flawOf(json: string, issue: v.BaseIssue<unknown>): JsonError {
     `步骤必须带有 ${keywords.join('、')} 之一`,
   );
   return { ...flaw, expected };
-}
-
-function positionOf(json: string, offset: number): { line: number; column: number } {
-  const before = json.slice(0, offset).split(/\r\n|\r|\n/);
-  return { line: before.length, column: (before.at(-1) ?? '').length + 1 };
 }

@@ -4,14 +4,8 @@
 import * as v from 'valibot';
 import { track } from '../protocol/catalogue.ts';
 import { faultKind } from '../protocol/history.ts';
+import { about } from '../protocol/json-schema.ts';
 import { commonKinds } from '../protocol/server-kinds.ts';
-import type { Text } from '../protocol/text.ts';
-import { text } from '../protocol/text.ts';
-
-/** Attaches the description that editors and the manual show for a value. */
-function about<T>(en: string, zhCn: string): v.MetadataAction<T, { readonly about: Text }> {
-  return v.metadata({ about: text(en, zhCn) });
-}
 
 const milliseconds = v.pipe(v.number(), v.integer(), v.minValue(1), about('Milliseconds.', '毫秒。'));
 const name = v.pipe(v.string(), v.nonEmpty());

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import * as v from 'valibot';
-import { type JsonSchema, labJsonSchema } from '../../../src/workspace-labs/json-schema.ts';
+import type { JsonSchema } from '../../../src/protocol/json-schema.ts';
+import { labJsonSchema } from '../../../src/workspace-labs/json-schema.ts';
 import { labFile } from '../../../src/workspace-labs/schema.ts';
 import { fixtureFile } from '../../support/workspace-lab.ts';
 

@@ -1,0 +1,51 @@
+/** A run of a scenario in the form of data, so that it can be saved as a regression test and replayed. */
+import * as v from 'valibot';
+import { bilingual } from '../text-schema.ts';
+
+/** The faults that Break My Service injects, by their names in the service file. */
+export const appFaultKinds = ['pause', 'crash', 'drop-reply', 'skip-time'] as const;
+export type AppFaultKind = (typeof appFaultKinds)[number];
+
+const ordinal = v.pipe(v.number(), v.integer(), v.minValue(1));
+
+/** A command boundary. It contains no source line, so it remains valid when the code is edited. */
+export const appPoint = v.object({
+  /** The request's position in `together`, counted from 1. Absent for background work in any process. */
+  request: v.optional(ordinal),
+  side: v.picklist(['before', 'after']),
+  server: v.string(),
+  /** The command without its literals and generated names. */
+  statement: v.string(),
+  /** The execution of the statement, counted from 1. */
+  occurrence: ordinal,
+});
+export type AppPoint = v.InferOutput<typeof appPoint>;
+
+export const appFault = v.object({
+  fault: v.picklist(appFaultKinds),
+  ...appPoint.entries,
+  /** The time that a `skip-time` fault skips, in milliseconds. */
+  ms: v.optional(ordinal),
+});
+export type AppFault = v.InferOutput<typeof appFault>;
+
+export const appCase = v.object({
+  scenario: v.string(),
+  /** The positions in `together` of the requests to send, in the order in which they start. */
+  order: v.pipe(v.array(ordinal), v.minLength(1)),
+  /** Each fault is armed when the previous one has been injected. */
+  faults: v.array(appFault),
+});
+export type AppCase = v.InferOutput<typeof appCase>;
+
+/** The content of a regression test file. */
+export const appTest = v.object({
+  format: v.literal(1),
+  /** The path of the service file, relative to the workspace root, with '/' as the separator. */
+  app: v.string(),
+  invariant: v.string(),
+  /** A description of the faults. */
+  description: bilingual,
+  ...appCase.entries,
+});
+export type AppTest = v.InferOutput<typeof appTest>;

@@ -1,0 +1,31 @@
+/** The evidence that Break My Service adds to a verdict. */
+import * as v from 'valibot';
+
+/** The `lab` field in the header of a history that Break My Service recorded. Its `scene` is the scenario's name. */
+export const appLabId = 'my-service';
+
+/** The operation that contains the commands that a process sends outside any request. */
+export const backgroundOperation = 'background';
+
+/** The lab that teaches a fix. `heading` names a section of its guide. */
+export const lesson = v.object({ lab: v.string(), scene: v.string(), heading: v.optional(v.string()) });
+
+export const offendingRows = v.object({
+  columns: v.array(v.string()),
+  /** The first rows, with each value as text. */
+  values: v.array(v.array(v.nullable(v.string()))),
+  /** The number of rows, including those that `values` omits. */
+  total: v.number(),
+});
+export type OffendingRows = v.InferOutput<typeof offendingRows>;
+
+export const appFinding = v.object({
+  /** The name of the violated invariant, or of the warning that `failOn` turned into a failure. */
+  invariant: v.string(),
+  /** The rows that a query returned, or the responses that violate a condition. */
+  rows: v.optional(offendingRows),
+  /** The output of a failed command. */
+  output: v.optional(v.string()),
+  lesson: v.optional(lesson),
+});
+export type AppFinding = v.InferOutput<typeof appFinding>;

@@ -1,0 +1,19 @@
+/** Describes a run of the user's service in the form that the panel and shared pages expect. */
+import type { LabInfo } from '../catalogue.ts';
+import type { RunHeader } from '../history.ts';
+import { text } from '../text.ts';
+import { appLabId } from './evidence.ts';
+
+export function appLabInfo({ scene, processes, services }: RunHeader): LabInfo {
+  const empty = text('', '');
+  return {
+    id: appLabId,
+    track: 'services',
+    title: text('Break My Service', '攻破我的服务'),
+    summary: text('A run of your service on sandbox servers.', '你的服务在沙箱服务器上的一次运行。'),
+    services: services.map(({ id, kind }) => ({ id, kind })),
+    scenes: [{ id: scene, title: text(scene, scene), text: empty, processes }],
+    clients: [],
+    exercise: { file: '', solution: '', text: empty, hints: [] },
+  };
+}

@@ -1,0 +1,52 @@
+/** The results of Break My Service. */
+import * as v from 'valibot';
+import { sourceLine, verdict } from '../history.ts';
+import { warningNames } from '../inspector/records.ts';
+import { searchResult } from '../search-result.ts';
+import { type Text, text } from '../text.ts';
+import { bilingual } from '../text-schema.ts';
+import { appCase } from './cases.ts';
+import { lesson } from './evidence.ts';
+
+export const appWarningNames = [...warningNames, '5xx', 'no-response', 'process-exited'] as const;
+
+export const appWarning = v.object({
+  name: v.picklist(appWarningNames),
+  message: bilingual,
+  line: v.optional(sourceLine),
+  lesson: v.optional(lesson),
+});
+export type AppWarning = v.InferOutput<typeof appWarning>;
+
+const common = {
+  scenario: v.string(),
+  warnings: v.array(appWarning),
+  /** The absolute path of the history to show: the failing run if there is one, and otherwise a passing run. */
+  history: v.string(),
+};
+
+/** The result of searching one scenario. */
+export const appSearchResult = v.object({
+  ...common,
+  /** If the search found a failure, `search.verdict.finding` has the evidence. */
+  search: searchResult,
+  /** `cases[i][j]` replays `search.places[i].trials[j]`. */
+  cases: v.array(v.array(appCase)),
+  /** Limits of this search that the user should know about. */
+  notes: v.array(bilingual),
+  /** The absolute path of the regression test that was saved for the failure. */
+  test: v.optional(v.string()),
+  /** Set if the search was canceled, so the result is partial. */
+  interrupted: v.optional(v.literal(true)),
+});
+export type AppSearchResult = v.InferOutput<typeof appSearchResult>;
+
+/** The result of replaying a regression test or a fault case. It passed only if `verdict.outcome` is 'holds'. */
+export const appReplayResult = v.object({ ...common, verdict, ms: v.number() });
+export type AppReplayResult = v.InferOutput<typeof appReplayResult>;
+
+/** The notice that precedes the first run. */
+export const outsideCallsNotice: Text = text(
+  'Break My Service sends each request many times. Only Postgres, MariaDB, Redis and ZooKeeper are sandboxed. Calls to outside services, such as payment or email providers, are real and will be repeated.',
+  '“攻破我的服务”会多次发送每个请求。只有 Postgres、MariaDB、Redis 和 ZooKeeper 运行在沙箱中。对支付、邮件等外部服务的调用是真实的，并且会被重复执行。',
+);

@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { homedir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
 import type { Language } from '../../src/protocol/text.ts';
@@ -69,6 +69,15 @@ function addSampleProgram(folder: string): void {
   addDrivers(join(shop, 'node_modules'));
 }
 
+/** Copies a sample service without the files that installing, building or testing it creates. */
+export function copySampleService(name: string, target: string): void {
+  const generated = ['node_modules', 'package-lock.json', 'target', '.distributed-lab'];
+  cpSync(join(root, 'sample', name), target, {
+    recursive: true,
+    filter: (path) => !generated.includes(basename(path)),
+  });
+}
+
 /**
  * Adds a launcher so that npm and npx can find this checkout's `dlab`. The launcher's presence also activates the
  * extension, which makes `dlab` available in terminals.
@@ -102,6 +111,9 @@ export function sampleWorkspace(
   const folder = free ? wanted : join(cache, 'workspace');
   mkdirSync(folder, { recursive: true });
   addSampleProgram(folder);
+  for (const name of ['shop-express', 'shop-spring']) {
+    if (!existsSync(join(folder, name))) copySampleService(name, join(folder, name));
+  }
   addLauncher(folder);
   if (existsSync(join(folder, 'README.md'))) return folder;
   for (const [name, text] of Object.entries(readmes(first))) {

@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sampleWorkspace } from '../../../scripts/setup/sample-workspace.ts';
 
+const folders = ['node_modules', 'shop', 'shop-express', 'shop-spring'];
+
 describe('the sample workspace', () => {
   let home: string;
   let cache: string;
@@ -18,17 +20,17 @@ describe('the sample workspace', () => {
   it('is created in the home folder, with a README in both languages', () => {
     const folder = sampleWorkspace(home, cache, 'en');
     assert.equal(folder, join(home, 'distributed-lab'));
-    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.md', 'README.zh-cn.md', 'node_modules', 'shop']);
+    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.md', 'README.zh-cn.md', ...folders]);
   });
 
   it('has a Chinese README.md when the locale is Chinese', () => {
     const folder = sampleWorkspace(home, cache, 'zh-cn');
-    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.en.md', 'README.md', 'node_modules', 'shop']);
+    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.en.md', 'README.md', ...folders]);
     const [first, other] = ['README.md', 'README.en.md'].map((name) => readFileSync(join(folder, name), 'utf8'));
     assert.match(first ?? '', /\(README\.en\.md\).*开始实验/s);
     assert.match(other ?? '', /\(README\.md\).*Start a Lab/s);
     assert.equal(sampleWorkspace(home, cache, 'en'), folder);
-    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.en.md', 'README.md', 'node_modules', 'shop']);
+    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.en.md', 'README.md', ...folders]);
   });
 
   it("preserves the user's edits", () => {
@@ -52,6 +54,13 @@ describe('the sample workspace', () => {
     writeFileSync(program, '// mine');
     sampleWorkspace(home, cache, 'en');
     assert.deepEqual([readFileSync(program, 'utf8'), readFileSync(launch, 'utf8')], ['// mine', '{}']);
+  });
+
+  it('keeps the edits to a sample service', () => {
+    const service = join(sampleWorkspace(home, cache, 'en'), 'shop-express', 'buggy.mjs');
+    writeFileSync(service, '// mine');
+    sampleWorkspace(home, cache, 'en');
+    assert.equal(readFileSync(service, 'utf8'), '// mine');
   });
 
   it('resolves dlab locally for npx, also in a subfolder', function () {
@@ -91,8 +100,7 @@ describe('the sample workspace', () => {
       '.vscode',
       'README.md',
       'README.zh-cn.md',
-      'node_modules',
-      'shop',
+      ...folders,
     ]);
   });
 });

@@ -1,6 +1,9 @@
 /** The panel's layout, from top to bottom. */
+
 import { html, nothing, type TemplateResult } from 'lit';
 import { guard } from 'lit/directives/guard.js';
+import { isAppRun } from '../src/protocol/app/lab-info.ts';
+import { appPage } from './app-run/page.ts';
 import { inCard } from './parts/card.ts';
 import { emptyPage, failureNote } from './parts/empty-state.ts';
 import { exerciseCard } from './parts/exercise.ts';
@@ -18,6 +21,7 @@ export function page(frame: Frame): TemplateResult {
 
 function labPage(frame: Frame): TemplateResult {
   const { view, model } = frame;
+  if (model && isAppRun(model)) return appPage(frame, model);
   const scene = view.lab?.scenes.find((s) => s.id === view.scene);
   if (!view.lab || !scene) return emptyPage(frame);
   // A run is shown only while its scene and client are selected.

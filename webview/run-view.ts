@@ -1,5 +1,7 @@
 /** The layout of a run, in the panel and on a shared page: the verdict, the selected tab and the lab's other cards. */
+
 import { html, nothing, type TemplateResult } from 'lit';
+import { isAppRun } from '../src/protocol/app/lab-info.ts';
 import { commandList } from './commands/command-list.ts';
 import type { RunModel } from './model/run-model.ts';
 import { type Card, drawCard, inCard } from './parts/card.ts';
@@ -23,7 +25,8 @@ import { cardsOf } from './views/views.ts';
  * @param between content to show directly below the selected tab
  */
 export function run(frame: Frame, model: RunModel, between: unknown): TemplateResult {
-  const cards = [...cardsOf(frame, model), currentStateCard(frame, model)];
+  // The cards show server state, which the history of a user's service does not record.
+  const cards = isAppRun(model) ? [] : [...cardsOf(frame, model), currentStateCard(frame, model)];
   const isLive = model.verdict === undefined;
   const featured = isLive || !lookOf(frame, model) ? cards.find(({ isAsked }) => isAsked) : undefined;
   const hasSequence = defaultTab(frame.view.lab) === 'sequence';
@@ -38,7 +41,7 @@ function tabContent(frame: Frame, model: RunModel, aboveTimeline: Card | undefin
   if (frame.beside) return comparison(frame, model, frame.beside);
   if (frame.tab === 'commands') return commandList(frame, model);
   if (frame.tab === 'sequence')
-    return html`<div class="picture">${sequenceDiagram(frame, model)} ${valuesTable(frame, model)}</div>`;
+    return html`<div class="picture ${isAppRun(model) ? 'app-diagram' : ''}">${sequenceDiagram(frame, model)} ${valuesTable(frame, model)}</div>`;
   const parts = [storyCard(frame, model), aboveTimeline ? drawCard(frame, aboveTimeline, true) : nothing];
   // In a short window, the main diagram takes priority over the steps.
   return html`${frame.lanes === 'cramped' ? parts.toReversed() : parts}

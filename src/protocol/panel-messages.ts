@@ -2,6 +2,7 @@
  * Messages between the panel (webview) and the extension host. Messages that do not match these schemas are ignored.
  */
 import * as v from 'valibot';
+import { lesson } from './app/evidence.ts';
 import { card } from './catalogue.ts';
 import { coverageReport } from './code-coverage.ts';
 import { sourceLine } from './history.ts';
@@ -39,6 +40,12 @@ export const fromPanel = v.variant('type', [
   /** Replays the run in which the learner's code failed a scene. */
   v.object({ type: v.literal('failure'), scene: name }),
   v.object({ type: v.literal('interview'), request: interviewRequest }),
+  /** Opens the lab that teaches the fix for a problem in the user's service. */
+  v.object({ type: v.literal('lesson'), lesson }),
+  /** Shows another scenario from the last search of the user's service. */
+  v.object({ type: v.literal('scenario'), index: v.pipe(v.number(), v.integer(), v.minValue(0)) }),
+  /** Runs Break My Service again on the displayed service file. */
+  v.object({ type: v.literal('search-service') }),
   /** Opens the clients' code at a line. */
   v.object({ type: v.literal('goto'), line: sourceLine }),
   /**

@@ -3,6 +3,7 @@
  * followed by numbered batches of changes. Both sides apply changes with the same function.
  */
 import * as v from 'valibot';
+import { appReport } from './app/panel-report.ts';
 import { labInfo } from './catalogue.ts';
 import { historyEvent, runHeader } from './history.ts';
 
@@ -64,12 +65,12 @@ const labState = v.object({
   /** The latest result for each combination of scene and client. */
   results: v.array(result),
 });
-/** All fields of {@link View} except `run`. */
+/** All fields of {@link View} except `run` and `app`. */
 export type LabState = v.InferOutput<typeof labState>;
 
 export const run = v.object({ header: runHeader, events: v.array(historyEvent) });
 
-export const view = v.object({ ...labState.entries, run: v.nullable(run) });
+export const view = v.object({ ...labState.entries, run: v.nullable(run), app: v.optional(appReport) });
 export type View = v.InferOutput<typeof view>;
 
 export const change = v.variant('type', [

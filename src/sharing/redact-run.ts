@@ -74,6 +74,17 @@ async function withoutWords(
   return yieldingMap(events, (event) => mapData(event, mask));
 }
 
+/** Maps paths to base names. A service often has several files with the same name, so repeated names are numbered. */
+function distinctNames(paths: readonly string[]): Map<string, string> {
+  const groups = Map.groupBy(new Set(paths), (path) => win32.basename(path));
+  return new Map(
+    [...groups].flatMap(([base, same]) => {
+      const { name, ext } = win32.parse(base);
+      return same.map((path, i) => [path, i === 0 ? base : `${name} (${i + 1})${ext}`] as const);
+    }),
+  );
+}
+
 /** @param paths The run's files and folders. Each absolute path is replaced with its base name. */
 export async function redactRun(
   { history, shared }: WholeRun,
@@ -87,13 +98,21 @@ export async function redactRun(
     own.flatMap((path) => withRealPath({ path, label: win32.basename(path) })),
   );
   await learnPasswords([...shared.files, ...history.events], redactor);
+  const names = distinctNames(own);
   const redacted = await yieldingMap(history.events, (event) =>
-    mapStrings(redactEvent(event, redactor), withoutFolders),
+    mapStrings(
+      redactEvent(event, redactor),
+      (text, field) => (field === 'file' && names.get(text)) || withoutFolders(text, field),
+    ),
   );
   const events = await withoutWords(redacted, redactor, maskable);
   const files = shared.files.map(({ file, code, isNewer }): SharedFile => {
     if (!win32.isAbsolute(file)) return { file, code, isNewer };
-    return { file: win32.basename(file), code: mapStrings(code, (source) => redactor.output(source)), isNewer };
+    return {
+      file: names.get(file) ?? win32.basename(file),
+      code: mapStrings(code, (source) => redactor.output(source)),
+      isNewer,
+    };
   });
   return {
     history: { header: mapStrings(history.header, withoutFolders), events },

@@ -12,11 +12,13 @@ import type { Lab } from '../../src/course/lab.ts';
 import { readHistory } from '../../src/history/read.ts';
 import { labs } from '../../src/labs/index.ts';
 import { labsFolder } from '../../src/platform/package-paths.ts';
+import { appLabInfo } from '../../src/protocol/app/lab-info.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { History } from '../../src/protocol/history.ts';
 import { text } from '../../src/protocol/text.ts';
 import { readShared } from '../../src/sharing/read-run-page.ts';
 import { sharePage } from '../../src/sharing/run-page.ts';
+import { AppHistory } from '../support/app-history.ts';
 import { findingsOf } from '../support/axe.ts';
 import { bundled, startBrowser } from '../support/panel-browser.ts';
 import { recorded } from '../support/read-recording.ts';
@@ -100,6 +102,26 @@ describe('a shared run page', () => {
     for (let i = 0; i < 4; i++) await page.keyboard.press('ArrowUp');
     await now.filter({ hasNotText: before }).waitFor();
     await page.locator('.lines .now code', { hasText: 'redis.set' }).waitFor();
+  });
+
+  it("shows a finding in the user's service, and keeps files with the same name apart", async () => {
+    const service = new AppHistory();
+    const request = service.begin('A', 'POST /orders');
+    for (const name of ['orders', 'stock']) {
+      service.line = { file: join(folder, name, 'views.py'), line: 1 };
+      await mkdir(join(folder, name));
+      await writeFile(service.line.file, `read_${name}()`);
+      service.sql(request, [`SELECT * FROM ${name}`]);
+    }
+    const finding = { invariant: 'stock', output: hostile, lesson: { lab: 'redis-lock', scene: 'crash' } };
+    const history = service.finish({ line: service.line, finding });
+    const [file, assets, lab] = [join(folder, 'service.html'), join(folder, 'assets'), appLabInfo(history.header)];
+    await sharePage(history, file, { lab, isOwn: () => true, package: folder, assets, language: 'en' });
+    const page = await open(file);
+    assert.equal(await page.locator('.evidence').textContent(), hostile);
+    assert.equal(await page.locator(guilty).innerText(), 'read_stock()');
+    await page.getByText('The redis-lock lab teaches the fix.').waitFor();
+    assert.ok(!(await readFile(file, 'utf8')).includes(folder));
   });
 
   it("uses the browser's language and can switch to the other language", async () => {

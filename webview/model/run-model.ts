@@ -3,6 +3,7 @@
  * history files, and does not depend on the DOM.
  */
 
+import { isAppRun } from '../../src/protocol/app/lab-info.ts';
 import { faults } from '../../src/protocol/faults.ts';
 import type {
   Completion,
@@ -131,6 +132,8 @@ export class RunModel {
 
   /** Adds an event. Events may arrive slightly out of order and are inserted by time. */
   add(event: HistoryEvent): void {
+    // In a run of the user's service, states only record the results of checks.
+    if (event.type === 'state' && isAppRun(this)) return;
     this.size++;
     this.received.push(event);
     if (event.time > this.end) this.end = event.time;

@@ -1,6 +1,7 @@
 /** The panel's header, with the lab's title, scene results and servers. */
 
 import { html, type TemplateResult } from 'lit';
+import { isAppRun } from '../../src/protocol/app/lab-info.ts';
 import type { LabInfo, SceneInfo } from '../../src/protocol/catalogue.ts';
 import { codeChoices } from '../../src/protocol/client-choices.ts';
 import { formatDuration } from '../../src/protocol/duration.ts';
@@ -103,7 +104,7 @@ function runFacts(frame: Frame, run: RunModel | undefined): string {
   const count = run?.clients.length ?? scene?.processes.length ?? 0;
   const facts = [view.lab?.track === 'locks' ? t.clientCount(count) : t.processCount(count)];
   if (run) {
-    facts.push(clientTitle(frame, run));
+    if (!isAppRun(run)) facts.push(clientTitle(frame, run));
     const libraries = new Set(
       run.header.services.flatMap(({ id, library }) =>
         library && run.service(id)?.keys.length ? [t.spokenBy(library)] : [],

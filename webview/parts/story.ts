@@ -1,5 +1,7 @@
 /** The list of a run's steps. Clicking a step or pressing an arrow key moves the playhead. */
+
 import { html, nothing, type TemplateResult } from 'lit';
+import { isAppRun } from '../../src/protocol/app/lab-info.ts';
 import { formatTime } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Frame } from '../state/frame.ts';
@@ -16,7 +18,12 @@ export function storyCard(frame: Frame, model: RunModel): TemplateResult | typeo
   return html`<ol class="story ${frame.lanes === 'cramped' ? 'cramped' : ''}" aria-label=${t.story.title} @keydown=${moveSelection}>
     ${steps.map((step, i) => item(frame, model, step, i, now))}
   </ol>
-  ${frame.lanes === 'cramped' ? html`<p class="story-now" aria-hidden="true">${inline(steps[Math.max(now, 0)]?.describe(t.story) ?? '')}</p>` : nothing}`;
+  ${frame.lanes === 'cramped' ? html`<p class="story-now" aria-hidden="true">${stepText(model, steps[Math.max(now, 0)]?.describe(t.story) ?? '')}</p>` : nothing}`;
+}
+
+/** The steps of a user's service quote its data, which is not Markdown. */
+function stepText(model: RunModel, description: string): unknown {
+  return isAppRun(model) ? description : inline(description);
 }
 
 function item(frame: Frame, model: RunModel, step: StoryStep, index: number, now: number): TemplateResult {
@@ -28,7 +35,7 @@ function item(frame: Frame, model: RunModel, step: StoryStep, index: number, now
   const place = isNow && line && !(known?.file === line.file && known.line === line.line) ? line : undefined;
   return html`<li class="${isNow ? 'now' : ''} ${isCause ? 'cause' : ''} ${place ? 'has-place' : ''}">
     <button aria-current=${isNow ? 'step' : 'false'} tabindex=${index === Math.max(now, 0) ? 0 : -1}
-      @click=${() => act.seek(seen, line ?? step.did)}><i aria-hidden="true">${index + 1}</i><span>${inline(describe(t.story))}</span><time>${formatTime(time)}</time></button>
+      @click=${() => act.seek(seen, line ?? step.did)}><i aria-hidden="true">${index + 1}</i><span>${stepText(model, describe(t.story))}</span><time>${formatTime(time)}</time></button>
     ${place ? sourceLink(frame, place) : nothing}
   </li>`;
 }

@@ -1,11 +1,13 @@
 /** The verdict card, which shows what happened, the source line responsible, and whether the outcome was expected. */
 
 import { html, nothing, type TemplateResult } from 'lit';
+import { isAppRun } from '../../src/protocol/app/lab-info.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import { diagnosisRows } from '../../src/protocol/diagnosis.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
 import { libraryIn } from '../../src/protocol/library-list.ts';
 import { isUntested } from '../../src/protocol/scene-evidence.ts';
+import { findingEvidence, lessonLink } from '../app-run/finding.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { storyOf } from '../story/story.ts';
 import { outcomeIcons } from './icons.ts';
@@ -29,7 +31,8 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
   const { summary } = verdict;
   const cause = summary?.explanation ?? verdict.cause;
   const remark = summary?.lucky ? t.luckyPass : remarkOn(frame, verdict);
-  const details = detailsOf(frame, verdict);
+  const diagnosis = diagnosisOf(frame, verdict);
+  const details = [...diagnosis.collapsed, ...detailsOf(frame, verdict)];
   const showsDetails = frame.folds.isOpen(detailsFold) === true;
   const toggle = html`<button class="details-toggle" aria-expanded=${showsDetails}
     @click=${() => frame.act.fold(detailsFold, !showsDetails)}>${t.details}</button>`;
@@ -42,14 +45,21 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
       ${cause ? html`<p>${inline(say(frame, cause))}</p>` : nothing}
       ${verdict.incomplete ? html`<p class="incomplete">${say(frame, verdict.incomplete.note)}</p>` : nothing}
       ${reason === undefined ? nothing : html`<p class="dim">${reason}</p>`}
-      &ensp;<div class="verdict-links">${links(frame, verdict)}${remark ? html`<span class="remark">${remark}</span>` : nothing}${details.length > 0 ? toggle : nothing}</div>
-      ${definitionList([...diagnosisOf(frame, verdict), ...(showsDetails ? details : [])])}
+      &ensp;<div class="verdict-links">${links(frame, verdict)}${lessonLink(frame, verdict.finding?.lesson)}${remark ? html`<span class="remark">${remark}</span>` : nothing}${details.length > 0 ? toggle : nothing}</div>
+      ${verdict.finding ? findingEvidence(frame, verdict.finding) : nothing}
+      ${definitionList([...diagnosis.shown, ...(showsDetails ? details : [])])}
     </div>
   </section>`;
 }
 
-function diagnosisOf(frame: Frame, { diagnosis }: Verdict): Definition[] {
-  return (diagnosis ? diagnosisRows(diagnosis) : []).map(({ label, value }) => [say(frame, label), say(frame, value)]);
+/** The diagram of a user's service shows the fault and the reaction, so only the advice is expanded. */
+function diagnosisOf(frame: Frame, { diagnosis }: Verdict): Record<'shown' | 'collapsed', Definition[]> {
+  const parts: ReturnType<typeof diagnosisOf> = { shown: [], collapsed: [] };
+  for (const { label, value } of diagnosis ? diagnosisRows(diagnosis) : []) {
+    const isCollapsed = isAppRun(frame.model) && value !== diagnosis?.advice;
+    parts[isCollapsed ? 'collapsed' : 'shown'].push([say(frame, label), say(frame, value)]);
+  }
+  return parts;
 }
 
 /** Returns the checker's own report, unless the summary repeats it, and the design of a passing reference client. */
@@ -84,6 +94,7 @@ function links(frame: Frame, { line, interval }: Verdict): TemplateResult[] {
 
 function remarkOn({ t, model, view }: Frame, { outcome, expected, incomplete }: Verdict): string | undefined {
   if (isUntested({ incomplete })) return t.sceneStates.untested;
+  if (isAppRun(model)) return undefined;
   // Labs define no expected outcome for third-party libraries.
   if (model && libraryIn(model.header.lab, model.header.client)) return undefined;
   const own = model?.header.client === mine;

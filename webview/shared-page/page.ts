@@ -1,5 +1,7 @@
 /** The layout of a shared run's page, with the timeline beside or above the code. */
+
 import { html, type TemplateResult } from 'lit';
+import { isAppRun } from '../../src/protocol/app/lab-info.ts';
 import type { Language } from '../../src/protocol/text.ts';
 import { statusLine } from '../parts/header.ts';
 import { prose } from '../parts/scene-and-client-controls.ts';
@@ -18,7 +20,7 @@ const beside = { from: 980, code: 500 } as const;
 
 export function sharedPage(whole: Frame, code: CodePane, setLanguage: (language: Language) => void): TemplateResult {
   const isWide = whole.width >= beside.from;
-  const frame = isWide ? { ...whole, width: whole.width - beside.code } : whole;
+  const frame = { ...whole, isShared: true, width: whole.width - (isWide ? beside.code : 0) };
   const { view, model, language, t } = frame;
   const [scene] = view.lab?.scenes ?? [];
   if (!view.lab || !scene || !model) return html``;
@@ -30,10 +32,10 @@ export function sharedPage(whole: Frame, code: CodePane, setLanguage: (language:
   return html`<div class=${isWide ? 'columns' : ''}>
     <article>
       <header class="title-line">
-        <h1><span class="dim">${t.tracks[view.lab.track]}</span><span class="dim separator" aria-hidden="true">›</span>${say(frame, view.lab.title)}</h1>
+        <h1><span class="dim">${isAppRun(model) ? 'Distributed Lab' : t.tracks[view.lab.track]}</span><span class="dim separator" aria-hidden="true">›</span>${say(frame, view.lab.title)}</h1>
         ${languageChoice(language, setLanguage)}
       </header>
-      <h2>${say(frame, scene.title)} <span class="dim">· ${clientTitle(frame, model)}</span></h2>
+      <h2>${say(frame, scene.title)} ${isAppRun(model) ? '' : html`<span class="dim">· ${clientTitle(frame, model)}</span>`}</h2>
       ${prose(frame, scene, true)}
       ${run(frame, model, isWide ? '' : code.draw(frame, model))}
       <footer>${statusLine(frame, view.lab, model)}

@@ -1,4 +1,5 @@
 /** Shrinks the view of a finished run, so that the verdict and the diagram fit in the window together. */
+import { isAppRun } from '../../src/protocol/app/lab-info.ts';
 import type { RunModel } from '../model/run-model.ts';
 
 /**
@@ -14,9 +15,9 @@ const fewer: Partial<Record<Lanes, Lanes>> = { story: 'clients', clients: 'none'
 
 /**
  * Heights of a sequence diagram in pixels. If less than `comfortable` is available, the page scrolls past the scene's
- * description to make room.
+ * description to make room. The diagram of a user's service has the height `app`, whatever the size of the window.
  */
-const diagramHeights = { live: 260, comfortable: 220, minimum: 140 } as const;
+const diagramHeights = { live: 260, comfortable: 220, minimum: 140, app: 680 } as const;
 const bottomMargin = 4;
 
 export class Fit {
@@ -35,9 +36,9 @@ export class Fit {
     this.#model = model;
     this.#fittedFor = layoutKey;
     this.lanes = 'story';
-    this.diagramHeight = diagramHeights.live;
+    this.diagramHeight = diagramHeights[isAppRun(model) ? 'app' : 'live'];
     this.needsScroll = false;
-    this.#isMeasured = false;
+    this.#isMeasured = isAppRun(model);
   }
 
   /** Adjusts the layout to the rendered page. Returns whether the page must be rendered again. */

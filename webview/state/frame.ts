@@ -51,6 +51,8 @@ export interface Frame {
   readonly t: Strings;
   readonly language: Language;
   readonly view: View;
+  /** Set on a shared page, which has no editor to send requests to. */
+  readonly isShared?: boolean;
   /** The learner's progress in the current lab, or undefined until the host sends it. */
   readonly exercise: ExerciseProgress | undefined;
   /** The interview card, or null if it is closed. */

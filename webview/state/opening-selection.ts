@@ -1,4 +1,5 @@
 /** Chooses the event that is selected when a finished run opens. */
+import { isAppRun } from '../../src/protocol/app/lab-info.ts';
 import type { SourceLine } from '../../src/protocol/history.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { sequenceOf } from '../sequence/model/sequence.ts';
@@ -15,7 +16,7 @@ export interface Selection {
 export function openingSelection(model: RunModel, hasSequence: boolean): Selection {
   const { summary, interval, outcome, line } = model.verdict ?? {};
   const row = hasSequence ? decisiveRow(sequenceOf(model)) : undefined;
-  if (row && row.role !== 'cause') return { time: row.time, line: line ?? row.line };
+  if (row && (row.role !== 'cause' || isAppRun(model))) return { time: row.time, line: line ?? row.line };
   const decisive = model.events.find(({ index }) => index === summary?.decisive)?.time;
   const steps = storyOf(model);
   const step = steps.find(({ seen }) => decisive !== undefined && seen >= decisive);

@@ -1,8 +1,8 @@
 /** Selects, starts, resets and stops labs. */
 import * as vscode from 'vscode';
+import type { AppFinding } from '../../protocol/app/evidence.ts';
 import { type LabInfo, mine, type SceneInfo } from '../../protocol/catalogue.ts';
 import { HumanError } from '../../protocol/errors.ts';
-import type { Lesson } from '../../protocol/inspector/warning-lessons.ts';
 import { text } from '../../protocol/text.ts';
 import { findLab } from '../labs/catalogue.ts';
 import type { Choice } from '../labs/window-session.ts';
@@ -46,8 +46,11 @@ export async function startLab(host: Host, id?: string): Promise<void> {
   await startServers(host, lab);
 }
 
-/** Starts a lab at the scene that explains an Inspector warning. */
-export async function openLesson(host: Host, { lab, scene, heading }: Lesson): Promise<void> {
+/** Starts a lab at the scene that explains a warning or a finding in the user's own program. */
+export async function openLesson(
+  host: Host,
+  { lab, scene, heading }: NonNullable<AppFinding['lesson']>,
+): Promise<void> {
   await startLab(host, lab);
   const current = host.session.state.lab;
   // The user may have chosen another lab while the servers were starting.
@@ -58,7 +61,9 @@ export async function openLesson(host: Host, { lab, scene, heading }: Lesson): P
 
 /** Opens a lab's guide. If the panel shows that lab, the guide opens at the panel's scene. */
 export async function openGuide(host: Host, id?: string): Promise<void> {
-  const shown = host.panel.replayed?.view ?? host.session.state;
+  const replayed = host.panel.replayed?.view;
+  // A run of the user's service has no clients to choose from, and no guide.
+  const shown = replayed?.lab?.clients.length ? replayed : host.session.state;
   const lab = await resolveLab(host, id ?? shown.lab?.id);
   if (!lab) return;
   const scene = lab.id === shown.lab?.id ? lab.scenes.find((one) => one.id === shown.scene) : undefined;

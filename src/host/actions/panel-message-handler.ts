@@ -4,7 +4,7 @@ import { contexts } from '../manifest-ids.ts';
 import { markDone, openExercise, showHint, showSolution, startNextLab } from './exercise-actions.ts';
 import { changeLanguage } from './exercise-language.ts';
 import type { Host } from './host.ts';
-import { leaveReplay, openGuide, refreshPanel, resetLab, selectAndShow } from './lab-actions.ts';
+import { leaveReplay, openGuide, openLesson, refreshPanel, resetLab, selectAndShow } from './lab-actions.ts';
 import { abortScene, runScene } from './run-scene.ts';
 
 export async function handlePanelMessage(host: Host, message: FromPanel): Promise<unknown> {
@@ -26,6 +26,12 @@ export async function handlePanelMessage(host: Host, message: FromPanel): Promis
       return resetLab(host);
     case 'guide':
       return openGuide(host);
+    case 'lesson':
+      return openLesson(host, message.lesson);
+    case 'scenario':
+    case 'search-service':
+      // The controller of Break My Service handles these messages.
+      return undefined;
     case 'share':
       return (await import('./replay-and-share.ts')).shareRun(host);
     case 'exercise':

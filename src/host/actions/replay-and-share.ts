@@ -4,6 +4,7 @@ import * as v from 'valibot';
 import * as vscode from 'vscode';
 import { containsHistory } from '../../history/html-embedding.ts';
 import { readHistory } from '../../history/read.ts';
+import { appLabInfo, isAppRun } from '../../protocol/app/lab-info.ts';
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import type { RunHeader } from '../../protocol/history.ts';
@@ -84,18 +85,20 @@ export async function shareRun({ catalogue, session, process, panel, dist }: Hos
   if (!file) throw noHistory();
   const { history } = await readHistory(file);
   const { lab, scene, client } = history.header;
-  const page = await askWhereToSave(vscode.l10n.t('Share this run'), `${lab}-${scene}-${client}.html`);
+  const isApp = isAppRun(history);
+  const name = isApp ? `${lab}-${scene.slice(0, 60).replace(/[^\p{L}\p{N}]+/gu, '-')}` : `${lab}-${scene}-${client}`;
+  const page = await askWhereToSave(vscode.l10n.t('Share this run'), `${name}.html`);
   if (!page) return;
   // Older histories may contain unredacted passwords. Register the configured passwords for redaction here, in case no
   // lab has been opened yet.
   registerPasswordsIn(currentSettings());
-  const { mine } = session.state;
+  const mine = isApp ? null : session.state.mine;
   await sharePage(history, page.fsPath, {
     lab: labOf(history.header, await catalogue()),
     mine: mine ?? undefined,
     isOwn: (path) => path === mine || vscode.workspace.getWorkspaceFolder(vscode.Uri.file(path)) !== undefined,
     maskable: async (words) =>
-      v.parse(v.array(v.string()), await process.request({ method: 'maskable', lab, file, words })),
+      isApp ? words : v.parse(v.array(v.string()), await process.request({ method: 'maskable', lab, file, words })),
     package: dist,
     assets: join(dist, 'webview'),
     language: displayLanguage(),
@@ -127,7 +130,9 @@ async function chooseHistory(): Promise<string | undefined> {
  * scenes.
  * @throws HumanError 'unknown-lab' if the lab is not found.
  */
-function labOf({ lab, scene, processes }: RunHeader, labs: readonly LabInfo[]): LabInfo {
+function labOf(header: RunHeader, labs: readonly LabInfo[]): LabInfo {
+  if (isAppRun({ header })) return appLabInfo(header);
+  const { lab, scene, processes } = header;
   const known = findLab(labs, lab);
   const found = [failureSceneInfo(processes), faultCaseSceneInfo(processes)].filter(({ id }) => id === scene);
   return { ...known, scenes: [...known.scenes, ...found] };

@@ -3,6 +3,7 @@
 import { isAbsolute, join, resolve } from 'node:path';
 import * as vscode from 'vscode';
 import { documentPath, readDocument, unknownFile } from '../../course/documents/read-document.ts';
+import { isReadable } from '../../platform/programming-languages.ts';
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import { codeChoices } from '../../protocol/client-choices.ts';
 import type { SourceLine } from '../../protocol/history.ts';
@@ -78,10 +79,7 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
 
   /** Registers the source files embedded in a shared run, so that its line links can be opened. */
   addSharedFiles(files: readonly SharedFile[]): void {
-    // Register only the files written by the user who shared the run. Their paths are bare file names. Built-in files
-    // already ship with the extension.
-    const own = files.filter(({ file }) => /^[^/\\?#]+\.(ts|go|java|py)$/.test(file));
-    for (const { file, code } of own) this.#generated.set(documentPath(file), code[displayLanguage()]);
+    for (const { file, code } of files) if (isSharedFile(file)) this.#generate(`labs/${file}`, code[displayLanguage()]);
   }
 
   /**
@@ -97,10 +95,19 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
 
   /** Opens a preview of generated Markdown, replacing any earlier document with the same `name`. */
   async showMarkdown(name: string, markdown: string): Promise<void> {
+    await showPage(this.#generate(name, markdown));
+  }
+
+  /** Opens generated text in a read-only editor, replacing any earlier document with the same `name`. */
+  async showText(name: string, content: string): Promise<void> {
+    await this.#show(this.#generate(name, content), {});
+  }
+
+  #generate(name: string, content: string): vscode.Uri {
     const uri = uriOf(`/${name}`);
-    this.#generated.set(uri.path, markdown);
+    this.#generated.set(uri.path, content);
     this.#changed.fire(uri);
-    await showPage(uri);
+    return uri;
   }
 
   dispose(): void {
@@ -132,6 +139,7 @@ export function locationOf({ file, line }: SourceLine, mine: string | null): vsc
  * or a workspace file.
  */
 function uriOfLine(file: string, mine: string | null): vscode.Uri {
+  if (isSharedFile(file)) return uriOf(`/labs/${file}`);
   if (!isAbsolute(file)) return uriOf(documentPath(file));
   const uri = vscode.Uri.file(resolve(file));
   const own = mine !== null && uri.toString() === vscode.Uri.file(mine).toString();
@@ -145,6 +153,11 @@ function uriOfLine(file: string, mine: string | null): vscode.Uri {
  */
 export function documentUri(file: string): vscode.Uri {
   return isAbsolute(file) ? vscode.Uri.file(file) : uriOf(documentPath(file));
+}
+
+/** In a shared run, the user's own files have bare file names. Built-in files ship with the extension. */
+function isSharedFile(file: string): boolean {
+  return /^[^/\\?#]+$/.test(file) && isReadable(file);
 }
 
 function uriOf(path: string): vscode.Uri {

@@ -1,15 +1,20 @@
 /** Describes a run of the user's service in the form that the panel and shared pages expect. */
 import type { LabInfo } from '../catalogue.ts';
 import type { RunHeader } from '../history.ts';
-import { text } from '../text.ts';
+import { type Text, text } from '../text.ts';
 import { appLabId } from './evidence.ts';
+
+export const appTitle: Text = text('Break My Service', '攻破我的服务');
+
+/** Returns whether Break My Service recorded a run. */
+export const isAppRun = (run: { readonly header: RunHeader } | undefined): boolean => run?.header.lab === appLabId;
 
 export function appLabInfo({ scene, processes, services }: RunHeader): LabInfo {
   const empty = text('', '');
   return {
     id: appLabId,
     track: 'services',
-    title: text('Break My Service', '攻破我的服务'),
+    title: appTitle,
     summary: text('A run of your service on sandbox servers.', '你的服务在沙箱服务器上的一次运行。'),
     services: services.map(({ id, kind }) => ({ id, kind })),
     scenes: [{ id: scene, title: text(scene, scene), text: empty, processes }],

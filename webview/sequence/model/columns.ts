@@ -1,4 +1,5 @@
 /** Assigns a run's processes and servers to the columns of its sequence diagram. */
+import { isAppRun } from '../../../src/protocol/app/lab-info.ts';
 import { isDatabase } from '../../../src/protocol/server-kinds.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import type { Participant } from './sequence-types.ts';
@@ -15,6 +16,15 @@ export function columnsOf(model: RunModel): Columns {
   const { processes, services, parts } = model.header;
   const targets = new Map(processes.map((name) => [name, model.linksOf(name).map((link) => link.split('>')[1] ?? '')]));
   const targetsOf = (process: string): string[] => targets.get(process) ?? [];
+  if (isAppRun(model)) {
+    // The servers go between the two instances, so that each request has its own side of the diagram.
+    const ids = processes.toSpliced(1, 0, ...services.map(({ id }) => id));
+    return {
+      participants: ids.map((id) => ({ id, isServer: !targets.has(id), stores: [] })),
+      of: (name) => name,
+      targetsOf,
+    };
+  }
   const usersOf = (name: string): string[] => processes.filter((process) => targetsOf(process).includes(name));
   const databases = services.filter(({ kind }) => isDatabase(kind)).map(({ id }) => id);
   const roleOf = (process: string): string => parts?.[process] ?? '';

@@ -1,8 +1,10 @@
 /** Derives a run's sequence diagram from its history: one row per meaningful event, in causal order. */
+import { isAppRun } from '../../../src/protocol/app/lab-info.ts';
 import type { SourceLine } from '../../../src/protocol/history.ts';
 import { type Text, text } from '../../../src/protocol/text.ts';
 import { memoizeByRun } from '../../model/memoize.ts';
 import type { RunModel } from '../../model/run-model.ts';
+import { appRows } from './app/rows.ts';
 import { callRows } from './call-rows.ts';
 import { changeText, displayedChanges } from './change-text.ts';
 import { citedRows, withMissingCalls } from './cited-rows.ts';
@@ -20,6 +22,8 @@ import { unattributedRows } from './state-rows.ts';
 export const sequenceOf = memoizeByRun((model: RunModel): Sequence => {
   const run = new RunIndex(model);
   run.select(model.events);
+  if (isAppRun(model))
+    return { participants: run.columns.participants, rows: finishRows(run, appRows(run)), omitted: 0 };
   const drafts = withMissingCalls(run, mergeRepeats(run, draftsOf(run)));
   return {
     participants: run.columns.participants,

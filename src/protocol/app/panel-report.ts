@@ -1,0 +1,22 @@
+/** The results of Break My Service that the panel shows beside a run. A history does not contain them. */
+import * as v from 'valibot';
+import { type Text, text } from '../text.ts';
+import { bilingual } from '../text-schema.ts';
+import { appWarning } from './results.ts';
+
+export const appReport = v.object({
+  /** The path of the service file, relative to the workspace root. */
+  file: v.string(),
+  /** The scenarios of that file's last search. */
+  searches: v.array(v.object({ scenario: v.string(), outcome: v.picklist(['holds', 'violated', 'unknown']) })),
+  /** The index of the displayed search. Absent for a replay. */
+  selected: v.optional(v.number()),
+  summary: bilingual,
+  warnings: v.array(appWarning),
+  notes: v.array(bilingual),
+  /** The absolute path of the regression test. */
+  test: v.optional(v.string()),
+});
+export type AppReport = v.InferOutput<typeof appReport>;
+
+export const lessonLabel: Text = text('Learn the fix in a lab', '通过实验学习修复方法');

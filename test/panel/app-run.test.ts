@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { appLabInfo } from '../../src/protocol/app/lab-info.ts';
+import type { AppReport } from '../../src/protocol/app/panel-report.ts';
+import type { History } from '../../src/protocol/history.ts';
+import { emptyView, type View } from '../../src/protocol/panel-state.ts';
+import { text } from '../../src/protocol/text.ts';
+import { earlyUnlock } from '../support/app-history.ts';
+import { findingsOf } from '../support/axe.ts';
+import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
+
+const lesson = { lab: 'redis-lock', scene: 'crash' };
+const finding = { invariant: 'stock', lesson, rows: { columns: ['id', 'stock'], values: [['book', null]], total: 3 } };
+const report: AppReport = {
+  file: 'buggy.app.json',
+  searches: [
+    { scenario: 'two orders', outcome: 'violated' },
+    { scenario: 'coupon', outcome: 'holds' },
+  ],
+  selected: 0,
+  summary: text('Found after 3 runs.', '运行 3 次后找到。'),
+  warnings: [
+    { name: '5xx', message: text('A returned 500.', 'A 返回了 500。'), line: { file: '/shop/db.js', line: 3 }, lesson },
+  ],
+  notes: [text('Time was not skipped.', '没有跳过时间。')],
+  test: '/shop/test.json',
+};
+
+function viewOf({ header, events }: History, app?: AppReport): View {
+  const { scene, client } = header;
+  return { ...emptyView, lab: appLabInfo(header), scene, client, run: { header, events: [...events] }, app };
+}
+
+describe("a run of the user's service", () => {
+  const open = onePanel();
+
+  it('shows the finding accessibly, without lab controls', async () => {
+    const panel = await open();
+    const { page } = panel;
+    await panel.snapshot(viewOf(earlyUnlock({ finding }), report));
+    assert.deepEqual(await page.locator('.evidence :is(th, td)').allTextContents(), ['id', 'stock', 'book', 'NULL']);
+    await page.getByText('Rows not shown: 2').waitFor();
+    assert.match(await page.locator('.row.is-cause[aria-current=step]').innerText(), /DEL lock:book/);
+    assert.equal(await page.locator('.run, .next, .dots, .choice, .exercise, .remark, .card').count(), 0);
+    assert.deepEqual(await findingsOf(page), []);
+    await assertFits(panel, 'app-finding');
+    await assertReadable(panel);
+  });
+
+  it('offers every action from the keyboard', async () => {
+    const panel = await open();
+    const { page } = panel;
+    await panel.snapshot(viewOf(earlyUnlock({ finding }), report));
+    for (const name of ['Search again', 'coupon']) await page.getByRole('button', { name }).press('Enter');
+    for (const name of ['regression test', 'orders.js:7', 'Learn the fix'])
+      await page.getByRole('link', { name }).first().press('Enter');
+    assert.deepEqual(await panel.posted(), [
+      { type: 'search-service' },
+      { type: 'scenario', index: 1 },
+      { type: 'goto', line: { file: report.test, line: 1 } },
+      { type: 'goto', line: { file: '/shop/orders.js', line: 7 } },
+      { type: 'lesson', lesson },
+    ]);
+  });
+
+  it('lists warnings and notes before a run that passed', async () => {
+    const panel = await open();
+    await panel.snapshot(viewOf(earlyUnlock({ outcome: 'holds' }), report));
+    assert.match(
+      await panel.page.locator('main').innerText(),
+      /A returned 500.*db\.js:3.*Time was not skipped.*Sequence/s,
+    );
+  });
+
+  it("treats the service's data as text in every tab", async () => {
+    const markup = '<img src=x>**b**';
+    const rows = { columns: [markup], values: [[markup.repeat(30)]], total: 1 };
+    const panel = await open({ width: 380 });
+    await panel.snapshot(viewOf(earlyUnlock({ finding: { invariant: markup, rows, output: markup } }, markup)));
+    assert.equal(await panel.page.getByRole('group', { name: 'Command output' }).innerText(), markup);
+    for (const tab of ['Timeline', 'Commands', 'Sequence']) {
+      await panel.selectTab(tab);
+      assert.equal(await panel.page.locator('main :is(img, strong)').count(), 0, tab);
+      assert.ok(await panel.page.evaluate('document.documentElement.scrollWidth <= innerWidth'), tab);
+    }
+  });
+});

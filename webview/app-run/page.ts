@@ -1,0 +1,60 @@
+/** The panel's layout for a run of the user's service. */
+import { html, nothing, type TemplateResult } from 'lit';
+import { appTitle } from '../../src/protocol/app/lab-info.ts';
+import type { AppReport } from '../../src/protocol/app/panel-report.ts';
+import type { RunModel } from '../model/run-model.ts';
+import { icons, outcomeIcons } from '../parts/icons.ts';
+import { link, sourceLink } from '../parts/links.ts';
+import { tooltip } from '../parts/tooltip.ts';
+import { run } from '../run-view.ts';
+import { type Frame, say } from '../state/frame.ts';
+import { lessonLink } from './finding.ts';
+import { strings } from './strings.ts';
+
+export function appPage(frame: Frame, model: RunModel): TemplateResult {
+  const { t, act } = frame;
+  const report = frame.view.app;
+  const remarks = report ? remarkList(frame, report) : nothing;
+  // If nothing failed, the warnings matter more than the run.
+  const hasFailed = model.verdict?.outcome === 'violated';
+  return html`<header class="head app-head">
+      <h1><span class="dim">${say(frame, appTitle)}</span>${report && html`<span class="dim separator" aria-hidden="true">›</span>${report.file}`}</h1>
+      <div class="scene-line"><h2 id="scene-title">${model.header.scene}</h2>
+        <vscode-button appearance="icon" title=${t.share} aria-label=${t.share} @click=${() => act.post({ type: 'share' })}>${icons.share}</vscode-button>
+        ${report && html`<vscode-button appearance="secondary" @click=${() => act.post({ type: 'search-service' })}>${say(frame, strings.searchAgain)}</vscode-button>`}
+      </div>
+      ${report && [scenarioList(frame, report), summaryLine(frame, report, hasFailed)]}
+    </header>
+    ${hasFailed ? nothing : remarks} ${run(frame, model, hasFailed ? remarks : nothing)} ${tooltip(frame)}`;
+}
+
+function scenarioList(frame: Frame, { searches, selected }: AppReport): TemplateResult | typeof nothing {
+  if (searches.every((_, index) => index === selected)) return nothing;
+  return html`<nav class="scenarios" aria-label=${say(frame, strings.scenarios)}>${searches.map(
+    ({ scenario, outcome }, index) =>
+      html`<button class=${outcome} aria-current=${index === selected} @click=${() => frame.act.post({ type: 'scenario', index })}>
+        <span role="img" aria-label=${frame.t.outcomes[outcome]}>${outcomeIcons[outcome]}</span>${scenario}</button>`,
+  )}</nav>`;
+}
+
+function summaryLine(frame: Frame, { summary, test, selected }: AppReport, hasFailed: boolean): TemplateResult {
+  const label = say(frame, strings.test);
+  return html`<p class="search-summary">${say(frame, summary)}
+    ${selected === undefined || hasFailed ? nothing : say(frame, strings.example)}
+    ${test && link(label, label, () => frame.act.post({ type: 'goto', line: { file: test, line: 1 } }))}</p>`;
+}
+
+function remarkList(frame: Frame, { warnings, notes }: AppReport): TemplateResult | typeof nothing {
+  if (warnings.length + notes.length === 0) return nothing;
+  return html`<ul class="app-remarks" aria-label=${say(frame, strings.remarks)}>
+    ${warnings.map(
+      ({
+        message,
+        line,
+        lesson,
+      }) => html`<li class="is-warning"><b>${say(frame, strings.warning)}</b> ${say(frame, message)}
+        <span class="verdict-links">${line && sourceLink(frame, line)}${lessonLink(frame, lesson)}</span></li>`,
+    )}
+    ${notes.map((note) => html`<li><b>${say(frame, strings.note)}</b> ${say(frame, note)}</li>`)}
+  </ul>`;
+}

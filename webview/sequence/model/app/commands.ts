@@ -1,0 +1,125 @@
+/** Describes a command from its text and response alone, because a service's history has no state changes. */
+import { isPreparation, isZnodeCommand } from '../../../../src/protocol/command-classification.ts';
+import { type Text, text } from '../../../../src/protocol/text.ts';
+import { commandName, truncate } from '../../../model/format.ts';
+import { argumentsOf, asRow, fieldOf } from '../../../model/json-rows.ts';
+import { isWrite, type ParsedSql, sqlOf } from '../../../model/parsed-sql.ts';
+import type { Operation } from '../../../model/run-types.ts';
+import { phrase, reasonText, rowCount, verbatim } from '../phrases.ts';
+import { fieldsText, valueText } from './values.ts';
+
+export interface AppCommand {
+  readonly label: Text;
+  readonly reply: Text | undefined;
+  /** 'begin' and 'end' are the boundaries of a transaction. */
+  readonly kind: 'setup' | 'begin' | 'end' | 'read' | 'write' | 'lock';
+  /** The tables or keys that the command accesses. */
+  readonly subjects: readonly string[];
+  /** Whether the command is known to have changed nothing. */
+  readonly isIdle: boolean;
+}
+
+const maxStatementLength = 100;
+const lockingClause = /\b(?:for (?:no key |key )?(?:update|share)|lock in share mode)\b.{0,30}$/i;
+const lockFunction = /\b(?:pg_\w*advisory\w*|get_lock|release_lock) ?\(|^(?:un)?lock\b/i;
+const keyRead =
+  /\.(?:h?m?get|hgetall|h?exists|p?ttl|type|children|\w*(?:len|card|range|rangebyscore|members?|scan|score))$/;
+
+/** Returns a statement on one line, without comments, identifier quotes and the table names before columns. */
+function plainSql(command: Operation): string {
+  return String(argumentsOf(command)[0])
+    .slice(0, 4000)
+    .replace(/('[^']*')|\/\*[\s\S]*?\*\/|--\s.*|["`]?\b[a-z_]\w*["`]?\.(?=["`a-z_*])|["`]/gi, '$1')
+    .replace(/\s+/g, ' ')
+    .trim();
+}
+
+/** Returns the columns that a statement updates. */
+export function updatedColumns(command: Operation): string[] {
+  const assignments = sqlOf(command)?.writes.length ? / set (.*?)(?: where |$)/i.exec(plainSql(command))?.[1] : '';
+  return assignments?.match(/\b\w+(?= ?=)/g) ?? [];
+}
+
+/** @param updated the columns that the run updates, which are the most useful part of a query's result */
+export function describeCommand(command: Operation, updated: ReadonlySet<string>): AppCommand {
+  const sql = sqlOf(command);
+  const described = sql ? describeSql(command, sql, updated) : describeKeyCommand(command);
+  const { outcome, error = '' } = command;
+  if (outcome === 'ok') return described;
+  const reason = reasonText(error);
+  return { ...described, reply: outcome !== 'fail' ? undefined : reason.en ? reason : verbatim(valueText(error, 60)) };
+}
+
+function describeSql(command: Operation, sql: ParsedSql, updated: ReadonlySet<string>): AppCommand {
+  const statement = plainSql(command);
+  const read = Array.from(statement.matchAll(/\b(?:from|join) ([\p{L}\w]+)/giu), ([, table = '']) => table);
+  const subjects = [...sql.writes.map(({ table }) => table), ...read].map((table) => table.toLowerCase());
+  const kind = sqlKind(sql, statement);
+  const rows = asRow(command.reply)?.['rows'];
+  const count = Number(fieldOf(command.reply, 'rowCount'));
+  const only = count === 1 && Array.isArray(rows) ? fieldsText(rows[0], updated) : '';
+  return {
+    label: verbatim(statementText(statement, argumentsOf(command).slice(1).flat())),
+    reply: only ? verbatim(only) : subjects.length > 0 ? rowCount(count) : undefined,
+    kind,
+    subjects,
+    isIdle: command.outcome !== 'info' && !isWrite(command) && !(kind === 'lock' && subjects.length > 0 && count > 0),
+  };
+}
+
+function sqlKind({ ends, steps, writes }: ParsedSql, statement: string): AppCommand['kind'] {
+  if (writes.length > 0) return 'write';
+  if (ends || steps.includes('rollback-to-savepoint')) return 'end';
+  if (steps.includes('begin')) return 'begin';
+  if (lockingClause.test(statement) || lockFunction.test(statement)) return 'lock';
+  return /^(?:$|(?:set|show|discard|deallocate|savepoint|release)\b|select 1;?$)/i.test(statement) ? 'setup' : 'read';
+}
+
+/** Inserts the parameters. A long statement loses its column list first, and never its locking clause. */
+function statementText(statement: string, parameters: readonly unknown[]): string {
+  let next = 0;
+  const placeholder = /\$\d/.test(statement) ? /'[^']*'|\$\d+/g : /'[^']*'|\?/g;
+  const filled = statement.replace(placeholder, (token) => {
+    if (token.startsWith("'")) return `'${valueText(token.slice(1, -1), 24)}'`;
+    const value = parameters[token === '?' ? next++ : Number(token.slice(1)) - 1];
+    if (value === undefined) return token;
+    return typeof value === 'string' && !/^-?[\d.]+$/.test(value) ? `'${valueText(value, 24)}'` : valueText(value, 24);
+  });
+  const short = filled
+    .replace(/^(select) (?:(?! from ).){31,}( from )/i, '$1 …$2')
+    .replace(/^(insert into \S+) ?\([^()]*\) ?(?=values)/i, '$1 ')
+    .replace(/ returning [^']*$/i, '');
+  const clause = lockingClause.exec(short)?.[0] ?? '';
+  return `${truncate(short.slice(0, short.length - clause.length).trim(), maxStatementLength)} ${clause}`.trim();
+}
+
+function describeKeyCommand(command: Operation): AppCommand {
+  const { name, key, reply, outcome, error } = command;
+  const all = argumentsOf(command);
+  const isScript = /\.(?:eval|fcall)/.test(name);
+  const args = (isScript ? all.slice(2) : all).filter((one) => one !== '');
+  const calls = isScript ? String(all[0]).matchAll(/redis\.p?call\(\s*['"](\w+)/g) : [];
+  const script = [...new Set(Array.from(calls, ([, called = '']) => called.toUpperCase()))].join(', ');
+  const isConditional = name === 'redis.setnx' || args.some((one) => /^nx$/i.test(String(one)));
+  const isLock = isConditional || isScript || (isZnodeCommand(name) && /ephemeral/i.test(args.join()));
+  const isSetup = isPreparation(name) || error?.includes('NOSCRIPT') || /\.(?:info|select|p?unsubscribe)$/.test(name);
+  const kind = isSetup ? 'setup' : keyRead.test(name) ? 'read' : isLock ? 'lock' : 'write';
+  const isEmpty = !isZnodeCommand(name) && (reply === null || reply === 0 || valueText(reply) === '[]');
+  const nil = isZnodeCommand(name) ? (kind === 'read' ? text('no node', '节点不存在') : undefined) : verbatim('nil');
+  return {
+    label: phrase(
+      commandName(name),
+      script && `(${truncate(script, 40)})`,
+      truncate(args.map((one) => valueText(one)).join(' '), 70),
+    ),
+    reply:
+      isConditional && isEmpty
+        ? text('already exists', '已存在')
+        : reply === null || reply === undefined
+          ? nil
+          : verbatim(valueText(reply, 60)),
+    kind,
+    subjects: [key ?? args[0]].filter((one) => typeof one === 'string'),
+    isIdle: kind === 'setup' || kind === 'read' || outcome === 'fail' || isEmpty,
+  };
+}

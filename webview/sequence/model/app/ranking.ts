@@ -1,0 +1,80 @@
+/** Ranks a service's commands by how much they help to explain the verdict. */
+import type { Operation } from '../../../model/run-types.ts';
+import type { DraftRow } from '../draft-row.ts';
+import type { RunIndex } from '../run-index.ts';
+import { essential } from '../sequence-types.ts';
+import type { AppCommand } from './commands.ts';
+
+export interface CommandRow extends AppCommand {
+  readonly operation: Operation;
+  readonly row: DraftRow;
+  /** Identifies the request, or the process if the command is background work. */
+  readonly task: string;
+  readonly isBackground: boolean;
+}
+
+const priorities = {
+  suspect: 90,
+  end: 85,
+  lock: 80,
+  error: 75,
+  contended: 60,
+  write: 50,
+  begin: 30,
+  read: 20,
+  setup: 0,
+} as const;
+/** In a run with more commands than this, reads of data that no command changes are collapsed. */
+const shortRun = 24;
+/** If a task repeats a command more often than this, only the first and last executions are shown. */
+const shortLoop = 4;
+
+/** Sets the `weight` of each command's row. */
+export function rankCommands(run: RunIndex, commands: readonly CommandRow[]): void {
+  const subjectsOf = (some: readonly CommandRow[]): Set<string> => new Set(some.flatMap(({ subjects }) => subjects));
+  const cited = new Set([
+    ...commands.filter(({ operation }) => run.isCited(operation)),
+    ...faultedCommands(run, commands),
+  ]);
+  const suspects = subjectsOf([...cited]);
+  const locks = subjectsOf(commands.filter(({ kind }) => kind === 'lock'));
+  const written = subjectsOf(commands.filter(({ isIdle }) => !isIdle));
+  const read = subjectsOf(commands.filter(({ kind }) => kind === 'read'));
+
+  const priorityOf = ({ kind, subjects, isBackground, isIdle, row }: CommandRow): number => {
+    const isEmptyPoll =
+      isBackground &&
+      isIdle &&
+      (row.count > 1 || !subjects.some((one) => written.has(one)) || /^(0|nil|\[\])/.test(row.reply?.en ?? ''));
+    if (kind === 'setup' || isEmptyPoll) return 0;
+    if (subjects.some((one) => suspects.has(one) && written.has(one))) return priorities.suspect;
+    if (kind === 'end') return priorities.end;
+    if (kind === 'lock' || subjects.some((one) => locks.has(one))) return priorities.lock;
+    if (row.status !== 'ok') return priorities.error;
+    if (subjects.some((one) => written.has(one) && read.has(one))) return priorities.contended;
+    return kind === 'read' && commands.length > shortRun ? 0 : priorities[kind];
+  };
+  const loops = Map.groupBy(
+    commands.filter(priorityOf),
+    ({ task, row }) => `${task} ${row.label.en.replace(/'[^']*'|\b\d+/g, '')}`,
+  );
+  for (const loop of loops.values()) {
+    for (const [i, command] of loop.entries()) {
+      const isInner = loop.length > shortLoop && command.kind !== 'end' && i > 0 && i < loop.length - 1;
+      command.row.weight = isInner ? 0 : priorityOf(command);
+    }
+  }
+  for (const { row } of cited) row.weight = essential;
+}
+
+/** Returns the command before or after which each fault was injected. */
+function faultedCommands({ model }: RunIndex, commands: readonly CommandRow[]): CommandRow[] {
+  return model.faults.flatMap(({ at, from }) => {
+    if (!at) return [];
+    const own = commands.filter(({ operation }) => operation.parent === at.parent && operation.name === at.operation);
+    return (
+      (at.side === 'before' ? own.find(({ row }) => row.time > from) : own.findLast(({ row }) => row.time <= from)) ??
+      []
+    );
+  });
+}

@@ -1,0 +1,127 @@
+/** Builds the rows for a run of the user's service: its requests, commands and faults. */
+import { backgroundOperation } from '../../../../src/protocol/app/evidence.ts';
+import { text } from '../../../../src/protocol/text.ts';
+import { argumentsOf, asRow, fieldOf } from '../../../model/json-rows.ts';
+import { sqlOf } from '../../../model/parsed-sql.ts';
+import type { Operation } from '../../../model/run-types.ts';
+import { lastIndex } from '../../../model/sorted-lists.ts';
+import { absorb, type DraftRow, draftRow } from '../draft-row.ts';
+import { faultRows } from '../fault-rows.ts';
+import { phrase, verbatim, withColon } from '../phrases.ts';
+import type { RunIndex } from '../run-index.ts';
+import { essential } from '../sequence-types.ts';
+import { describeCommand, updatedColumns } from './commands.ts';
+import { type CommandRow, rankCommands } from './ranking.ts';
+import { valueText } from './values.ts';
+
+const statuses = { ok: 'ok', fail: 'failed', info: 'unanswered', pending: 'pending' } as const;
+
+/** Returns the rows in order. Each row's `weight` is its priority. */
+export function appRows(run: RunIndex): DraftRow[] {
+  const commands = withoutRepeats(run, commandRows(run));
+  rankCommands(run, commands);
+  const effects = commands.filter(({ isIdle, kind, isBackground }) => !isIdle || (kind === 'lock' && !isBackground));
+  const requests = run.operations.filter(({ service, name }) => service === undefined && name !== backgroundOperation);
+  return [
+    ...requests.flatMap((request) => requestRows(run, request)),
+    ...commands.flatMap((command) => withLateResponse(command, effects)),
+    ...faultRows(run).map((row) => ({ ...row, weight: essential })),
+  ].sort((a, b) => a.time - b.time);
+}
+
+function requestRows(run: RunIndex, request: Operation): DraftRow[] {
+  const { op, name, process, args, reply, from, to, outcome } = request;
+  const common = { from: process, weight: essential };
+  const label = phrase(valueText(name, 60), valueText(args ?? ''));
+  const received = draftRow({ ...common, id: `request-${op}`, time: from, label, events: run.startOf(request) });
+  if (to === undefined) return [received];
+  const status = fieldOf(reply, 'status');
+  const response = draftRow({
+    ...common,
+    id: `response-${op}`,
+    time: to,
+    label: verbatim(valueText(name, 60)),
+    reply: status ? phrase(status, valueText(asRow(reply)?.['body'] ?? '')) : text('no response', '无响应'),
+    status: Number(status) >= 400 ? 'refused' : statuses[outcome],
+    events: run.endOf(request),
+  });
+  return [received, response];
+}
+
+function commandRows(run: RunIndex): CommandRow[] {
+  const commands = run.operations.filter(({ service }) => service !== undefined);
+  const updated = new Set(commands.flatMap(updatedColumns));
+  /** The tasks whose current transaction has written or locked something. */
+  const active = new Set<string>();
+  return commands.map((operation) => {
+    const { op, parent, process, service = '', from, outcome, line } = operation;
+    const described = describeCommand(operation, updated);
+    const isBackground = (run.parentOf(operation)?.name ?? backgroundOperation) === backgroundOperation;
+    const task = isBackground ? process : `${process} ${parent}`;
+    if (!described.isIdle) active.add(task);
+    const isIdle = described.kind === 'end' ? !active.delete(task) && isBackground : described.isIdle;
+    const row = draftRow({
+      id: `command-${op}`,
+      kind: 'message',
+      time: from,
+      from: process,
+      to: [service],
+      label: withColon(isBackground && !process.startsWith('worker') && text('background', '后台'), described.label),
+      reply: described.reply,
+      status: statuses[outcome],
+      events: [...run.startOf(operation), ...run.endOf(operation)],
+      line,
+      weight: 0,
+    });
+    return { ...described, operation, row, task, isBackground, isIdle };
+  });
+}
+
+/** Counts retries and idle polls in their first row, until the task changes something or meets a fault. */
+function withoutRepeats(run: RunIndex, commands: readonly CommandRow[]): CommandRow[] {
+  const seen = new Map<string, Map<string, DraftRow>>();
+  return commands.filter(({ operation, row, task, subjects, isBackground, isIdle }) => {
+    // A poll's arguments often include the current time.
+    const poll = sqlOf(operation) ? String(argumentsOf(operation)[0]).replace(/\d+/g, '') : operation.name;
+    const faults = run.model.faults.filter(({ target, from }) => target === row.from && from < row.time).length;
+    const key = [
+      isBackground && isIdle ? poll : row.label.en,
+      subjects,
+      row.reply?.en,
+      row.status,
+      isIdle,
+      faults,
+    ].join('\n');
+    const first = seen.get(task)?.get(key);
+    if (first && isIdle && !run.isCited(operation)) {
+      absorb(first, row);
+      first.count++;
+      return false;
+    }
+    seen.set(task, ((isBackground && isIdle && seen.get(task)) || new Map<string, DraftRow>()).set(key, row));
+    return true;
+  });
+}
+
+/** Gives a response its own row if another task changed the server meanwhile, as when a command waits for a lock. */
+function withLateResponse({ operation, row, task }: CommandRow, effects: readonly CommandRow[]): DraftRow[] {
+  const { op, from, to = from, service } = operation;
+  const after = (time: number): number => lastIndex(effects, time, (one) => one.operation.from) + 1;
+  const meanwhile = effects.slice(after(from), after(to));
+  if (row.count > 1 || !meanwhile.some((one) => one.task !== task && one.operation.service === service)) return [row];
+  const label = row.reply ?? (row.status === 'ok' ? text('OK', '成功') : text('no response', '无响应'));
+  const route = { from: row.to[0] ?? '', to: [row.from] };
+  return [
+    { ...row, reply: undefined, status: 'pending', events: row.events.slice(0, 1) },
+    {
+      ...row,
+      ...route,
+      id: `reply-${op}`,
+      kind: 'response',
+      time: to,
+      label,
+      reply: undefined,
+      events: row.events.slice(1),
+    },
+  ];
+}

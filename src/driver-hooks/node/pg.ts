@@ -28,13 +28,13 @@ function sqlOf(query: unknown): unknown {
 }
 
 /**
- * Returns whether the chunk is a single Parse, Bind, Describe or Sync message. These messages need no origin record,
- * because the proxy looks up origins only for Query and Execute messages.
+ * Returns whether the chunk is a single Parse, Bind or Describe message. These messages need no origin record, because
+ * the Inspector looks up Query and Execute messages, and a relay looks up the Sync that ends a request.
  */
 function isAuxiliary(chunk: Chunk): boolean {
   return (
     typeof chunk !== 'string' &&
-    'PBDS'.includes(chunk.toString('latin1', 0, 1)) &&
+    'PBD'.includes(chunk.toString('latin1', 0, 1)) &&
     chunk.readInt32BE(1) + 1 === chunk.length
   );
 }

@@ -10,7 +10,7 @@ import { RedisTracker } from './redis/tracker.ts';
 import { ServerStatus } from './server-status.ts';
 import { SqlTracker } from './sql/tracker.ts';
 import type { SqlTrackerContext } from './sql/transaction.ts';
-import type { SampleTime, Tracker } from './tracker.ts';
+import type { Finding, SampleTime, Tracker } from './tracker.ts';
 import type { TrafficSink } from './traffic.ts';
 import { BlockingWarnings } from './warnings/blocking.ts';
 import { EarlyReleases } from './warnings/early-release.ts';
@@ -30,6 +30,8 @@ export interface InspectorOptions extends Pick<InspectionHeader, 'mode' | 'runti
   readonly patterns: KeyPatterns;
   /** Returns the time since the inspection began, in nanoseconds. Defaults to the system's monotonic clock. */
   readonly clock?: () => number;
+  /** Receives every occurrence of a warning. By default, occurrences are grouped and published as records. */
+  readonly warn?: (finding: Finding) => void;
 }
 
 export class Inspector {
@@ -41,8 +43,9 @@ export class Inspector {
   });
   readonly #clients = new ClientList(this.#log);
   readonly #warnings = new WarningList(this.#log, () => this.now());
-  readonly #blocking = new BlockingWarnings((finding) => this.#warnings.add(finding));
-  readonly #earlyReleases = new EarlyReleases((finding) => this.#warnings.add(finding));
+  readonly #warn: (finding: Finding) => void;
+  readonly #blocking = new BlockingWarnings((finding) => this.#warn(finding));
+  readonly #earlyReleases = new EarlyReleases((finding) => this.#warn(finding));
   readonly #activeFaults = new Map<string, number>();
   readonly #timer = setInterval(() => this.#tick(), tickMs).unref();
   #faultCount = 0;
@@ -74,11 +77,12 @@ export class Inspector {
     isLockKey: (server, key) => this.#tracker(server)?.isLockKey?.(key) ?? false,
   };
 
-  constructor({ mode, runtime, patterns, clock }: InspectorOptions) {
+  constructor({ mode, runtime, patterns, clock, warn }: InspectorOptions) {
     const epoch = performance.now();
     this.now = clock ?? (() => Math.round((performance.now() - epoch) * 1e6));
     this.header = { type: 'inspection', format: 1, mode, runtime, startedAt: new Date().toISOString() };
     this.#patterns = patterns;
+    this.#warn = warn ?? ((finding) => this.#warnings.add(finding));
   }
 
   addServer(server: Pick<ServerRecord, 'id' | 'kind' | 'address'>): void {
@@ -92,7 +96,7 @@ export class Inspector {
       putTransaction: (transaction, cause, time) => this.#log.put('transaction', transaction, cause, time),
       removeTransaction: (id, cause, time) => this.#log.remove('transaction', id, cause, time),
       transactions: this.#earlyReleases,
-      warn: (finding) => this.#warnings.add(finding),
+      warn: (finding) => this.#warn(finding),
     });
     this.#servers.set(server.id, { tracker, status: new ServerStatus(this.#log, server, this.now()) });
   }

@@ -1,9 +1,9 @@
 /** One execution of a test plan: starts the processes, runs the workload with its faults, cleans up and checks the history. */
 import { randomBytes } from 'node:crypto';
-import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { sourceLinesOf } from '../../checkers/core/blame.ts';
 import { Link } from '../../network/link.ts';
+import { isListening } from '../../network/listen.ts';
 import { LagMonitor } from '../../platform/node/event-loop-lag.ts';
 import { unlessAborted } from '../../platform/timeouts.ts';
 import { HumanError } from '../../protocol/errors.ts';
@@ -11,12 +11,12 @@ import type { FaultKind } from '../../protocol/faults.ts';
 import type { HistoryEvent, RunHeader, Unrecorded, Verdict } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { ExternalNode } from '../../runtimes/external/external-runtime.ts';
-import type { ClaimedRun, Endpoint } from '../../servers/core/admin.ts';
+import type { ClaimedRun } from '../../servers/core/admin.ts';
 import { errorInjectorFor } from '../../servers/error-injectors.ts';
 import type { RunCoverage } from '../coverage/run-coverage.ts';
 import { ActiveFaults } from '../faults/active-faults.ts';
 import { Failover } from '../faults/failover.ts';
-import { runCheckers, type TestPlan } from '../plan.ts';
+import { runCheckers, runWorkload, type TestPlan } from '../plan.ts';
 import { ClientGroup } from '../processes/client-group.ts';
 import type { ProcessOptions } from '../processes/process-allocator.ts';
 import { connectionsOf, namesOf, partsOf } from '../processes/process-spec.ts';
@@ -224,13 +224,7 @@ export class Run {
       debugged: debug?.process,
     });
     if (!faultless) this.#planned = stage.planned;
-    const injectors: { stop(): Promise<void> }[] = [];
-    try {
-      for (const start of plan.faults) injectors.push(await start(stage));
-      await unlessAborted(signal, plan.workload(stage));
-    } finally {
-      await Promise.all(injectors.map((injector) => injector.stop()));
-    }
+    await runWorkload(plan, stage, signal);
   }
 
   /** Records the current state of every server, except those that a fault has made unresponsive. */
@@ -348,14 +342,4 @@ function timeout(): HumanError {
     'timeout',
     text(`The scene did not finish within ${limit / 1000} s.`, `场景在 ${limit / 1000} 秒内没有结束。`),
   );
-}
-
-/** Returns whether a server is listening on the endpoint. A frozen or busy server counts as listening. */
-async function isListening({ host, port }: Endpoint): Promise<boolean> {
-  const { promise, resolve } = Promise.withResolvers<boolean>();
-  const socket = connect({ host, port });
-  socket.once('connect', () => resolve(true));
-  socket.once('error', () => resolve(false));
-  socket.setTimeout(500, () => resolve(true));
-  return promise.finally(() => socket.destroy());
 }

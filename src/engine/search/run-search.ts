@@ -25,8 +25,9 @@ import { stepsOf } from './run-interleaving.ts';
 import { byPriority, spreadAmong } from './run-order.ts';
 import { outcomeOf } from './run-trace.ts';
 import { type Capacity, isInconclusive } from './schedule-runner.ts';
-import { type Found, type SearchOptions, type SearchOutcome, search } from './search-loop.ts';
+import type { Found, SearchOutcome } from './search-loop.ts';
 import { type SearchPlan, type SearchSpace, scheduledPlan, testedIn } from './search-plan.ts';
+import { type SearchOptions, search } from './seeded-search.ts';
 import { batchSizeOf } from './workload/batch-size.ts';
 import { capacityOf, randomScript, systematicScripts } from './workload/generate-scripts.ts';
 
@@ -53,7 +54,7 @@ export interface SearchFailure extends Omit<Extract<SearchResult, { found: true 
   /** The minimized schedule. The `run` field contains a failing run of this schedule. */
   readonly minimized: Schedule;
   readonly run: RunResult;
-  readonly replays: Found['replays'];
+  readonly replays: Found<Schedule>['replays'];
   readonly passing: PassingRuns;
 }
 
@@ -121,7 +122,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
   let timeNotSkipped = false;
   const began = performance.now();
   let runs = 0;
-  let firstFailure: Found | undefined;
+  let firstFailure: Found<Schedule> | undefined;
   const strategy: SearchOptions = {
     faults: space.faults,
     rounds: [firstRound, ...map.followUps(seed), lastRound],
@@ -176,7 +177,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
       return tried.verdict;
     },
   };
-  const reportOf = (outcome: SearchOutcome): SearchReport => {
+  const reportOf = (outcome: SearchOutcome<Schedule>): SearchReport => {
     const ms = Math.round(outcome.ms);
     const evidence = outcome.found ? failedRuns.get(outcome.verdict) : undefined;
     const common = {
@@ -206,7 +207,11 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
   try {
     return reportOf(await search(strategy));
   } catch (error) {
-    const partial: SearchOutcome = firstFailure ?? { found: false, tries: runs, ms: performance.now() - began };
+    const partial: SearchOutcome<Schedule> = firstFailure ?? {
+      found: false,
+      tries: runs,
+      ms: performance.now() - began,
+    };
     if (signal.aborted) await options.onAborted?.(reportOf(partial));
     throw error;
   }

@@ -4,8 +4,6 @@ import type { Verdict } from '../../protocol/history.ts';
 import { isFailure } from '../../protocol/scene-evidence.ts';
 import { joinSentences } from '../../protocol/search-result.ts';
 import { type Text, text } from '../../protocol/text.ts';
-import { describeSchedule } from './descriptions.ts';
-import type { Schedule } from './fault-schedule.ts';
 
 /** The number of runs that may be submitted at once. */
 export interface Capacity {
@@ -14,7 +12,7 @@ export interface Capacity {
   widened(): Promise<void>;
 }
 
-export interface RunnerOptions {
+export interface RunnerOptions<S> {
   /** The time budget in milliseconds. Runs in progress are allowed to finish. */
   readonly budget: number;
   /** The maximum number of schedules. By default, only the time budget applies. */
@@ -23,31 +21,33 @@ export interface RunnerOptions {
   readonly signal: AbortSignal;
   readonly room: Capacity;
   /** Runs a schedule and returns its verdict. The signal aborts the run. */
-  tryOut(schedule: Schedule, signal: AbortSignal): Promise<Verdict>;
+  tryOut(schedule: S, signal: AbortSignal): Promise<Verdict>;
+  /** Returns the sentences that describe a schedule in progress messages. */
+  describe(schedule: S): Text[];
   /** @param fraction The fraction of the search budget that has been used, from 0 to 1. */
   progress(description: Text, fraction: number): void;
 }
 
 /** A run in which the code failed. */
-export interface FailedRun {
+export interface FailedRun<S> {
   readonly tries: number;
   /** The time from the start of the search to the failure, in milliseconds. */
   readonly ms: number;
-  readonly schedule: Schedule;
+  readonly schedule: S;
   readonly verdict: Verdict;
 }
 
 /** Runs as many schedules in parallel as capacity allows, until the time budget is used up. */
-export class ScheduleRunner {
-  readonly #options: RunnerOptions;
+export class ScheduleRunner<S> {
+  readonly #options: RunnerOptions<S>;
   readonly #began = performance.now();
-  readonly #underWay = new Map<Schedule, Promise<Verdict>>();
+  readonly #underWay = new Map<S, Promise<Verdict>>();
   #begun = 0;
   #failure: Verdict | undefined;
   /** The number of finished runs. */
   count = 0;
 
-  constructor(options: RunnerOptions) {
+  constructor(options: RunnerOptions<S>) {
     this.#options = options;
   }
 
@@ -56,7 +56,7 @@ export class ScheduleRunner {
     return performance.now() - this.#began;
   }
 
-  isRunning(schedule: Schedule): boolean {
+  isRunning(schedule: S): boolean {
     return this.#underWay.has(schedule);
   }
 
@@ -71,10 +71,10 @@ export class ScheduleRunner {
    * @param overtime Whether to ignore the time budget.
    */
   async *failures(
-    schedules: Iterable<Schedule>,
+    schedules: Iterable<S>,
     isDone: () => boolean = () => false,
     overtime = false,
-  ): AsyncGenerator<FailedRun, void> {
+  ): AsyncGenerator<FailedRun<S>, void> {
     const { budget, most = Number.POSITIVE_INFINITY, room } = this.#options;
     // The search resumes only if the previous failure was not reproducible.
     this.#failure = undefined;
@@ -99,10 +99,10 @@ export class ScheduleRunner {
     }
   }
 
-  #begin(schedule: Schedule): void {
+  #begin(schedule: S): void {
     this.#begun += 1;
     this.#options.progress(
-      progressMessage(this.count, schedule, this.#failure),
+      progressMessage(this.count, this.#options.describe(schedule), this.#failure),
       Math.min(1, this.ms / this.#options.budget),
     );
     const verdict = runSchedule(this.#options, schedule);
@@ -116,7 +116,7 @@ export class ScheduleRunner {
  * @throws HumanError if the run aborts for a reason that prevents further searching.
  * @throws The signal's reason if aborted.
  */
-export async function runSchedule({ tryOut, signal }: RunnerOptions, schedule: Schedule): Promise<Verdict> {
+export async function runSchedule<S>({ tryOut, signal }: RunnerOptions<S>, schedule: S): Promise<Verdict> {
   signal.throwIfAborted();
   const verdict = await tryOut(schedule, signal);
   // A canceled run also has a verdict, but it only reports the cancellation.
@@ -138,14 +138,7 @@ export function isInconclusive({ outcome, reason = '' }: Verdict): boolean {
   return outcome === 'unknown' || (outcome === 'aborted' && inconclusive.has(reason));
 }
 
-/**
- * Returns whether the code under test failed. Failures include invariant violations and client errors such as crashes.
- */
-
-function progressMessage(tries: number, schedule: Schedule, failure: Verdict | undefined): Text {
-  const description = schedule.order
-    ? [text('Interleave the commands of two concurrent clients.', '调整两个并发客户端的命令交错顺序。')]
-    : describeSchedule(schedule);
+function progressMessage(tries: number, description: Text[], failure: Verdict | undefined): Text {
   if (description.length === 0) description.push(text('Run without faults.', '不注入任何故障。'));
   const passed = text(
     `No failure after ${tries} ${tries === 1 ? 'run' : 'runs'}. `,

@@ -76,6 +76,19 @@ export class SourceLines {
     this.#folders.set(server, folder);
   }
 
+  /** Stops accepting hook records for a proxy that has closed. */
+  async forget(server: string): Promise<void> {
+    const folder = this.#folders.get(server);
+    this.#folders.delete(server);
+    if (folder) await removeFolder(folder).catch(() => {});
+  }
+
+  /** Returns a reader for the records of one connection. The caller must close it. */
+  readerFor(server: string, clientPort: number, pid?: number): OriginReader | undefined {
+    const folder = this.#folders.get(server);
+    return folder === undefined ? undefined : new OriginReader(folder, clientPort, pid);
+  }
+
   /** Returns the variables to add to `inherited` so that a program reports its source lines. */
   environment(inherited: Readonly<Record<string, string | undefined>>): Record<string, string> {
     const { node, python, java } = this.#hooks;
@@ -92,8 +105,8 @@ export class SourceLines {
     return {
       opened: (connection) => {
         const { server, clientPort, client } = connection;
-        const folder = this.#folders.get(server);
-        if (folder) this.#readers.set(connection, new OriginReader(folder, clientPort, client.pid));
+        const reader = this.readerFor(server, clientPort, client.pid);
+        if (reader) this.#readers.set(connection, reader);
         sink.opened(connection);
       },
       command: (command) => {

@@ -15,7 +15,7 @@ import type { Budget, limits } from './decoding-budget.ts';
 type Side = 'fromClient' | 'fromServer';
 type GapReason = Parameters<TrafficSink['gap']>[1];
 
-const decoders: Record<InspectedKind, new (listener: DecoderListener) => Decoder> = {
+export const decoders: Record<InspectedKind, new (listener: DecoderListener) => Decoder> = {
   redis: RedisDecoder,
   postgres: PostgresDecoder,
   zookeeper: ZooKeeperDecoder,

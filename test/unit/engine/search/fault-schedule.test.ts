@@ -8,7 +8,7 @@ import {
   randomSchedule,
   scheduleKey,
 } from '../../../../src/engine/search/fault-schedule.ts';
-import { seededSchedules } from '../../../../src/engine/search/search-loop.ts';
+import { seededSchedules } from '../../../../src/engine/search/seeded-search.ts';
 import { lockSearch } from '../../../../src/workloads/locks/lock-search.ts';
 
 const runs = { numRuns: 2_000, seed: 42 };

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Schedule } from '../../../../src/engine/search/fault-schedule.ts';
-import { reproduceAttempts, type SearchOptions, search } from '../../../../src/engine/search/search-loop.ts';
+import { reproduceAttempts } from '../../../../src/engine/search/search-loop.ts';
+import { type SearchOptions, search } from '../../../../src/engine/search/seeded-search.ts';
 import { HumanError } from '../../../../src/protocol/errors.ts';
 import type { Verdict } from '../../../../src/protocol/history.ts';
 import { isFailure } from '../../../../src/protocol/scene-evidence.ts';

@@ -1,6 +1,6 @@
 /** Generates the sections of the CLI reference from the definitions that `dlab` uses to parse its arguments. */
 import { type Command, type CommandName, commandNames, commands } from '../../src/cli/arguments/command-definitions.ts';
-import { synopsis } from '../../src/cli/arguments/help.ts';
+import { synopses } from '../../src/cli/arguments/help.ts';
 import { globalOptions, type Option, type Options } from '../../src/cli/arguments/shared-options.ts';
 import { failureOf } from '../../src/cli/output/errors-and-exit-codes.ts';
 import { exitCodeOf, stopSignals } from '../../src/cli/signals.ts';
@@ -57,7 +57,7 @@ function commandSection(name: CommandName, language: Language): string {
   const rows = [...argumentRows(name, language), ...optionRows(options, language)];
   const blocks = [
     `## dlab ${name}\n`,
-    `${synopsis(name)[language].replace(/dlab .*/, code)}\n`,
+    ...synopses(name).map((line) => `${line[language].trim().replace(/dlab .*/, code)}\n`),
     `${withCodeSpans([summary[language], details?.[language]].join(language === 'en' ? ' ' : '')).trim()}\n`,
     rows.length > 0 && localizedTable([text('Argument or option', '参数或选项'), description], rows, language),
     ['```sh', ...examples.map((args) => `dlab ${name} ${args}`.trimEnd()), '```\n'].join('\n'),

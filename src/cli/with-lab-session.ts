@@ -27,16 +27,22 @@ export function withLabSession<T>(
   return interruptible((signal) => withLabSessionUntil(signal, all, settings, work));
 }
 
+/** Sets up redaction and cleanup for this process, and returns the settings with absolute paths. */
+export function prepareToStartServers(settings: Settings): Settings {
+  const resolved = withResolvedPaths(settings, process.cwd());
+  registerPasswordsIn(settings);
+  bypassProxyForLoopback();
+  cleanUpWhenKilled();
+  return resolved;
+}
+
 async function withLabSessionUntil<T>(
   signal: AbortSignal,
   { labs, catalogue }: Pick<AllLabs, 'labs' | 'catalogue'>,
   settings: Settings,
   work: (context: SessionContext) => Promise<T>,
 ): Promise<T> {
-  const resolved = withResolvedPaths(settings, process.cwd());
-  registerPasswordsIn(settings);
-  bypassProxyForLoopback();
-  cleanUpWhenKilled();
+  const resolved = prepareToStartServers(settings);
   let runtime = '';
   const session = new LabSession({
     labs,

@@ -29,6 +29,7 @@ export const publishedNames = {
   'freeze:overtaken': 'paused-and-overtaken',
   'hold:discard-late': 'response-lost-late',
   'reject:repeatedly': 'repeated-errors',
+  'time-skip': 'time-skip',
   ...errorNames,
 } as const satisfies Record<FaultCaseId, string>;
 

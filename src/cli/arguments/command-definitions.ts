@@ -2,6 +2,7 @@
 import { exerciseLanguageIds } from '../../protocol/exercise-languages.ts';
 import { searchSeconds } from '../../protocol/search-result.ts';
 import { type Text, text } from '../../protocol/text.ts';
+import { appOptions } from './app-options.ts';
 import {
   clientOptions,
   type globalOptions,
@@ -17,6 +18,8 @@ export interface Command {
   readonly summary: Text;
   readonly details?: Text;
   readonly argument?: { readonly name: string; readonly optional?: true; readonly repeatable?: true };
+  /** An option that takes the place of the argument and the required options. */
+  readonly alternative?: string;
   /** Whether the arguments after `--` are a program to run. */
   readonly takesProgram?: true;
   readonly options: Options;
@@ -104,15 +107,30 @@ export const commands = {
     ],
   },
   break: {
-    summary: text('Search for faults that break your code.', '搜索能攻破代码的故障。'),
+    summary: text('Search for faults that break your code or your service.', '搜索能攻破代码或服务的故障。'),
     details: text(
       'Injects faults between the commands your code sends, runs generated workloads, explores interleavings of concurrent clients, and then tries random fault schedules. Accepts code in any supported language. If the code fails, reports the smallest failing set of faults found and exits with code 1. An incomplete search exits with code 0 unless you specify --strict.',
       '在代码发出的命令之间注入故障，运行生成的工作负载，探索并发客户端的交错顺序，再尝试随机故障组合。代码可以使用任何受支持的语言。代码被攻破时，报告找到的最小故障组合，退出码为 1。搜索未完成时退出码为 0，除非指定了 --strict。',
     ),
     argument: { name: 'lab' },
-    options: { ...clientOptions, ...searchOptions, junit, ...serverOptions },
+    alternative: 'app',
+    options: { ...clientOptions, ...appOptions, ...searchOptions, junit, ...serverOptions },
     requires: ['client', 'command'],
-    examples: ['redis-lock --client mine', 'redis-lock --client lock.py --seed 7 --strict'],
+    examples: [
+      'redis-lock --client mine',
+      'redis-lock --client lock.py --seed 7 --strict',
+      '--app .distributed-lab/app.json',
+      '--app .distributed-lab/app.json --replay --junit report.xml',
+    ],
+  },
+  init: {
+    summary: text('Create a service file for dlab break --app.', '为 dlab break --app 创建服务文件。'),
+    details: text(
+      'Writes .distributed-lab/app.json in the current folder, with a start command that suits the project. An existing file is never overwritten.',
+      '在当前文件夹中写入 .distributed-lab/app.json，并根据项目类型填写启动命令。不会覆盖已有的文件。',
+    ),
+    options: {},
+    examples: [''],
   },
   check: {
     summary: text('Recheck a saved history or shared page.', '重新检查已保存的历史或分享的网页。'),

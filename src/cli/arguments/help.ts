@@ -15,16 +15,22 @@ export function helpHint(name?: CommandName): Text {
 }
 
 export function synopsis(name?: CommandName): Text {
-  const { takesProgram, requires, options }: Partial<Command> = name ? commands[name] : {};
-  const required = requires?.map((each) => `--${each} ${options?.[each]?.value}`).join(' | ');
+  return synopses(name)[0];
+}
+
+/** Returns one line for each way to call a command. */
+export function synopses(name?: CommandName): [Text, ...Text[]] {
+  const { takesProgram, requires, options, alternative }: Partial<Command> = name ? commands[name] : {};
+  const flag = (each: string): string => `--${each} ${options?.[each]?.value}`;
   const parts = [
     name ? withArgument(name) : '<command>',
-    required && `(${required})`,
+    requires && `(${requires.map(flag).join(' | ')})`,
     '[options]',
     takesProgram && '[-- <command>]',
   ];
   const call = `dlab ${parts.filter(Boolean).join(' ')}`;
-  return text(`Usage: ${call}`, `用法：${call}`);
+  const other = alternative && `dlab ${name} ${flag(alternative)} [options]`;
+  return [text(`Usage: ${call}`, `用法：${call}`), ...(other ? [text(`   or: ${other}`, `或者：${other}`)] : [])];
 }
 
 /** Returns the help for one command, or the overview if `name` is undefined. */
@@ -57,7 +63,7 @@ export function helpLines(name: CommandName | undefined, language: Language): st
   }
   const { summary, details, options }: Command = commands[name];
   return [
-    synopsis(name)[language],
+    ...synopses(name).map((line) => line[language]),
     ...paragraph(summary),
     ...paragraph(details),
     ...section(text('Options:', '选项：'), table(optionRows(options, language))),

@@ -59,9 +59,11 @@ function commandNamed(typed: string): CommandName {
  * @throws HumanError 'wrong-use' if they are invalid.
  */
 export function parse<Name extends CommandName>(name: Name, args: readonly string[]): Arguments<Name> {
-  const { options, takesProgram, argument, requires }: Command = commands[name];
+  const definition: Command = commands[name];
+  const { options, takesProgram, alternative = '' } = definition;
   const { own, command: program } = takesProgram ? splitAtSeparator(args) : { own: [...args], command: undefined };
   const { values, positionals } = readOptions(own, { ...options, ...globalOptions }, name);
+  const { argument, requires }: Partial<Command> = alternative in values ? {} : definition;
   if (argument && !argument.optional && positionals.length === 0) {
     throw usageError(text(`Missing argument <${argument.name}>.`, `缺少参数 <${argument.name}>。`), synopsis(name));
   }
@@ -72,7 +74,7 @@ export function parse<Name extends CommandName>(name: Name, args: readonly strin
   requireOne(`dlab ${name}`, requires, values);
   for (const given of Object.keys(values)) {
     requireOne(`--${given}`, options[given]?.requires, values);
-    const other = options[given]?.conflicts;
+    const other = given === alternative ? definition.requires?.find((one) => one in values) : options[given]?.conflicts;
     if (other !== undefined && other in values) {
       throw usageError(text(`Specify --${other} or --${given}, not both.`, `--${other} 和 --${given} 不能同时使用。`));
     }

@@ -8,9 +8,10 @@ import { search } from '../run-search.ts';
 import { readSettings } from '../settings-file.ts';
 import { withLabSession } from '../with-lab-session.ts';
 
-/** `dlab break <lab>` */
+/** `dlab break <lab>` and `dlab break --app <file>` */
 export function breakCommand({ values, positionals: [id = ''] }: Arguments<'break'>): Promise<number> {
   return collectResults('break', values.junit, async (report) => {
+    if (values.app !== undefined) return (await import('./break-app.ts')).breakApp(values.app, values, report);
     const settings = await readSettings(values.settings, values.runtime);
     const all = await allLabs();
     const { lab } = knownLab(all, id);

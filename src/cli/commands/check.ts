@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { checkInvariants } from '../../app-testing/run/checker.ts';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { checkInterruptedRun } from '../../checkers/core/interrupted-run.ts';
 import { storedScene } from '../../course/check-stored-run.ts';
@@ -6,6 +7,7 @@ import { isExpected, type Scene } from '../../course/lab.ts';
 import { checkStored } from '../../history/damaged-history.ts';
 import { readHistory } from '../../history/read.ts';
 import { userPath } from '../../platform/files/user-path.ts';
+import { appLabId } from '../../protocol/app/evidence.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
@@ -22,27 +24,26 @@ export function check({ values, positionals: [file = ''] }: Arguments<'check'>):
   return collectResults('check', values.junit, async (report) => report(await checkFile(userPath(file, 'dlab check'))));
 }
 
+async function findScene(id: string, sceneId: string): Promise<Scene> {
+  const lab = labNamed(await allLabs(), id);
+  if (lab) return storedScene(lab, sceneId);
+  throw new HumanError(
+    'unknown-lab',
+    text(`This history belongs to the lab '${id}', which was not found.`, `这份历史属于实验 '${id}'，但找不到该实验。`),
+    text(
+      'If it is a workspace lab, run this command inside its workspace.',
+      '如果它是工作区实验，请在对应的工作区中运行此命令。',
+    ),
+  );
+}
+
 async function checkFile(file: string): Promise<Result> {
   const { history, truncated } = await readHistory(file);
   const { lab: id, scene: sceneId, client } = history.header;
-  const lab = labNamed(await allLabs(), id);
-  if (!lab) {
-    throw new HumanError(
-      'unknown-lab',
-      text(
-        `This history belongs to the lab '${id}', which was not found.`,
-        `这份历史属于实验 '${id}'，但找不到该实验。`,
-      ),
-      text(
-        'If it is a workspace lab, run this command inside its workspace.',
-        '如果它是工作区实验，请在对应的工作区中运行此命令。',
-      ),
-    );
-  }
-  const scene = storedScene(lab, sceneId);
+  const scene = id === appLabId ? undefined : await findScene(id, sceneId);
   const recorded = history.events.findLast((event) => event.type === 'verdict');
-  const result = checkStored(file, () => checkScene(scene, history.events, recorded));
-  const expected = isExpected(scene, history.header, result.outcome);
+  const result = checkStored(file, () => checkScene(scene ?? { check: checkInvariants }, history.events, recorded));
+  const expected = scene ? isExpected(scene, history.header, result.outcome) : result.outcome === 'holds';
   const incomplete = result.outcome === recorded?.outcome ? recorded.incomplete : undefined;
   const { sign, status, note } = sceneMarks({ outcome: result.outcome, expected, incomplete });
   const name = `${sceneId} · ${client}`;
@@ -75,7 +76,7 @@ async function checkFile(file: string): Promise<Result> {
 
 /** Rechecks a history. An unfinished or size-limited history is missing events, so it keeps its recorded verdict. */
 function checkScene(
-  scene: Scene,
+  scene: Pick<Scene, 'check'>,
   events: readonly HistoryEvent[],
   recorded: Verdict | undefined,
 ): CheckResult | Verdict {

@@ -1,21 +1,19 @@
-import { mkdir } from 'node:fs/promises';
-import { dirname, resolve, sep } from 'node:path';
+import { resolve } from 'node:path';
 import { maskableWords } from '../../course/check-stored-run.ts';
 import { isInExercise, type Lab, type Scene } from '../../course/lab.ts';
 import { findScene, idOf, noSearch } from '../../course/lookup.ts';
 import type { CodeChoice } from '../../course/session/lab-session.ts';
 import type { SavedRun } from '../../course/session/run-presenter.ts';
 import { readHistory } from '../../history/read.ts';
-import { labsFolder, pageFolder } from '../../platform/package-paths.ts';
 import { type LabInfo, mine } from '../../protocol/catalogue.ts';
 import type { Verdict } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
-import { sharePage } from '../../sharing/run-page.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language, usageError } from '../arguments/language-and-usage-error.ts';
 import { allLabs, knownLab, unknownName } from '../find-labs.ts';
 import { collectResults, type Result } from '../output/collect-results.ts';
 import { progress } from '../output/output.ts';
+import { writeRunPage } from '../output/run-page.ts';
 import { formatScene, untestedSign } from '../output/scene-result.ts';
 import { type SearchSubject, searchStatus } from '../output/search-result.ts';
 import { clientLabel, resolveClient } from '../resolve-client.ts';
@@ -122,17 +120,10 @@ async function writePage(
   info: LabInfo,
   userFile: string | undefined,
 ): Promise<void> {
-  // If the folder cannot be created, writing the page reports the error.
-  await mkdir(dirname(page), { recursive: true }).catch(() => {});
-  const folders = [process.cwd(), ...(userFile === undefined ? [] : [dirname(userFile)])];
-  await sharePage((await readHistory(history)).history, page, {
+  await writeRunPage((await readHistory(history)).history, page, {
     lab: info,
     maskable: (words) => maskableWords(lab, history, words),
     mine: userFile,
-    isOwn: (file) => folders.some((folder) => resolve(file).startsWith(folder + sep)),
-    package: dirname(labsFolder),
-    assets: pageFolder,
-    language,
   });
 }
 

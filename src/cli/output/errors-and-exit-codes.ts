@@ -23,6 +23,7 @@ const usageErrors = [
   'unknown-client',
   'bad-setting',
   'broken-lab',
+  'bad-app-file',
   'bad-guide',
   'no-file',
   'unfit-library',

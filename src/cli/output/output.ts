@@ -19,7 +19,7 @@ export type Line = string | { readonly verbatim: string };
 const updateIntervalMs = 3000;
 const eraseLine = '\r\x1b[K';
 /** JSON fields that contain paths. These fields are not redacted, because scripts need to open the files. */
-const pathFields = ['file', 'history', 'page', 'path', 'folder', 'junit'];
+const pathFields = ['file', 'history', 'page', 'path', 'folder', 'junit', 'test'];
 
 let mode = { json: false, progress: false };
 let progressShown = false;

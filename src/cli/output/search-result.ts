@@ -26,6 +26,10 @@ const interruptedSearch = text(
   '搜索已中断，这是目前为止的结果。',
 );
 
+/** Explains why a search is not complete. */
+export const searchCaveat = (interrupted = false): string =>
+  (interrupted ? interruptedSearch : incompleteSearch)[language];
+
 /** Returns the test status of a search. An incomplete search is never reported as passed. */
 export function searchStatus(failed: boolean, complete: boolean, requireComplete = false): Result['status'] {
   if (failed || (requireComplete && !complete)) return 'failure';
@@ -35,7 +39,7 @@ export function searchStatus(failed: boolean, complete: boolean, requireComplete
 export function formatSearch(subject: SearchSubject, result: SearchResult, requireComplete?: boolean): Result {
   const complete = !subject.interrupted && isComplete(result);
   const summary = searchSummary(result)[language];
-  const caveat = complete ? undefined : (subject.interrupted ? interruptedSearch : incompleteSearch)[language];
+  const caveat = complete ? undefined : searchCaveat(subject.interrupted);
   const found = result.found ? result : undefined;
   const line = found?.verdict.line;
   return {
@@ -55,7 +59,7 @@ export function formatSearch(subject: SearchSubject, result: SearchResult, requi
   };
 }
 
-function searchJson(result: SearchResult): object {
+export function searchJson(result: SearchResult): object {
   const { found, seed, tries, ms, orders } = result;
   const common = {
     found,

@@ -21,12 +21,13 @@ function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly vers
   );
 }
 
+export const systemDatabases = `('mysql', 'sys', 'information_schema', 'performance_schema')`;
+
 /** Lists all databases except the system databases. */
 async function databases(client: Connection): Promise<string[]> {
-  const system = `('mysql', 'sys', 'information_schema', 'performance_schema')`;
   const rows = await rowsOf<{ name: string }>(
     client,
-    `SELECT schema_name AS name FROM information_schema.schemata WHERE schema_name NOT IN ${system} ORDER BY 1`,
+    `SELECT schema_name AS name FROM information_schema.schemata WHERE schema_name NOT IN ${systemDatabases} ORDER BY 1`,
   );
   return rows.map(({ name }) => name);
 }

@@ -19,7 +19,7 @@ END $$;`;
  * Moves all timestamp columns back without firing triggers. Changes nothing while a transaction is open or prepared,
  * because its rows could not be aged with the others, or if a constraint rejects the change.
  */
-const ageRows = (ms: number): string => `DO $$ DECLARE aged record; BEGIN
+export const ageRows = (ms: number): string => `DO $$ DECLARE aged record; BEGIN
   IF EXISTS (SELECT FROM pg_prepared_xacts) OR EXISTS (
     SELECT FROM pg_stat_activity
     WHERE backend_type = 'client backend' AND xact_start IS NOT NULL AND application_name NOT LIKE '${claimMark}%'

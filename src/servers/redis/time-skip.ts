@@ -11,7 +11,7 @@ import { connectRedis } from './connection.ts';
  * are about to expire. Those keys get 1 ms, because Redis reports a TTL of 0 as a deletion. A replica is left to its
  * master. XCLAIM with JUSTID keeps the delivery count, but would drop a pending entry whose message was deleted.
  */
-const age = `
+export const age = `
 local ms, longest, pending, due = tonumber(ARGV[1]), 0, 0, {}
 if string.find(redis.call('info', 'replication'), 'role:slave') then return {0, 0, due} end
 for _, key in ipairs(redis.call('keys', '*')) do

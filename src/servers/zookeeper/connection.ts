@@ -92,11 +92,11 @@ export class ZooKeeperSession {
     this.#client.once('disconnected', listener);
   }
 
-  create(path: string, data: string, kind: 'persistent' | 'ephemeral'): Promise<string> {
+  create(path: string, data: string | Buffer, kind: 'persistent' | 'ephemeral'): Promise<string> {
     return this.#request((done: Done<[string]>) => this.#client.create(path, Buffer.from(data), modeFlags[kind], done));
   }
 
-  async set(path: string, data: string): Promise<void> {
+  async set(path: string, data: string | Buffer): Promise<void> {
     await this.#request((done: Done<[RawStat]>) => this.#client.setData(path, Buffer.from(data), -1, done));
   }
 
@@ -112,10 +112,14 @@ export class ZooKeeperSession {
     return this.#request((done: Done<[string[]]>) => this.#client.getChildren(path, watcher, done));
   }
 
-  async data(path: string, watcher?: RawWatch): Promise<{ readonly data: string; readonly stat: RawStat }> {
+  async data(
+    path: string,
+    watcher?: RawWatch,
+    encoding: BufferEncoding = 'utf8',
+  ): Promise<{ readonly data: string; readonly stat: RawStat }> {
     const { promise, resolve, reject } = Promise.withResolvers<{ data: string; stat: RawStat }>();
     this.#client.getData(path, watcher, (error, data, stat) =>
-      error ? reject(error) : resolve({ data: data?.toString('utf8') ?? '', stat }),
+      error ? reject(error) : resolve({ data: data?.toString(encoding) ?? '', stat }),
     );
     return within(this.#limit, promise);
   }

@@ -1,0 +1,121 @@
+/** Describes a run's faults and what the service did afterward. */
+import { formatList, joinSentences } from '../../checkers/core/message-formatting.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { describeTimeSkip } from '../../protocol/time-skips.ts';
+import type { CaseRun } from '../run/run-case.ts';
+import type { Injected } from '../run/stage.ts';
+import type { Attempt, Step } from '../run/trace.ts';
+
+export function describeFault({
+  fault: { fault, side, occurrence, ms = 0 },
+  step: { command, attempt, invoke },
+}: Injected): Text {
+  const who = invoke?.process ?? command.connection.client.id;
+  const name = command.statement.label + (occurrence > 1 ? ` #${occurrence}` : '');
+  const request = attempt?.invoke.operation;
+  const within = request ? text(`in ${request}`, `处理 ${request} 时`) : text('in background work', '执行后台任务时');
+  const where = text(
+    `${side} ${name} ${within.en}`,
+    `${within['zh-cn']}，在 ${name} ${side === 'before' ? '之前' : '之后'}`,
+  );
+  switch (fault) {
+    case 'pause':
+      return text(`${who} pauses ${where.en}.`, `${who} ${where['zh-cn']}暂停。`);
+    case 'crash':
+      return text(`${who} crashes ${where.en}.`, `${who} ${where['zh-cn']}宕机。`);
+    case 'drop-reply':
+      return text(
+        `The server runs ${who}'s ${name} ${within.en}, but the reply is lost.`,
+        `${who} ${within['zh-cn']}发出的 ${name} 已被服务器执行，但响应丢失。`,
+      );
+    case 'skip-time': {
+      const skip = describeTimeSkip(ms * 1e6);
+      return text(
+        `${who} pauses ${where.en} while ${skip.en}.`,
+        `${who} ${where['zh-cn']}暂停，其间${skip['zh-cn']}。`,
+      );
+    }
+  }
+}
+
+/** Returns whether a request or a driver sent the command with the dropped reply again. */
+export function wasResent({
+  stage: {
+    injected: [first],
+    trace,
+  },
+}: CaseRun): boolean {
+  if (first?.fault.fault !== 'drop-reply') return false;
+  const { step } = first;
+  const isRepeat = (args: unknown): boolean => JSON.stringify(args) === JSON.stringify(step.command.args);
+  return [...trace.steps.values()].some(
+    ({ parent, time = 0, command }) => parent === step.parent && time > (step.time ?? 0) && isRepeat(command.args),
+  );
+}
+
+const maxListed = 3;
+
+/** Names the writes that follow a fault. It prefers those that failed, and then those on the same table or key. */
+function writesAfter(faulted: Step, steps: readonly Step[]): Text | undefined {
+  const { subjects } = faulted.command.statement;
+  const writes = steps.filter(
+    ({ after, time = 0, command }) =>
+      after && time > (faulted.time ?? 0) && ['write', 'commit'].includes(command.statement.role),
+  );
+  const related = writes.filter(({ command }) => command.statement.subjects.some((one) => subjects.includes(one)));
+  const best = [writes.filter(({ reply }) => reply?.error), related, writes].find((some) => some.length > 0);
+  return best && formatList([...new Set(best.map(({ command }) => command.statement.label))].slice(0, maxListed));
+}
+
+/** Describes what the requests did during a pause, how each attempt ended, and what background work did after a fault. */
+export function describeReaction(run: CaseRun): Text {
+  const { trace, injected } = run.stage;
+  const stepsOf = (attempt?: Attempt): Step[] => [...trace.steps.values()].filter((step) => step.attempt === attempt);
+  const endOf = ({ invoke }: Attempt): number =>
+    trace.events.findLastIndex((event) => 'op' in event && event.op === invoke.op);
+  const blocked: Text[] = [];
+  const endings = trace.attempts
+    .toSorted((a, b) => endOf(a) - endOf(b))
+    .map((attempt) => {
+      const {
+        invoke: { process, operation },
+        response,
+        request,
+      } = attempt;
+      const own = injected.find(({ step }) => step.attempt === attempt);
+      const steps = stepsOf(attempt).filter(({ after }) => after);
+      const result = response?.status
+        ? text(`returned ${response.status}`, `返回 ${response.status}`)
+        : text('did not respond', '没有响应');
+      const say = (en: string, zh: string): Text => text(`${en} and ${result.en}.`, `${zh}，${result['zh-cn']}。`);
+      if (trace.attempts.find((one) => one.request === request) !== attempt)
+        return say(`${process} received a retry of ${operation}`, `${process} 收到 ${operation} 的重试`);
+      const label = own?.step.command.statement.label;
+      if (own && wasResent(run)) return say(`${process} sent ${label} again`, `${process} 再次发送 ${label}`);
+      if (own?.fault.fault === 'pause' || own?.fault.fault === 'skip-time') {
+        const writes = writesAfter(own.step, steps);
+        return writes
+          ? say(`${process} resumed, sent ${writes.en},`, `${process} 恢复后发送 ${writes['zh-cn']}`)
+          : say(`${process} resumed`, `${process} 恢复运行`);
+      }
+      if (!steps[0]?.overtakes) return say(`${process} received ${operation}`, `${process} 收到 ${operation}`);
+      const next = steps.find(({ overtakes }) => !overtakes)?.command.statement.label;
+      if (!next)
+        return say(`During the pause, ${process} ran ${operation}`, `暂停期间，${process} 执行了 ${operation}`);
+      blocked.push(
+        text(
+          `During the pause, ${process} ran ${operation} until it had to wait at ${next}.`,
+          `暂停期间，${process} 执行 ${operation}，直到在 ${next} 处等待。`,
+        ),
+      );
+      return say(`${process} continued`, `${process} 继续执行`);
+    });
+  const [first] = injected;
+  const writes = first && writesAfter(first.step, stepsOf());
+  const background = writes
+    ? text(`After the fault, background work sent ${writes.en}.`, `故障之后，后台任务发送了 ${writes['zh-cn']}。`)
+    : first &&
+      !first.step.attempt &&
+      text('After the fault, background work wrote nothing.', '故障之后，后台任务没有写入任何数据。');
+  return joinSentences([...blocked, ...endings, ...(background ? [background] : [])]);
+}

@@ -1,0 +1,78 @@
+/** Turns a scenario's search into its result, and saves the history and the regression test. */
+import { portablePath, saveTest } from '../../app-file/saved-tests.ts';
+import type { AppSearchResult } from '../../protocol/app/results.ts';
+import { errorMessage } from '../../protocol/errors.ts';
+import { text } from '../../protocol/text.ts';
+import type { CaseRun } from '../run/run-case.ts';
+import type { ScenarioRunner } from '../search/scenario-runner.ts';
+import type { ScenarioSearch } from '../search/search-scenario.ts';
+import { describeFault } from './descriptions.ts';
+import { explain, saveHistory } from './explain.ts';
+
+export async function searchResultOf(
+  runner: ScenarioRunner,
+  { map, tries, ms, pairsRun, failure }: ScenarioSearch,
+  seed: number,
+): Promise<AppSearchResult> {
+  const { scenario, warnings, notes, baseline, deployment } = runner;
+  const { app, signal } = deployment.sandbox;
+  const run = failure?.run ?? (baseline.runs[0] as CaseRun);
+  const verdict = explain(run, failure?.replays ?? { of: 0, failed: 0 });
+  const history = await saveHistory(run, verdict);
+  const result = {
+    scenario,
+    warnings,
+    notes,
+    history,
+    cases: map.cases,
+    ...(signal.aborted && { interrupted: true as const }),
+  };
+  const common = { seed, tries, ms, places: map.places };
+  if (!failure) {
+    const all = map.pairs.length;
+    if (pairsRun < all) {
+      notes.push(
+        text(
+          `The search ran ${pairsRun} of ${all} interleavings with two pauses. Increase the time limit to run the rest.`,
+          `含两次暂停的交错顺序共 ${all} 种，已运行 ${pairsRun} 种。如需运行其余部分，请增加时间上限。`,
+        ),
+      );
+    }
+    return { ...result, search: { found: false, ...common } };
+  }
+  const { injected } = run.stage;
+  const test = await saveTest(app.root, {
+    format: 1,
+    app: portablePath(app.root, app.file),
+    invariant: verdict.finding?.invariant ?? '',
+    description: verdict.diagnosis?.fault ?? verdict.sentence,
+    ...run.planned,
+  }).catch((error: unknown) => {
+    notes.push(
+      text(
+        `The regression test could not be saved: ${errorMessage(error)}`,
+        `无法保存回归测试：${errorMessage(error)}`,
+      ),
+    );
+    return undefined;
+  });
+  return {
+    ...result,
+    test,
+    search: {
+      found: true,
+      ...common,
+      schedule: failure.original.stage.injected.map(describeFault),
+      shrunk: injected.map(describeFault),
+      faults: injected.map(({ fault: { fault, ...point }, step: { command } }) => ({
+        kind: fault,
+        target: command.connection.client.id,
+        command: command.statement.label,
+        ...point,
+      })),
+      playbacks: failure.replays,
+      verdict,
+      file: history,
+    },
+  };
+}

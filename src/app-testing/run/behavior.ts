@@ -1,0 +1,21 @@
+/** What the fault-free runs have shown about a scenario. Later runs use it to attribute commands and to time their waits. */
+import type { AppCommand } from '../system/gateway.ts';
+
+export class Behavior {
+  /** The {@link originOf} each command that an instance has sent while it had no request. */
+  readonly background = new Set<string>();
+  /** The shapes of the commands that an idle service sends. Only their nonempty replies are injection points. */
+  readonly polls = new Set<string>();
+  /** The most times that one request has sent each shape. A request that sends it more often is retrying. */
+  readonly repetitions = new Map<string, number>();
+  /** The families of the keys that serve as leases. */
+  readonly leaseKeys = new Set<string>();
+  /** The longest that a request has taken to complete its next command, in milliseconds. */
+  longestStep = 0;
+  /** How long background work takes to react to a request, in milliseconds. It is 0 if there is no background work. */
+  reaction = 0;
+}
+
+export function originOf({ statement, origin }: AppCommand): string {
+  return `${statement.shape} ${origin?.line?.file}:${origin?.line?.line}`;
+}

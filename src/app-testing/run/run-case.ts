@@ -1,0 +1,80 @@
+/** Runs one case of a scenario as a test plan, on clean data. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { AppScenario } from '../../app-file/schema.ts';
+import { type PlanSteps, runCheckers, runWorkload } from '../../engine/plan.ts';
+import type { AppCase } from '../../protocol/app/cases.ts';
+import type { AppWarning } from '../../protocol/app/results.ts';
+import type { Verdict } from '../../protocol/history.ts';
+import type { Deployment } from '../system/deployment.ts';
+import type { Behavior } from './behavior.ts';
+import { checkInvariants, type Violation, violationEvent } from './checker.ts';
+import { injectFaults, measureLeases } from './injectors.ts';
+import { runSetup } from './setup.ts';
+import { AppStage } from './stage.ts';
+import { Workload } from './workload.ts';
+
+export interface CaseRun {
+  readonly planned: AppCase;
+  readonly stage: AppStage;
+  readonly startedAt: Date;
+  readonly verdict: Verdict;
+  readonly violation: Violation | undefined;
+  readonly warnings: readonly AppWarning[];
+}
+
+export interface RunMode {
+  /** 'observe' waits for unknown background work, and 'measure' looks for leases. Neither injects faults. */
+  readonly purpose?: 'observe' | 'measure';
+  readonly mayUseSpare?: boolean;
+}
+
+/** Returns whether every planned fault was injected. */
+export const isReached = ({ planned, stage }: CaseRun): boolean => stage.injected.length === planned.faults.length;
+
+/** @throws HumanError if the service or its file is at fault, or the signal's reason. */
+export function runCase(
+  deployment: Deployment,
+  behavior: Behavior,
+  planned: AppCase,
+  { purpose, mayUseSpare = false }: RunMode,
+): Promise<CaseRun> {
+  const { app, signal } = deployment.sandbox;
+  const scenario = app.config.scenarios[planned.scenario] as AppScenario;
+  signal.throwIfAborted();
+  return deployment.withCleanState(async () => {
+    const variables = planned.order.length > 0 ? await runSetup(deployment, planned.scenario) : {};
+    // A setup request may still release a lock after it has responded.
+    if (scenario.before && (purpose || behavior.reaction > 0)) await delay(20);
+    const startedAt = new Date();
+    const stage = new AppStage(deployment, behavior, mayUseSpare);
+    const workload = new Workload(stage, scenario, variables);
+    const plan: PlanSteps<AppStage> = {
+      workload: () => workload.run(planned, purpose === 'observe'),
+      faults: [purpose === 'measure' ? measureLeases : injectFaults(planned.faults)],
+      checkers: [checkInvariants],
+    };
+    deployment.observer = stage;
+    let warnings: AppWarning[];
+    try {
+      await runWorkload(plan, stage, signal);
+    } finally {
+      deployment.observer = undefined;
+      warnings = stage.warnings.finish(stage.injected.map(({ fault }) => fault));
+    }
+    for (const instance of workload.requests.stuck) await instance.stop();
+    const forbidden = warnings.find(({ name }) => app.config.failOn?.some((one) => one === name || one === 'warnings'));
+    const violation =
+      workload.violation ?? (forbidden && { kind: 'failOn', invariant: forbidden.name, observed: forbidden.message });
+    const { trace } = stage;
+    if (violation) trace.record(violationEvent(violation, app.servers[0] ?? '', trace.now()));
+    const result = runCheckers(plan.checkers, trace.events);
+    const verdict: Verdict = {
+      type: 'verdict',
+      index: trace.events.length,
+      time: trace.now(),
+      expected: !violation,
+      ...result,
+    };
+    return { planned, stage, startedAt, verdict, violation, warnings };
+  });
+}

@@ -1,0 +1,78 @@
+/** Derives a scenario's {@link Behavior} from its fault-free runs. */
+import { type Behavior, originOf } from '../run/behavior.ts';
+import { longestLease, pastLease } from '../run/stage.ts';
+import type { Step, Trace } from '../run/trace.ts';
+import { keyFamily } from '../system/statements.ts';
+
+const backgroundSteps = ({ steps }: Trace): Step[] =>
+  [...steps.values()].filter(({ attempt, command }) => !attempt && command.statement.role !== 'setup');
+
+/** The time that is added to the observed reaction of background work, in milliseconds. */
+const reactionMargin = 30;
+
+function learnOrigins(behavior: Behavior, trace: Trace): void {
+  for (const { command } of backgroundSteps(trace)) {
+    // Without a source line, a worker's statement could be mistaken for a request's.
+    if (!command.connection.client.id.startsWith('worker')) behavior.background.add(originOf(command));
+  }
+}
+
+/** Learns from a run without requests that lasted `duration` milliseconds. */
+export function learnPolls(behavior: Behavior, trace: Trace, duration: number): void {
+  learnOrigins(behavior, trace);
+  for (const [shape, steps] of Map.groupBy(backgroundSteps(trace), ({ command }) => command.statement.shape)) {
+    behavior.polls.add(shape);
+    if (steps[0]?.command.statement.blocks) continue;
+    const times = [0, ...steps.flatMap(({ time }) => time ?? []), duration * 1e6];
+    const period = times.reduce((longest, time, i) => Math.max(longest, time - (times[i - 1] ?? 0)), 0) / 1e6;
+    behavior.reaction = Math.max(behavior.reaction, 1.5 * period + reactionMargin);
+  }
+}
+
+/** Learns from a serial run that waited for background work. */
+export function learnBackground(behavior: Behavior, trace: Trace): void {
+  learnOrigins(behavior, trace);
+  let previous = 0;
+  for (const { time = 0, attempt } of [...trace.steps.values()]
+    .filter(({ after }) => after)
+    .sort((a, b) => (a.time ?? 0) - (b.time ?? 0))) {
+    if (!attempt) behavior.reaction = Math.max(behavior.reaction, (2 * (time - previous)) / 1e6 + reactionMargin);
+    previous = time;
+  }
+}
+
+/** Learns how requests normally progress from a serial run on warm instances. */
+export function learnPace(behavior: Behavior, trace: Trace): void {
+  for (const attempt of trace.attempts) {
+    let previous = attempt.invoke.time;
+    for (const { after, time = previous } of [...trace.steps.values()].filter((step) => step.attempt === attempt)) {
+      behavior.longestStep = Math.max(behavior.longestStep, (time - previous) / 1e6);
+      previous = time;
+      if (after)
+        behavior.repetitions.set(
+          after.statement,
+          Math.max(after.occurrence, behavior.repetitions.get(after.statement) ?? 0),
+        );
+    }
+  }
+}
+
+/**
+ * Returns the time skip that ends the shortest lease at each step of a measured run. A lease is a key that can expire,
+ * and that the service later deletes or replaces with a lasting value. The rule needs no knowledge of lock libraries,
+ * and excludes cache entries and idempotency keys that are meant to expire.
+ */
+export function learnLeases(behavior: Behavior, trace: Trace): Map<Step, number> {
+  const steps = [...trace.steps.values()].filter(({ expiring }) => expiring);
+  const skips = new Map<Step, number>();
+  for (const [i, step] of steps.entries()) {
+    for (const [key, ms] of step.expiring ?? []) {
+      const ends = ({ expiring, time = 0 }: Step): boolean =>
+        (expiring?.get(key) ?? Number.POSITIVE_INFINITY) > 4 * ms && time - (step.time ?? 0) < ms * 1e6;
+      if (ms > longestLease || !steps.slice(i + 1).some(ends)) continue;
+      behavior.leaseKeys.add(keyFamily(key));
+      skips.set(step, Math.min(pastLease(ms), skips.get(step) ?? Number.POSITIVE_INFINITY));
+    }
+  }
+  return skips;
+}

@@ -1,0 +1,62 @@
+/** Replays a saved case. */
+import type { AppCase } from '../../protocol/app/cases.ts';
+import type { Verdict } from '../../protocol/history.ts';
+import { isFullyTested } from '../../protocol/injection-results.ts';
+import { text } from '../../protocol/text.ts';
+import { explain } from '../report/explain.ts';
+import { type CaseRun, isReached } from '../run/run-case.ts';
+import type { ScenarioRunner } from './scenario-runner.ts';
+import { searchScenario } from './search-scenario.ts';
+
+export interface Replay {
+  readonly run: CaseRun;
+  readonly verdict: Verdict;
+}
+
+/** The number of times that a case must pass if its outcome can depend on the timing of background work. */
+const timedRepeats = 3;
+
+/** The verdict is inconclusive if the service no longer reaches the case's injection point. */
+export async function replayCase(runner: ScenarioRunner, planned: AppCase): Promise<Replay> {
+  const runs = [await runner.run(planned)];
+  while (runner.behavior.reaction > 0 && runs.length < timedRepeats && !runs.at(-1)?.violation)
+    runs.push(await runner.run(planned));
+  const run = runs.find(({ violation }) => violation) ?? runs.find(isReached) ?? (runs[0] as CaseRun);
+  const verdict = explain(run, { of: runs.length, failed: 1 });
+  if (run.violation || isReached(run)) return { run, verdict };
+  const sentence = text(
+    'The fault was not injected, because the service did not send the expected command.',
+    '服务没有发送预期的命令，因此没有注入故障。',
+  );
+  return {
+    run,
+    verdict: {
+      ...verdict,
+      outcome: 'unknown',
+      name: 'fault-not-injected',
+      expected: false,
+      sentence,
+      summary: undefined,
+    },
+  };
+}
+
+/**
+ * A fix often changes the statement at which a test injects its fault. The test then injects the same kinds of fault at
+ * every command, so that it never passes merely because the code was rewritten.
+ */
+export async function replayTest(runner: ScenarioRunner, planned: AppCase): Promise<Replay> {
+  const replay = await replayCase(runner, planned);
+  if (replay.verdict.outcome !== 'unknown') return replay;
+  const kinds = planned.faults.map(({ fault }) => fault);
+  const { failure, map } = await searchScenario(runner, { seconds: 1, extent: 'whole', seed: 1, kinds });
+  runner.deployment.sandbox.signal.throwIfAborted();
+  if (failure) return { run: failure.run, verdict: explain(failure.run, failure.replays) };
+  if (!isFullyTested(map.places)) return replay;
+  const count = map.places.length;
+  const cause = text(
+    `The service no longer sends the saved command, so the test injected the same kind of fault at every point where it applies (${count}).`,
+    `服务不再发送测试中保存的那条命令，因此测试在所有适用的注入点（${count} 个）注入了同类故障。`,
+  );
+  return { run: replay.run, verdict: { ...explain(replay.run, { of: 0, failed: 0 }), cause } };
+}

@@ -1,0 +1,54 @@
+/** Builds the command line and the environment that point a user's command at the sandbox. */
+import type { App } from '../../app-file/read.ts';
+import type { CommandLine } from '../../app-file/schema.ts';
+import { splitCommand } from '../../app-file/syntax.ts';
+import { expand, type serverProperties, type Variables } from '../../app-file/variables.ts';
+import { connectionVariables } from '../../inspector/sandbox/environment-variables.ts';
+import { ownerEnvironment } from '../../platform/processes/owned-resources.ts';
+import { connectionUrl, jdbcUrl } from '../../servers/core/connection-url.ts';
+import type { Endpoints } from './gateway.ts';
+
+export interface Launch {
+  readonly argv: readonly string[];
+  readonly cwd: string;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+function serverVariables(endpoints: Endpoints): Variables {
+  const entries = [...endpoints].flatMap(([kind, endpoint]) => {
+    const { host, port, user, password, database } = endpoint;
+    const values: Record<(typeof serverProperties)[number], unknown> = {
+      ...{ host, port, user, password, database },
+      url: connectionUrl(kind, endpoint),
+      jdbcUrl: jdbcUrl(kind, endpoint),
+      hosts: `${host}:${port}`,
+    };
+    return Object.entries(values).map(([name, value]) => [`${kind}.${name}`, value]);
+  });
+  return Object.fromEntries(entries);
+}
+
+export function launchOf(
+  { root, config }: App,
+  command: CommandLine,
+  endpoints: Endpoints,
+  own: Variables & { readonly port: number },
+): Launch {
+  const variables = { ...own, ...serverVariables(endpoints) };
+  // libpq prefers an inherited PGHOSTADDR to PGHOST.
+  const { ELECTRON_RUN_AS_NODE, PGHOSTADDR, ...inherited } = process.env;
+  const configured = Object.entries(config.env ?? {}).map(([name, value]) => [name, expand(String(value), variables)]);
+  return {
+    argv: splitCommand(command).map((word) => expand(word, variables)),
+    cwd: root,
+    env: {
+      ...inherited,
+      PYTHONUNBUFFERED: '1',
+      PORT: String(own.port),
+      SERVER_PORT: String(own.port),
+      ...connectionVariables(endpoints),
+      ...Object.fromEntries(configured),
+      ...ownerEnvironment(),
+    },
+  };
+}

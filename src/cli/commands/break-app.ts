@@ -1,0 +1,94 @@
+import { resolve } from 'node:path';
+import { type App, readApp } from '../../app-file/read.ts';
+import { listTests, portablePath, readTest, testsFolder } from '../../app-file/saved-tests.ts';
+import { withAppSession } from '../../app-testing/session.ts';
+import { readHistory } from '../../history/read.ts';
+import type { AppTest } from '../../protocol/app/cases.ts';
+import { appLabInfo } from '../../protocol/app/lab-info.ts';
+import { outsideCallsNotice } from '../../protocol/app/results.ts';
+import { text } from '../../protocol/text.ts';
+import { releaseAll } from '../../runtimes/cleanup/sweep.ts';
+import type { Arguments } from '../arguments/command-definitions.ts';
+import { usageError } from '../arguments/language-and-usage-error.ts';
+import { suggestion } from '../arguments/suggestions.ts';
+import { allLabs } from '../find-labs.ts';
+import { formatAppReplay, formatAppSearch } from '../output/app-result.ts';
+import type { Report, Result } from '../output/collect-results.ts';
+import { progress, warn } from '../output/output.ts';
+import { writeRunPage } from '../output/run-page.ts';
+import { readSettings } from '../settings-file.ts';
+import { interruptible } from '../signals.ts';
+import { prepareToStartServers } from '../with-lab-session.ts';
+
+type Values = Arguments<'break'>['values'];
+
+/** `dlab break --app <file>` */
+export async function breakApp(file: string, values: Values, report: Report): Promise<void> {
+  const app = await readApp(process.cwd(), file);
+  const scenarios = chooseScenarios(app, values.scenario);
+  const tests = await chooseTests(app, values);
+  const settings = prepareToStartServers(await readSettings(values.settings, values.runtime));
+  const subject = { app: portablePath(app.root, file), catalogue: (await allLabs()).catalogue };
+  const { seconds, seed, strict, html, verbose } = values;
+  const limits =
+    seconds === undefined ? ({ seed, seconds: settings.search.seconds, extent: 'whole' } as const) : { seed, seconds };
+  let hasFailure = false;
+  /** The page shows the first failure, or the last run if there is none. */
+  const publish = async (result: Result, historyFile: string): Promise<void> => {
+    report(result);
+    if (html === undefined || hasFailure) return;
+    hasFailure = result.status === 'failure';
+    const { history } = await readHistory(historyFile);
+    await writeRunPage(history, resolve(html), { lab: appLabInfo(history.header) });
+  };
+  warn(outsideCallsNotice);
+  const log = (line: string): void => (verbose ? warn(text(line, line)) : undefined);
+  await interruptible((signal) =>
+    withAppSession(
+      { app, settings, signal, owner: { window: `cli-${process.pid}` }, progress: progress.update, log },
+      async (session) => {
+        for (const [path, test] of tests ?? []) {
+          const result = await session.replayTest(test);
+          await publish(formatAppReplay(subject, path, result), result.history);
+        }
+        for (const scenario of tests ? [] : scenarios) {
+          const result = await session.search(scenario, limits);
+          await publish(formatAppSearch(subject, result, strict), result.history);
+        }
+      },
+    ).finally(releaseAll),
+  );
+}
+
+function chooseScenarios({ config }: App, chosen: string | undefined): string[] {
+  const names = Object.keys(config.scenarios);
+  if (chosen === undefined) return names;
+  if (names.includes(chosen)) return [chosen];
+  throw usageError(text(`Unknown scenario '${chosen}'.`, `未知的场景 '${chosen}'。`), suggestion(chosen, names));
+}
+
+/** Returns the tests to replay by their paths, or undefined if the command is a search. */
+async function chooseTests(
+  { root, file }: App,
+  { replay, test, scenario }: Values,
+): Promise<Map<string, AppTest> | undefined> {
+  if (test !== undefined) return new Map([[resolve(test), await readTest(root, test)]]);
+  if (!replay) return undefined;
+  const tests = new Map<string, AppTest>();
+  for (const path of await listTests(root)) {
+    const saved = await readTest(root, path);
+    if (saved.app === portablePath(root, file) && (scenario ?? saved.scenario) === saved.scenario)
+      tests.set(path, saved);
+  }
+  if (tests.size > 0) return tests;
+  throw usageError(
+    text(
+      `${testsFolder} has no matching regression test for ${file}.`,
+      `${testsFolder} 中没有与 ${file} 匹配的回归测试。`,
+    ),
+    text(
+      'Run the command without --replay to search for failures. Each failure is saved as a test.',
+      '请去掉 --replay 运行以搜索错误。找到的每个错误都会保存为测试。',
+    ),
+  );
+}

@@ -1,0 +1,122 @@
+/** Formats the results of Break My Service. */
+import { basename } from 'node:path';
+import { rowLines } from '../../protocol/app/evidence.ts';
+import type { AppReplayResult, AppSearchResult, AppWarning } from '../../protocol/app/results.ts';
+import type { LabInfo } from '../../protocol/catalogue.ts';
+import type { SourceLine, Verdict } from '../../protocol/history.ts';
+import type { Lesson } from '../../protocol/inspector/warning-lessons.ts';
+import { isComplete, searchSummary } from '../../protocol/search-result.ts';
+import { text } from '../../protocol/text.ts';
+import { language } from '../arguments/language-and-usage-error.ts';
+import type { Result } from './collect-results.ts';
+import { indented, type Line, verbatim } from './output.ts';
+import { searchCaveat, searchJson, searchStatus } from './search-result.ts';
+import { explanationLines, verdictJson, verdictSigns } from './verdict.ts';
+
+export interface AppSubject {
+  /** The path of the service file. */
+  readonly app: string;
+  readonly catalogue: readonly LabInfo[];
+}
+
+const labeled = (en: string, zh: string, value: string | undefined): Line | undefined =>
+  verbatim(value && text(`${en}: ${value}`, `${zh}：${value}`)[language]);
+
+const sourceLine = (line: SourceLine | undefined): Line | undefined =>
+  labeled('Source', '源码', line && `${line.file}:${line.line}`);
+
+function lessonLine({ catalogue }: AppSubject, lesson: Lesson | undefined): Line | undefined {
+  const title = catalogue.find(({ id }) => id === lesson?.lab)?.title[language];
+  return labeled('Lab', '实验', lesson && `${title ?? lesson.lab} (dlab run ${lesson.lab} --scene ${lesson.scene})`);
+}
+
+function verdictLines(subject: AppSubject, verdict: Verdict): Line[] {
+  const { rows, output, lesson } = verdict.finding ?? {};
+  const evidence = indented(...rowLines(rows), ...(output ? output.split('\n') : []));
+  return indented(
+    verdict.sentence[language],
+    ...evidence,
+    ...explanationLines(verdict),
+    sourceLine(verdict.line),
+    lessonLine(subject, lesson),
+  );
+}
+
+function warningLines(subject: AppSubject, warnings: readonly AppWarning[]): Line[] {
+  return warnings.flatMap(({ name, message, line, lesson }) =>
+    indented(
+      text(`Warning (${name}): `, `警告（${name}）：`)[language] + message[language],
+      ...indented(sourceLine(line), lessonLine(subject, lesson)),
+    ),
+  );
+}
+
+function warningsJson(warnings: readonly AppWarning[]): object[] {
+  return warnings.map((warning) => ({ ...warning, message: warning.message[language] }));
+}
+
+export function formatAppSearch(subject: AppSubject, result: AppSearchResult, requireComplete?: boolean): Result {
+  const { scenario, search, warnings, history, test, interrupted } = result;
+  const { app } = subject;
+  const complete = !interrupted && isComplete(search);
+  const verdict = search.found ? search.verdict : undefined;
+  const message = searchSummary(search)[language];
+  const notes = result.notes.map((note) => note[language]);
+  return {
+    suite: app,
+    name: scenario,
+    status: searchStatus(search.found, complete, requireComplete),
+    message,
+    ms: search.ms,
+    json: {
+      app,
+      scenario,
+      complete,
+      interrupted,
+      ...searchJson(search),
+      ...verdict?.finding,
+      warnings: warningsJson(warnings),
+      notes,
+      history,
+      test,
+    },
+    lines: [
+      `${verdict ? '✗' : complete ? '✓' : '?'} ${scenario}`,
+      ...(verdict ? verdictLines(subject, verdict) : indented(message)),
+      ...indented(labeled('Test', '测试', test), labeled('History', '历史', verdict && history)),
+      ...indented(complete ? undefined : searchCaveat(interrupted), ...notes),
+      ...warningLines(subject, warnings),
+    ],
+  };
+}
+
+export function formatAppReplay(
+  subject: AppSubject,
+  test: string,
+  { scenario, verdict, warnings, history, ms }: AppReplayResult,
+): Result {
+  const { app } = subject;
+  const name = `${scenario} · ${basename(test)}`;
+  return {
+    suite: app,
+    name,
+    status: verdict.outcome === 'holds' ? 'passed' : verdict.outcome === 'violated' ? 'failure' : 'error',
+    message: verdict.sentence[language],
+    ms,
+    json: {
+      app,
+      scenario,
+      test,
+      ...verdictJson(verdict),
+      ...verdict.finding,
+      warnings: warningsJson(warnings),
+      history,
+      ms,
+    },
+    lines: [
+      `${verdictSigns[verdict.outcome]} ${name}`,
+      ...verdictLines(subject, verdict),
+      ...warningLines(subject, warnings),
+    ],
+  };
+}

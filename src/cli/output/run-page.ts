@@ -1,0 +1,25 @@
+/** Writes the page that `--html` requests. */
+import { mkdir } from 'node:fs/promises';
+import { dirname, resolve, sep } from 'node:path';
+import { labsFolder, pageFolder } from '../../platform/package-paths.ts';
+import type { History } from '../../protocol/history.ts';
+import { type ShareOptions, sharePage } from '../../sharing/run-page.ts';
+import { language } from '../arguments/language-and-usage-error.ts';
+
+/** The page includes source files only from the current folder and the folder of the learner's file. */
+export async function writeRunPage(
+  history: History,
+  page: string,
+  options: Pick<ShareOptions, 'lab' | 'mine' | 'maskable'>,
+): Promise<void> {
+  // If the folder cannot be created, writing the page reports the error.
+  await mkdir(dirname(page), { recursive: true }).catch(() => {});
+  const folders = [process.cwd(), ...(options.mine === undefined ? [] : [dirname(options.mine)])];
+  await sharePage(history, page, {
+    ...options,
+    isOwn: (file) => folders.some((folder) => resolve(file).startsWith(folder + sep)),
+    package: dirname(labsFolder),
+    assets: pageFolder,
+    language,
+  });
+}

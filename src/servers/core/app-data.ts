@@ -1,0 +1,31 @@
+/** Access to an application's data on a sandbox server. It must be used only on servers that Distributed Lab started. */
+
+/** The time limit for a snapshot, a reset or a user's SQL, in milliseconds. */
+export const dataTimeout = 120_000;
+
+export interface QueryResult {
+  readonly columns: string[];
+  readonly rows: (string | null)[][];
+}
+
+export interface AppData {
+  /** Takes a snapshot that the application cannot see. */
+  save(): Promise<void>;
+  /**
+   * Restores the snapshot without closing the application's connections.
+   * @param thorough whether tables may have been created or transactions prepared since the last call
+   * @throws the server's error if an open transaction blocks the reset.
+   */
+  restore(thorough: boolean): Promise<void>;
+  /** Runs a read-only SQL query. */
+  query?(sql: string): Promise<QueryResult>;
+  /** Runs a SQL script. */
+  execute?(sql: string): Promise<void>;
+  /** Returns whether a SQL session is waiting for a lock. */
+  isWaiting?(session: string): Promise<boolean>;
+  /** Returns the keys that can expire, with the milliseconds after which they will have expired. */
+  expiring?(): Promise<Map<string, number>>;
+  /** Changes the data as if `ms` milliseconds had passed. */
+  age?(ms: number): Promise<void>;
+  close(): Promise<void>;
+}

@@ -1,0 +1,171 @@
+/** Resets an application's MariaDB data by deleting and refilling the tables whose checksums changed. */
+import type { Connection, FieldPacket } from 'mysql2/promise';
+import type { Endpoint } from '../core/admin.ts';
+import { type AppData, dataTimeout, type QueryResult } from '../core/app-data.ts';
+import { systemDatabases } from './admin.ts';
+import { connectMariaDb, disconnect, withMariaDb } from './connection.ts';
+import { rollBackPrepared } from './xa-branches.ts';
+
+const setup = `SET foreign_key_checks = 0, innodb_lock_wait_timeout = 3, lock_wait_timeout = 3,
+  sql_mode = CONCAT(@@sql_mode, ',NO_AUTO_VALUE_ON_ZERO')`;
+
+interface Table {
+  readonly schema: string;
+  readonly name: string;
+  /** The quoted, qualified name. */
+  readonly id: string;
+  readonly nextId: string | undefined;
+  readonly checksum: string | undefined;
+}
+
+interface SavedTable extends Table {
+  readonly refill: string;
+}
+
+/** Runs a statement and returns its rows, with every value as text. */
+function run(client: Connection, sql: string, values?: string[]): Promise<[string[][], FieldPacket[] | undefined]> {
+  const result = client.query({
+    sql,
+    values,
+    rowsAsArray: true,
+    timeout: dataTimeout,
+    typeCast: (field) => field.string('utf8'),
+  });
+  return result as Promise<[string[][], FieldPacket[]]>;
+}
+
+async function tablesOf(client: Connection): Promise<Table[]> {
+  const [rows] = await run(
+    client,
+    `SELECT table_schema, table_name, auto_increment FROM information_schema.tables
+     WHERE table_schema NOT IN ${systemDatabases} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')`,
+  );
+  if (rows.length === 0) return [];
+  const tables = rows.map(([schema = '', name = '', nextId]) => ({
+    schema,
+    name,
+    nextId,
+    id: client.format('??.??', [schema, name]),
+  }));
+  const [sums] = await run(client, `CHECKSUM TABLE ${tables.map(({ id }) => id).join(', ')}`);
+  return tables.map((table, i) => ({ ...table, checksum: sums[i]?.[1] }));
+}
+
+async function columnsOf(client: Connection, { schema, name }: Table, condition = 'true'): Promise<string[]> {
+  const [rows] = await run(
+    client,
+    `SELECT column_name FROM information_schema.columns
+     WHERE table_schema = ? AND table_name = ? AND is_generated = 'NEVER' AND ${condition}`,
+    [schema, name],
+  );
+  return rows.map(([column = '']) => client.escapeId(column));
+}
+
+/** Runs statements in one transaction. MariaDB cannot disable triggers, so they are dropped and then recreated. */
+async function withoutTriggers(client: Connection, statements: ReadonlyMap<Table, string>): Promise<void> {
+  const definitions: [schema: string, sql: string][] = [];
+  try {
+    for (const { schema, name } of statements.keys()) {
+      const [triggers] = await run(
+        client,
+        `SELECT trigger_name FROM information_schema.triggers
+         WHERE event_object_schema = ? AND event_object_table = ? ORDER BY action_order`,
+        [schema, name],
+      );
+      for (const [trigger = ''] of triggers) {
+        const [[definition]] = await run(client, 'SHOW CREATE TRIGGER ??.??', [schema, trigger]);
+        await run(client, 'DROP TRIGGER ??.??', [schema, trigger]);
+        definitions.push([schema, definition?.[2] ?? '']);
+      }
+    }
+    await run(client, ['BEGIN', ...statements.values(), 'COMMIT'].join('; '));
+  } catch (error) {
+    await run(client, 'ROLLBACK');
+    throw error;
+  } finally {
+    for (const [schema, sql] of definitions) await run(client, `USE ${client.escapeId(schema)}; ${sql}`);
+  }
+}
+
+export class MariaDbData implements AppData {
+  readonly #endpoint: Endpoint;
+  readonly #saved = new Map<string, SavedTable>();
+  /** Keyed by the statement that configures the connection. */
+  readonly #clients = new Map<string, Promise<Connection>>();
+
+  constructor(endpoint: Endpoint) {
+    this.#endpoint = endpoint;
+  }
+
+  async save(): Promise<void> {
+    const client = await this.#connect(setup);
+    for (const [i, table] of (await tablesOf(client)).entries()) {
+      const columns = (await columnsOf(client, table)).join(', ');
+      const copy = `${client.escapeId(table.schema)}.distributed_lab_saved_${i}`;
+      await run(client, `CREATE TEMPORARY TABLE ${copy} AS SELECT ${columns} FROM ${table.id}`);
+      const refill = `DELETE FROM ${table.id}; INSERT INTO ${table.id} (${columns}) SELECT ${columns} FROM ${copy}`;
+      this.#saved.set(table.id, { ...table, refill });
+    }
+  }
+
+  async restore(thorough: boolean): Promise<void> {
+    const client = await this.#connect(setup);
+    if (thorough) await rollBackPrepared(client);
+    const tables = await tablesOf(client);
+    const changed = tables.filter(({ id, checksum }) => checksum !== this.#saved.get(id)?.checksum);
+    await withoutTriggers(
+      client,
+      new Map(changed.map((one) => [one, this.#saved.get(one.id)?.refill ?? `DELETE FROM ${one.id}`])),
+    );
+    for (const { id, nextId } of tables) {
+      const wanted = this.#saved.get(id)?.nextId ?? '1';
+      if (nextId && nextId !== wanted) await run(client, `ALTER TABLE ${id} AUTO_INCREMENT = ${wanted}`);
+    }
+  }
+
+  async query(sql: string): Promise<QueryResult> {
+    const [rows, fields] = await run(await this.#connect('SET SESSION TRANSACTION READ ONLY'), sql);
+    // Several statements return nested results, which cannot be checked.
+    if (!fields?.[0]?.name) return { columns: [], rows: [] };
+    return { columns: fields.map(({ name }) => name), rows };
+  }
+
+  async execute(sql: string): Promise<void> {
+    await withMariaDb(this.#endpoint, (client) => run(client, sql));
+  }
+
+  /** InnoDB's lock tables are cached for too long, so this method combines the session's state with a global counter. */
+  async isWaiting(session: string): Promise<boolean> {
+    const { rows } = await this.query(`SELECT id FROM information_schema.processlist
+      WHERE id = ${Number(session)} AND info IS NOT NULL AND (state LIKE '%lock' OR time_ms > 20 AND 0 < (
+        SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'INNODB_ROW_LOCK_CURRENT_WAITS'))`);
+    return rows.length > 0;
+  }
+
+  /** Changes nothing if a transaction has locked any of the rows, or if a constraint rejects the change. */
+  async age(ms: number): Promise<void> {
+    const client = await this.#connect(setup);
+    const updates = new Map<Table, string>();
+    for (const table of this.#saved.values()) {
+      const columns = await columnsOf(client, table, `data_type IN ('datetime', 'timestamp')`);
+      const changes = columns.map((column) => `${column} = ${column} - INTERVAL ${ms * 1000} MICROSECOND`).join(', ');
+      if (changes)
+        updates.set(table, `SET STATEMENT innodb_lock_wait_timeout = 0 FOR UPDATE ${table.id} SET ${changes}`);
+    }
+    await withoutTriggers(client, updates).catch((error: { readonly sqlState?: string }) => {
+      if (!error.sqlState) throw error;
+    });
+  }
+
+  async close(): Promise<void> {
+    await Promise.allSettled([...this.#clients.values()].map((client) => client.then(disconnect)));
+  }
+
+  #connect(settings: string): Promise<Connection> {
+    const client =
+      this.#clients.get(settings) ??
+      connectMariaDb(this.#endpoint).then((opened) => run(opened, settings).then(() => opened));
+    this.#clients.set(settings, client);
+    return client;
+  }
+}

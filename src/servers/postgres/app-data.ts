@@ -1,0 +1,154 @@
+/**
+ * Resets an application's Postgres data by deleting and refilling the tables that changed. TRUNCATE and template
+ * databases are much slower, and the latter would close the application's connections.
+ */
+import type { Client, QueryArrayConfig, QueryArrayResult } from 'pg';
+import type { Endpoint } from '../core/admin.ts';
+import { type AppData, dataTimeout, type QueryResult } from '../core/app-data.ts';
+import { connectPostgres, disconnect, withPostgres } from './connection.ts';
+import { ownSchemas } from './stored-data.ts';
+import { ageRows } from './time-skip.ts';
+
+const tablesQuery = `
+SELECT format('%I.%I', nspname, relname), string_agg(quote_ident(attname), ', ' ORDER BY attnum)
+FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_attribute ON attrelid = c.oid
+WHERE relkind = 'r' AND ${ownSchemas} AND attnum > 0 AND NOT attisdropped AND attgenerated = '' GROUP BY 1`;
+
+/** A sequence that hands out blocks is never reset, because running instances still use their old blocks. */
+const sequencesQuery = `
+SELECT format('%I.%I', nspname, relname) FROM pg_sequence JOIN pg_class c ON c.oid = seqrelid
+JOIN pg_namespace n ON n.oid = relnamespace WHERE ${ownSchemas} AND seqincrement = 1 AND seqcache = 1`;
+
+/** Rows are saved as text, so the snapshot does not depend on types that the application may recreate. */
+const setup = `
+SET session_replication_role = replica; SET synchronous_commit = off; SET lock_timeout = '3s'; SET jit = off;
+CREATE TEMPORARY TABLE saved_rows (owner text, content text); CREATE INDEX ON saved_rows (owner)`;
+
+const asText = { getTypeParser: () => String };
+
+/** Runs SQL and returns the last statement's result, with every value as text. */
+async function run(client: Client, sql: string): Promise<QueryArrayResult<string[]>> {
+  const config = { text: sql, rowMode: 'array', types: asText, query_timeout: dataTimeout } as QueryArrayConfig;
+  const result = await client.query<string[]>(config);
+  return [result].flat().at(-1) ?? result;
+}
+
+/** The snapshot of one database. It is stored in the session, so it lasts as long as the connection. */
+class DatabaseSnapshot {
+  readonly client: Client;
+  readonly #sequences: string[] = [];
+  readonly #tableIds = new Map<string, number>();
+
+  constructor(client: Client) {
+    this.client = client;
+  }
+
+  async save(): Promise<void> {
+    const { client } = this;
+    await run(client, `${setup}; COMMIT; BEGIN ISOLATION LEVEL REPEATABLE READ`);
+    for (const [table = ''] of (await run(client, tablesQuery)).rows) {
+      const copy = `INSERT INTO saved_rows SELECT ${client.escapeLiteral(table)}, ROW(t.*)::text FROM ONLY ${table} t`;
+      await run(client, `${copy}; SELECT ${this.#stamp(table).store}`);
+    }
+    for (const [sequence = ''] of (await run(client, sequencesQuery)).rows) {
+      const [[value, isCalled] = []] = (await run(client, `SELECT last_value, is_called FROM ${sequence}`)).rows;
+      this.#sequences.push(`PERFORM setval(to_regclass(${client.escapeLiteral(sequence)}), ${value}, '${isCalled}');`);
+    }
+    await run(client, 'COMMIT');
+    await this.#defineRestore();
+  }
+
+  async restore(thorough: boolean): Promise<void> {
+    const { client } = this;
+    if (thorough) {
+      const { rows } = await run(client, 'SELECT gid FROM pg_prepared_xacts WHERE database = current_database()');
+      for (const [id = ''] of rows) await run(client, `ROLLBACK PREPARED ${client.escapeLiteral(id)}`);
+      await this.#defineRestore();
+    }
+    await run(client, 'SELECT pg_temp.restore()');
+  }
+
+  /** Any write changes a table's stamp, including a write by a trigger, a function or a cascade. */
+  #stamp(table: string): { readonly store: string; readonly differs: string } {
+    if (!this.#tableIds.has(table)) this.#tableIds.set(table, this.#tableIds.size);
+    const name = `'distributed_lab.stamp_${this.#tableIds.get(table)}'`;
+    const stamp = `(SELECT concat(count(*), ' ', sum(xmin::text::bigint)) FROM ONLY ${table})`;
+    return {
+      store: `set_config(${name}, ${stamp}, false)`,
+      differs: `${stamp} IS DISTINCT FROM current_setting(${name}, true)`,
+    };
+  }
+
+  /** Defines a function, so that the server plans the statements only once. */
+  async #defineRestore(): Promise<void> {
+    const { client } = this;
+    const refills = (await run(client, tablesQuery)).rows.map(([table = '', columns]) => {
+      const { store, differs } = this.#stamp(table);
+      // OFFSET 0 keeps the planner from parsing the row again for each column.
+      const saved = `SELECT content::${table} AS r FROM saved_rows WHERE owner = ${client.escapeLiteral(table)} OFFSET 0`;
+      return `IF ${differs} THEN
+        DELETE FROM ONLY ${table};
+        INSERT INTO ${table} (${columns}) OVERRIDING SYSTEM VALUE SELECT ${columns} FROM (SELECT (r).* FROM (${saved}) a) b;
+        PERFORM ${store};
+      END IF;`;
+    });
+    const body = ['#variable_conflict use_column', 'BEGIN', ...refills, ...this.#sequences, 'END'].join('\n');
+    await run(
+      client,
+      `CREATE OR REPLACE FUNCTION pg_temp.restore() RETURNS void LANGUAGE plpgsql AS ${client.escapeLiteral(body)}`,
+    );
+  }
+}
+
+export class PostgresData implements AppData {
+  readonly #endpoint: Endpoint;
+  readonly #snapshots: DatabaseSnapshot[] = [];
+  #reader: Promise<Client> | undefined;
+
+  constructor(endpoint: Endpoint) {
+    this.#endpoint = endpoint;
+  }
+
+  async save(): Promise<void> {
+    const { rows } = await this.query(
+      `SELECT datname FROM pg_database WHERE datname = current_database() OR (NOT datistemplate AND datname <> 'postgres')`,
+    );
+    for (const [database] of rows) {
+      const snapshot = new DatabaseSnapshot(await connectPostgres({ ...this.#endpoint, database: database ?? '' }));
+      this.#snapshots.push(snapshot);
+      await snapshot.save();
+    }
+  }
+
+  async restore(thorough: boolean): Promise<void> {
+    for (const snapshot of this.#snapshots) await snapshot.restore(thorough);
+  }
+
+  async query(sql: string): Promise<QueryResult> {
+    this.#reader ??= connectPostgres(this.#endpoint).then(async (client) => {
+      await run(client, 'SET default_transaction_read_only = on; SET jit = off');
+      return client;
+    });
+    const { fields, rows } = await run(await this.#reader, sql);
+    return { columns: fields.map(({ name }) => name), rows };
+  }
+
+  async execute(sql: string): Promise<void> {
+    await withPostgres(this.#endpoint, (client) => run(client, sql));
+  }
+
+  async isWaiting(session: string): Promise<boolean> {
+    return (await this.query(`SELECT unnest(pg_blocking_pids(${Number(session)}))`)).rows.length > 0;
+  }
+
+  async age(ms: number): Promise<void> {
+    for (const { client } of this.#snapshots) await run(client, ageRows(ms));
+  }
+
+  async close(): Promise<void> {
+    await Promise.allSettled([
+      this.#reader?.then(disconnect),
+      ...this.#snapshots.map(({ client }) => disconnect(client)),
+    ]);
+  }
+}

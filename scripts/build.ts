@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import type { BuildOptions, BuildResult, Metafile, Plugin } from 'esbuild';
 import * as esbuild from 'esbuild';
 import { preloadBundle } from '../src/driver-hooks/node/bundle-options.ts';
+import { sampleServices } from '../src/host/app/samples.ts';
 import { typePackageManifests, writeTypes } from './generate/learner-types.ts';
 import { noticesFile, noticesFor } from './generate/license-notices.ts';
 import { writeLibrary } from './generate/npm-library.ts';
@@ -179,7 +180,7 @@ const extension: BuildOptions = {
 };
 
 /**
- * Build options for the lab process, the Inspector process, the CLI and their supporting scripts. Shared code is split
+ * Build options for the extension host's child processes, the CLI and their supporting scripts. Shared code is split
  * into chunks in the same output folder.
  */
 const programs: BuildOptions = {
@@ -188,6 +189,7 @@ const programs: BuildOptions = {
   entryPoints: {
     'lab-process': 'src/lab-process/main.ts',
     'inspector-process': 'src/inspector-process/main.ts',
+    'app-process': 'src/app-process/main.ts',
     dlab: 'src/cli/main.ts',
     cleanup: 'src/runtimes/cleanup/cleanup-main.ts',
     'client-watchdog': 'src/clients/watchdog.ts',
@@ -278,6 +280,14 @@ async function copySources(): Promise<void> {
   await writeFile(join(dist, 'package.json'), `${JSON.stringify(about)}\n`);
 }
 
+async function copySamples(): Promise<void> {
+  const filter = (file: string): boolean =>
+    !/^(node_modules|target|package-lock\.json|\.distributed-lab)$/.test(basename(file));
+  await rm(join(dist, 'samples'), { recursive: true, force: true });
+  for (const { folder } of sampleServices)
+    await cp(join(root, 'sample', folder), join(dist, 'samples', folder), { recursive: true, filter });
+}
+
 /** Runs the generators in child processes, so that watch mode never uses a stale module. */
 async function writeCatalogue(): Promise<void> {
   const run = promisify(execFile);
@@ -306,7 +316,7 @@ async function buildOnce(): Promise<void> {
   const bundles = Promise.all(
     [extension, programs, client, nodePreload, webview].map((options) => esbuild.build(options)),
   );
-  const others = [copySources(), writeCatalogue(), writeTypes(join(dist, 'types')), writeLibrary()];
+  const others = [copySources(), copySamples(), writeCatalogue(), writeTypes(join(dist, 'types')), writeLibrary()];
   await Promise.all([bundles, ...others]);
   await removeStale(await bundles);
   await writeNotices(await bundles);

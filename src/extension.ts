@@ -9,6 +9,7 @@ import type { Host } from './host/actions/host.ts';
 import { openLesson } from './host/actions/lab-actions.ts';
 import { handlePanelMessage } from './host/actions/panel-message-handler.ts';
 import { registerCommands } from './host/actions/register-commands.ts';
+import { LazyAppTesting } from './host/app/activation.ts';
 import { CompileDiagnostics } from './host/editor/compile-diagnostics.ts';
 import { DocumentViewer } from './host/editor/document-viewer.ts';
 import { SourceFollower } from './host/editor/source-follower.ts';
@@ -41,6 +42,7 @@ import type { LabInfo } from './protocol/catalogue.ts';
 
 let labProcess: LabProcess | undefined;
 let inspector: LazyInspector | undefined;
+let appTesting: LazyAppTesting | undefined;
 
 export function activate(context: vscode.ExtensionContext): void {
   const dist = join(context.extensionPath, 'dist');
@@ -97,6 +99,7 @@ export function activate(context: vscode.ExtensionContext): void {
     workspaceState: context.workspaceState,
   };
   inspector = new LazyInspector({ context, log, code, dist, openLesson: (lesson) => openLesson(host, lesson) });
+  appTesting = new LazyAppTesting(host, context);
   context.subscriptions.push(
     log,
     code,
@@ -128,7 +131,8 @@ export function activate(context: vscode.ExtensionContext): void {
  * extensions to deactivate.
  */
 export async function deactivate(): Promise<void> {
-  await Promise.all([labProcess?.dispose(), inspector?.close()]);
+  await Promise.all([labProcess?.dispose(), inspector?.close(), appTesting?.close()]);
+  appTesting = undefined;
   inspector = undefined;
   labProcess = undefined;
 }

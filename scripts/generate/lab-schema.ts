@@ -1,16 +1,18 @@
 /**
- * Writes the JSON Schema that editors use to complete and validate lab.json, one file per language.
+ * Writes the JSON Schemas that editors use to complete and validate lab.json and service files, in each language.
  * Usage: `node scripts/generate/lab-schema.ts <folder>`
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { appJsonSchema } from '../../src/app-file/schema.ts';
 import { labJsonSchema } from '../../src/workspace-labs/json-schema.ts';
 
 const folder = process.argv[2];
 if (!folder) throw new Error('usage: node scripts/generate/lab-schema.ts <folder>');
-for (const [language, name] of [
-  ['en', 'lab.schema.json'],
-  ['zh-cn', 'lab.schema.zh-cn.json'],
-] as const) {
-  await writeFile(join(folder, name), `${JSON.stringify(labJsonSchema(language), null, 2)}\n`);
+for (const language of ['en', 'zh-cn'] as const) {
+  const app = { ...appJsonSchema(language), allowComments: true, allowTrailingCommas: true };
+  for (const [name, schema] of Object.entries({ lab: labJsonSchema(language), app })) {
+    const file = `${name}.schema${language === 'en' ? '' : `.${language}`}.json`;
+    await writeFile(join(folder, file), `${JSON.stringify(schema, null, 2)}\n`);
+  }
 }

@@ -1,9 +1,9 @@
 /**
  * `npm run pictures` regenerates the screenshots for the READMEs, walkthrough and gallery, and writes the gallery
  * pages. The gallery uses recorded runs. The README screenshots show VS Code, so run `npm run package` first.
- * Pass `gallery` or `inspector` to regenerate only those screenshots.
+ * Pass `gallery`, `inspector` or `service` to regenerate only those screenshots.
  */
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -252,8 +252,42 @@ async function takeInspector(): Promise<void> {
   }
 }
 
+/** Captures a finding in the Express sample beside the line that causes it. */
+async function takeService(): Promise<void> {
+  await installChinese();
+  const server = await CodeServer.start({ settings: { 'editor.fontSize': 13 } });
+  const browser = await launchChromium();
+  try {
+    for (const language of languages) {
+      await server.speak(language);
+      const folder = server.folder(join(language, 'shop-express'));
+      await cp(join(root, 'sample', 'shop-express'), folder, { recursive: true });
+      await symlink(join(root, 'node_modules'), join(folder, '..', 'node_modules'));
+      const window = await Window.open(browser, server.urlOf(folder), { width: 1500, height: 960 });
+      await window.ready();
+      await window.page.keyboard.press('Control+b');
+      await window.command(
+        language === 'en' ? 'Distributed Lab: Break My Service' : 'Distributed Lab: 攻破我的服务',
+        'buggy.app.json',
+        'two orders',
+      );
+      await window.page.getByRole('button', { name: language === 'en' ? 'Run Service' : '运行服务' }).click();
+      await window.tab('buggy.mjs').waitFor({ timeout: 300_000 });
+      await (await window.panel()).locator('.evidence').waitFor();
+      await window.page.mouse.move(0, 0);
+      const picture = join(root, 'docs', `break-my-service${suffix(language)}.webp`);
+      await writeFile(picture, await asWebp(browser, await window.page.screenshot()));
+      await window.close();
+    }
+  } finally {
+    await browser.close();
+    await server.close();
+  }
+}
+
 const only = process.argv[2];
-if (only !== 'inspector') {
+const wants = (name: string): boolean => only === undefined || only === name;
+if (wants('gallery')) {
   const photographer = await Photographer.start();
   try {
     await takeGallery(photographer, await Promise.all(labs.map(example)));
@@ -263,4 +297,5 @@ if (only !== 'inspector') {
   }
 }
 if (only === undefined) await takeEditor();
-if (only !== 'gallery') await takeInspector();
+if (wants('inspector')) await takeInspector();
+if (wants('service')) await takeService();

@@ -8,6 +8,7 @@ import { run } from './run-command.ts';
 
 const sources = [
   '{bin,src,webview,media,l10n}/**',
+  'sample/shop-*/{*,src/**}',
   'package*.json',
   'tsconfig.json',
   '.vscodeignore',

@@ -60,6 +60,16 @@ export const inspectorCommands = {
 } as const;
 export type InspectorCommand = keyof typeof inspectorCommands;
 
+export const appCommands = {
+  breakMyService: 'distributedLab.breakMyService',
+  createServiceFile: 'distributedLab.createServiceFile',
+  addSampleService: 'distributedLab.addSampleService',
+  showServiceResult: 'distributedLab.showServiceResult',
+  replayServiceCase: 'distributedLab.replayServiceCase',
+  openLesson: 'distributedLab.openLesson',
+} as const;
+export type AppCommand = keyof typeof appCommands;
+
 /** The prefix of each lab's start command, as in `distributedLab.start.redis-lock`. */
 export const startPrefix = 'distributedLab.start.';
 
@@ -88,6 +98,8 @@ export const contexts = {
   attached: 'distributedLab.attached',
   /** Whether a run in this window has saved a history. */
   hasHistory: 'distributedLab.hasHistory',
+  /** Whether Break My Service has finished a search in this window. */
+  hasServiceResult: 'distributedLab.hasServiceResult',
   /**
    * Walkthrough milestones in this window: a scene failed, a scene passed, and the user opened a verdict's source line.
    */

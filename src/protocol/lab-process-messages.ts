@@ -26,6 +26,9 @@ const choice = {
  */
 const python = v.optional(v.object({ selected: v.optional(v.string()), workspace: v.optional(v.string()) }));
 
+/** The editor's proxy. Its URL may contain a password, so it must not be displayed or logged. */
+export const editorProxy = v.optional(v.object({ url: v.string(), bypass: v.array(v.string()) }));
+
 /**
  * Requests to the lab process. Each request receives exactly one response, possibly preceded by `progress` messages.
  */
@@ -37,8 +40,7 @@ export const request = v.variant('method', [
     settings: v.unknown(),
     /** The trusted folder against which relative paths in the settings are resolved. */
     workspace: v.optional(v.string()),
-    /** The editor's proxy. Its URL may contain a password, so it must not be displayed or logged. */
-    proxy: v.optional(v.object({ url: v.string(), bypass: v.array(v.string()) })),
+    proxy: editorProxy,
   }),
   /**
    * Switches to a lab and starts any required servers that are not already running. `results` contains the lab's

@@ -24,6 +24,11 @@ describe('an untrusted workspace', function () {
     window = await open(folder, {
       ...(await orderLab()),
       '.distributed-lab/redis-lock.ts': wrongLock,
+      '.distributed-lab/app.json': JSON.stringify({
+        start: 'touch started',
+        servers: ['redis'],
+        scenarios: { one: { together: [{ send: 'GET /' }] } },
+      }),
       // The workspace tries to point the labs at a server of its choice.
       '.vscode/settings.json': JSON.stringify({
         'distributedLab.runtime': 'external',
@@ -69,7 +74,7 @@ describe('an untrusted workspace', function () {
     await window.treeRow(/^redis.*127\.0\.0\.1:\d{4,5}/).waitFor();
   });
 
-  it('does not run workspace code from the panel, the debugger, watch mode or the Test Explorer', async () => {
+  it('does not run workspace code from the panel, the debugger, watch mode, Break My Service or the Test Explorer', async () => {
     const panel = new PanelPage(window);
     const before = await readdir(folder, { recursive: true });
     const refused = window.message('Code in an untrusted workspace cannot be run').first();
@@ -77,6 +82,7 @@ describe('an untrusted workspace', function () {
       () => panel.choose('mine'),
       () => window.command('Distributed Lab: Debug Scene on My Code'),
       () => window.command('Distributed Lab: Watch My Code: Run Scene on Save'),
+      () => window.command('Distributed Lab: Break My Service'),
     ];
     for (const act of acts) {
       await act();

@@ -48,9 +48,10 @@ const mayImport: Record<string, readonly string[]> = {
   sharing: [...base, 'history', 'course/documents'],
   'public-api': ['checkers', 'history', 'patterns'],
   'inspector-process': [...base, 'runtimes', 'inspector'],
+  'app-process': [...base, 'runtimes', 'app-file', 'app-testing'],
   'lab-process': labRunner,
   cli: [...labRunner, 'checkers/core', 'history', 'inspector', 'sharing', 'driver-hooks', 'app-file', 'app-testing'],
-  host: [...base, 'history', 'sharing', 'course/documents', 'course/exercises'],
+  host: [...base, 'app-file', 'history', 'sharing', 'course/documents', 'course/exercises'],
   'extension.ts': ['protocol', 'host'],
   webview: ['protocol'],
 };

@@ -53,7 +53,7 @@ export async function breakMyCode(host: Host, target: Target, ask: boolean): Pro
   const progress = host.session.progressOf(lab.id);
   // After an edit, the line numbers may no longer match.
   const isCurrent = progress?.revision === attempt.revision;
-  host.faultMap.show(exercise.mine, (isCurrent && result.places) || [], blamedBy(result));
+  host.faultMap.show([exercise.mine], (isCurrent && result.places) || [], blamedBy(result));
   await showCoverage(host, result, exercise.mine);
   if (result.found) await setLatestHistory(host, result.file);
   if (!result.found && isCurrentFailure(progress?.results?.[searchSceneId])) {

@@ -68,7 +68,7 @@ export async function pickProcess({ processes }: SceneInfo): Promise<string | un
   return pick(items, vscode.l10n.t('Choose the client to debug'));
 }
 
-async function pick<T>(items: Item<T>[], placeHolder: string): Promise<T | undefined> {
+export async function pick<T>(items: Item<T>[], placeHolder: string): Promise<T | undefined> {
   const chosen = await vscode.window.showQuickPick(items, {
     placeHolder,
     matchOnDescription: true,

@@ -14,8 +14,9 @@ import { text } from '../../protocol/text.ts';
 import { registerPasswordsIn } from '../../redaction/process-secrets.ts';
 import { readShared } from '../../sharing/read-run-page.ts';
 import { sharePage } from '../../sharing/run-page.ts';
+import { inEditorPaths } from '../app/editor-paths.ts';
 import { findLab } from '../labs/catalogue.ts';
-import { currentSettings } from '../settings/current-settings.ts';
+import { currentSettings, localFolders } from '../settings/current-settings.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { announcePage, askWhereToSave } from '../ui/save-page-dialogs.ts';
 import type { Host } from './host.ts';
@@ -42,7 +43,7 @@ export async function replayHistory({ catalogue, panel, viewer }: Host): Promise
       vscode.l10n.t('The file ends in the middle of a line. Only the events before that line are shown.'),
     );
   }
-  const { header, events } = history;
+  const { header, events } = await inEditorPaths(history, localFolders());
   const { scene, client } = header;
   // The catalog does not include labs from other users' workspaces. For those labs, use the metadata embedded in the
   // shared page.
@@ -93,7 +94,7 @@ export async function shareRun({ catalogue, session, process, panel, dist }: Hos
   // lab has been opened yet.
   registerPasswordsIn(currentSettings());
   const mine = isApp ? null : session.state.mine;
-  await sharePage(history, page.fsPath, {
+  await sharePage(await inEditorPaths(history, localFolders()), page.fsPath, {
     lab: labOf(history.header, await catalogue()),
     mine: mine ?? undefined,
     isOwn: (path) => path === mine || vscode.workspace.getWorkspaceFolder(vscode.Uri.file(path)) !== undefined,

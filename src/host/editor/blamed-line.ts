@@ -1,4 +1,4 @@
-/** Derives a source line and its messages from a verdict. `verdict-diagnostics.ts` displays them in VS Code. */
+/** Derives a source line and its messages from a verdict. `line-problems.ts` displays them in VS Code. */
 import { isAbsolute } from 'node:path';
 import { mine } from '../../protocol/catalogue.ts';
 import { diagnosisLines } from '../../protocol/diagnosis.ts';
@@ -23,7 +23,7 @@ const maxAnnotationLength = 90;
  * Returns the line that caused the learner's code to fail or abort. Returns undefined for other outcomes or if the line
  * is unknown.
  */
-export function blamedLineOf(header: RunHeader, verdict: Verdict): BlamedLine | undefined {
+export function blamedLineOf(header: Pick<RunHeader, 'client'>, verdict: Verdict): BlamedLine | undefined {
   const { outcome, sentence, cause, places = [], guilty, diagnosis } = verdict;
   if (header.client !== mine || (outcome !== 'violated' && outcome !== 'aborted')) return undefined;
   const line = verdict.line ?? places.at(-1)?.line;

@@ -11,6 +11,7 @@ import { HumanError } from '../../protocol/errors.ts';
 import type { ExerciseLanguage } from '../../protocol/exercise-languages.ts';
 import { text } from '../../protocol/text.ts';
 import { localFolders } from '../settings/current-settings.ts';
+import { requireTrust } from '../settings/workspace-trust.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { languageForNewExercise } from './language-choice.ts';
 
@@ -88,7 +89,7 @@ export class ExerciseFiles {
     const folders = localFolders();
     const [first] = folders;
     if (!first) throw noFolder();
-    if (!vscode.workspace.isTrusted) throw untrusted();
+    requireTrust();
     return folders.find((folder) => existsSync(exerciseFile(folder, lab.id))) ?? first;
   }
 
@@ -115,13 +116,5 @@ function noFolder(): HumanError {
     'no-folder',
     text('No folder is open, so the exercise file cannot be created.', '尚未打开文件夹，无法创建练习文件。'),
     text('Open a folder and try again.', '请先打开一个文件夹，然后重试。'),
-  );
-}
-
-function untrusted(): HumanError {
-  return new HumanError(
-    'untrusted-workspace',
-    text('Code in an untrusted workspace cannot be run.', '不会运行不受信任的工作区中的代码。'),
-    text('Trust this workspace and try again.', '请先信任此工作区，然后重试。'),
   );
 }

@@ -5,10 +5,12 @@ import * as vscode from 'vscode';
 import { folderName } from '../../platform/files/exercise-paths.ts';
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import type { WorkspaceLabs as Found } from '../../protocol/lab-process-messages.ts';
+import { testsFolderName } from '../app/file-names.ts';
 import type { LabProcess } from '../processes/lab-process.ts';
 import { localFolders } from '../settings/current-settings.ts';
 
 const noLabs: Found = { labs: [], broken: [] };
+const otherFolders: readonly string[] = ['node_modules', testsFolderName];
 
 export class WorkspaceLabs implements vscode.Disposable {
   readonly #process: LabProcess;
@@ -88,7 +90,7 @@ export class WorkspaceLabs implements vscode.Disposable {
  */
 function isOutsideLabFolders({ path }: vscode.Uri): boolean {
   const [name = '', ...below] = path.split(`/${folderName}/`).at(-1)?.split('/') ?? [];
-  return name === 'node_modules' || (below.length === 0 && name.includes('.'));
+  return otherFolders.includes(name) || (below.length === 0 && name.includes('.'));
 }
 
 /** Returns the absolute paths of the trusted workspace folders that may contain labs. */
@@ -97,7 +99,7 @@ async function foldersWithLabs(): Promise<string[]> {
   const found = await Promise.all(
     localFolders().map(async (folder) => {
       const entries = await readdir(join(folder, folderName), { withFileTypes: true }).catch(() => []);
-      return entries.some((entry) => !entry.isFile() && entry.name !== 'node_modules') ? [folder] : [];
+      return entries.some((entry) => !entry.isFile() && !otherFolders.includes(entry.name)) ? [folder] : [];
     }),
   );
   return found.flat();

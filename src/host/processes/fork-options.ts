@@ -1,7 +1,7 @@
 import type { ForkOptions } from 'node:child_process';
 
 /**
- * Returns the options for forking a lab or Inspector process.
+ * Returns the options for forking a child process of the extension host.
  * @param window the ID of the editor window
  */
 export function forkOptions(dist: string, window: string, platform: NodeJS.Platform = process.platform): ForkOptions {

@@ -1,5 +1,5 @@
 /**
- * Annotates each line of the learner's code that sends a command with the fault cases tested there and their outcomes.
+ * Annotates each line of the user's code that sends a command with the fault cases tested there and their outcomes.
  */
 import * as vscode from 'vscode';
 import type { SourceLine } from '../../protocol/history.ts';
@@ -14,6 +14,8 @@ import { type LineResult, type NumberedPoint, resultsByLine } from './line-resul
 export interface FaultCaseLink {
   readonly place: number;
   readonly trial: PublishedCaseName;
+  /** The case's position at its injection point, where several cases can have the same name. */
+  readonly index: number;
 }
 
 export class SearchDecorations implements vscode.Disposable {
@@ -32,10 +34,13 @@ export class SearchDecorations implements vscode.Disposable {
     }),
   };
   readonly #disposables: vscode.Disposable;
-  #file: vscode.Uri | undefined;
-  #marks: readonly LineResult[] = [];
+  readonly #replayCommand: string;
+  /** The markers of each file, by URI. */
+  #marks = new Map<string, readonly LineResult[]>();
 
-  constructor() {
+  /** @param replayCommand the command that receives a {@link FaultCaseLink} */
+  constructor(replayCommand: string = commands.watchTrial) {
+    this.#replayCommand = replayCommand;
     this.#disposables = vscode.Disposable.from(
       ...Object.values(this.#signs),
       vscode.workspace.onDidChangeTextDocument((change) => this.#edited(change)),
@@ -49,39 +54,41 @@ export class SearchDecorations implements vscode.Disposable {
 
   /**
    * Replaces the displayed search results.
-   * @param file the absolute path of the learner's file
+   * @param files the absolute paths of the files to annotate
    */
-  show(file: string, places: readonly PointResult[], blamed?: SourceLine): void {
-    this.#file = vscode.Uri.file(file);
-    this.#marks = resultsByLine(file, places, blamed);
+  show(files: readonly string[], places: readonly PointResult[], ...blamed: (SourceLine | undefined)[]): void {
+    this.#marks = new Map(
+      files.map((file) => [vscode.Uri.file(file).toString(), resultsByLine(file, places, ...blamed)]),
+    );
     this.#paint();
   }
 
   /** @param line a zero-based line number */
   hasMarker(file: vscode.Uri, line: number): boolean {
-    return file.toString() === this.#file?.toString() && this.#marks.some((mark) => mark.line === line);
+    return this.#marks.get(file.toString())?.some((mark) => mark.line === line) ?? false;
   }
 
   /** Moves each marker along with its line, or removes it if the line itself was edited. */
   #edited({ document, contentChanges }: vscode.TextDocumentChangeEvent): void {
-    if (contentChanges.length === 0 || document.uri.toString() !== this.#file?.toString()) return;
-    this.#marks = this.#marks.flatMap((mark) => {
+    const marks = this.#marks.get(document.uri.toString());
+    if (contentChanges.length === 0 || !marks) return;
+    const moved = marks.flatMap((mark) => {
       const line = lineAfter(mark.line, contentChanges, document);
       return line === undefined || line >= document.lineCount ? [] : [{ ...mark, line }];
     });
+    this.#marks.set(document.uri.toString(), moved);
     this.#paint();
   }
 
   #paint(): void {
     for (const editor of vscode.window.visibleTextEditors) {
       const { document } = editor;
-      const isOwned = document.uri.toString() === this.#file?.toString();
-      const marks = isOwned ? this.#marks.filter(({ line }) => line < document.lineCount) : [];
+      const marks = this.#marks.get(document.uri.toString())?.filter(({ line }) => line < document.lineCount) ?? [];
       for (const [state, type] of Object.entries(this.#signs)) {
         const marked = marks.filter((mark) => mark.state === state);
         editor.setDecorations(
           type,
-          marked.map((mark) => decorationOf(mark, document)),
+          marked.map((mark) => decorationOf(mark, document, this.#replayCommand)),
         );
       }
     }
@@ -94,10 +101,14 @@ export function codeRange(document: vscode.TextDocument, line: number): vscode.R
   return range.with({ start: range.start.with({ character }) });
 }
 
-function decorationOf({ line, places, short }: LineResult, document: vscode.TextDocument): vscode.DecorationOptions {
+function decorationOf(
+  { line, places, short }: LineResult,
+  document: vscode.TextDocument,
+  command: string,
+): vscode.DecorationOptions {
   return {
     range: codeRange(document, line),
-    hoverMessage: places.map(hoverFor),
+    hoverMessage: places.map((place) => hoverFor(place, command)),
     ...(short ? { renderOptions: { after: { contentText: `← ${localize(short)}` } } } : {}),
   };
 }
@@ -111,18 +122,18 @@ const signs = {
 } as const;
 
 /** Builds the hover for an injection point, with a link to replay each fault case. */
-function hoverFor({ place, process, trials, behind, ...where }: NumberedPoint): vscode.MarkdownString {
+function hoverFor({ place, process, trials, behind, ...where }: NumberedPoint, command: string): vscode.MarkdownString {
   const list = new vscode.MarkdownString('', true);
   // Allow links to run only the replay command. Verdicts are appended as plain text, so they cannot add links.
-  list.isTrusted = { enabledCommands: [commands.watchTrial] };
+  list.isTrusted = { enabledCommands: [command] };
   list
     .appendMarkdown('**')
     .appendText(`${process} · ${localize(describePoint(where))}`)
     .appendMarkdown('**\n\n');
   if (behind) list.appendText(localize(describePrecondition(behind))).appendMarkdown('\n\n');
-  for (const { name, outcome, sentence } of trials) {
-    const link: FaultCaseLink = { place, trial: name };
-    const uri = `command:${commands.watchTrial}?${encodeURIComponent(JSON.stringify(link))}`;
+  for (const [index, { name, outcome, sentence }] of trials.entries()) {
+    const link: FaultCaseLink = { place, trial: name, index };
+    const uri = `command:${command}?${encodeURIComponent(JSON.stringify(link))}`;
     list.appendMarkdown(`${signs[outcome]} [${localize(caseLabels[name])}](${uri})`);
     if (sentence) list.appendText(` → ${localize(sentence)}`);
     list.appendMarkdown('  \n');

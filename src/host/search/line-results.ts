@@ -21,20 +21,20 @@ export interface LineResult {
 
 /**
  * @param file the absolute path of the learner's file
- * @param blamed the line that the verdict points to, which is marked as failed regardless of where the fault was
+ * @param blamed the lines that verdicts point to, which are marked as failed regardless of where the fault was
  * injected
  */
 export function resultsByLine(
   file: string,
   places: readonly PointResult[],
-  blamed?: SourceLine,
+  ...blamed: (SourceLine | undefined)[]
 ): readonly LineResult[] {
   const own = places.flatMap((place, i) => (place.line?.file === file ? [{ ...place, place: i }] : []));
   return [...Map.groupBy(own, ({ line }) => (line?.line ?? 1) - 1)].map(([line, at]) => {
     // List failures first, because they matter most to the user.
     const places = at.toSorted((a, b) => Number(hasFailure(b)) - Number(hasFailure(a)));
     const allPassed = at.every(({ trials }) => trials.every(({ outcome }) => outcome === 'holds'));
-    const failed = at.some(hasFailure) || (blamed?.file === file && blamed.line === line + 1);
+    const failed = at.some(hasFailure) || blamed.some((one) => one?.file === file && one.line === line + 1);
     return { line, places, state: failed ? 'broke' : allPassed ? 'held' : 'open', short: failureSummary(at) };
   });
 }

@@ -1,5 +1,6 @@
-/** Converts verdicts to Test Explorer outcomes, which `scene-tests.ts` reports to VS Code. */
+/** Converts verdicts to Test Explorer outcomes. */
 import { isAbsolute } from 'node:path';
+import type { AppReplayResult } from '../../protocol/app/results.ts';
 import { failureRemains } from '../../protocol/exercise-results.ts';
 import type { LogLine, SourceLine, Verdict } from '../../protocol/history.ts';
 import { isUntested } from '../../protocol/scene-evidence.ts';
@@ -31,6 +32,21 @@ export function testOutcome(verdict: Verdict, failedBefore = false): TestOutcome
     [sentence, cause, incomplete?.note].flatMap((part) => part?.[language] ?? []).join('\n');
   const message = text(lines('en'), lines('zh-cn'));
   return { state, message, ...(line && isAbsolute(line.file) ? { line } : {}) };
+}
+
+/** Converts the replay of a regression test. The message includes the offending rows or output, and any warnings. */
+export function regressionOutcome({ verdict, warnings }: AppReplayResult): TestOutcome {
+  const outcome = testOutcome({ ...verdict, expected: false });
+  const { rows, output } = verdict.finding ?? {};
+  const evidence = rows?.values.map((row) =>
+    row.map((value, i) => `${rows.columns[i]} = ${value ?? 'NULL'}`).join(', '),
+  );
+  const lines = (language: Language): string =>
+    [outcome.message[language], ...(evidence ?? []), output, ...warnings.map(({ message }) => message[language])]
+      .filter(Boolean)
+      .join('\n');
+  const state = verdict.outcome === 'holds' ? 'passed' : outcome.state;
+  return { ...outcome, state, message: text(lines('en'), lines('zh-cn')) };
 }
 
 /** Sanitizes an output line, expanding the tabs in Java stack traces and removing Windows carriage returns. */

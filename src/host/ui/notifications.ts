@@ -39,6 +39,7 @@ const errorsWithoutDoctor = new Set([
   'file-too-deep',
   'bad-setting',
   'bad-path',
+  'bad-app-file',
   'does-not-compile',
   'project-too-large',
 ]);
@@ -97,7 +98,7 @@ function buttonsFor({ code, text, next, problems }: ErrorReport): Map<string, [s
   if (problems) buttons.set(vscode.l10n.t('Show Problems'), ['workbench.actions.view.problems']);
   if (code === 'no-folder') buttons.set(vscode.l10n.t('Open Folder'), ['vscode.openFolder']);
   if (code === 'untrusted-workspace') buttons.set(vscode.l10n.t('Manage Trust'), ['workbench.trust.manage']);
-  if (!errorsWithoutDoctor.has(code) && !code.startsWith('history'))
+  if (!errorsWithoutDoctor.has(code) && !/^(history|app-)/.test(code))
     buttons.set(vscode.l10n.t('Doctor'), [commands.doctor]);
   return buttons.set(vscode.l10n.t('Show Log'), [commands.showLog]);
 }

@@ -2,8 +2,11 @@ import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { listings } from '../../../scripts/generate/lab-listings.ts';
+import { testsFolder } from '../../../src/app-file/saved-tests.ts';
+import { defaultAppFile } from '../../../src/app-file/schema.ts';
 import { catalogueOf } from '../../../src/course/catalogue.ts';
 import {
+  appCommands,
   commands,
   contexts,
   inspectorCommands,
@@ -53,7 +56,7 @@ interface Manifest {
 const manifest = json<Manifest>('package.json');
 const { contributes } = manifest;
 const extensionId = 'distributed-lab.distributed-lab';
-const commandIds = [...Object.values(commands), ...Object.values(inspectorCommands)];
+const commandIds = [commands, inspectorCommands, appCommands].flatMap((ids) => Object.values(ids));
 const english = json<Record<string, string>>('package.nls.json');
 const chinese = json<Record<string, string>>('package.nls.zh-cn.json');
 const sources = globSync('src/{extension.ts,host/**/*.ts}', { cwd: root }).map((file) => read(file));
@@ -125,6 +128,8 @@ describe('package.json', () => {
       `workspaceContains:${folderName}/tsconfig.json`,
       `workspaceContains:${legacyFolderName}/tsconfig.json`,
       'workspaceContains:node_modules/.bin/dlab',
+      `workspaceContains:${defaultAppFile}`,
+      `workspaceContains:${testsFolder}`,
     ]);
   });
 
@@ -142,7 +147,7 @@ describe('package.json', () => {
 
   it('turns off automatic port forwarding for the child processes', () => {
     const rules = Object.entries(contributes.configurationDefaults['remote.portsAttributes']);
-    for (const file of ['lab-process.mjs', 'inspector-process.mjs', 'client.cjs']) {
+    for (const file of ['lab-process.mjs', 'inspector-process.mjs', 'app-process.mjs', 'client.cjs']) {
       const rule = rules.find(([pattern]) => new RegExp(pattern).test(`node /extensions/${extensionId}/dist/${file}`));
       assert.deepEqual(rule?.[1], { onAutoForward: 'ignore' }, file);
     }

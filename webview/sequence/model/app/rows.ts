@@ -25,7 +25,10 @@ export function appRows(run: RunIndex): DraftRow[] {
   return [
     ...requests.flatMap((request) => requestRows(run, request)),
     ...commands.flatMap((command) => withLateResponse(command, effects)),
-    ...faultRows(run).map((row) => ({ ...row, weight: essential })),
+    // A link recovers as soon as its reply has been dropped.
+    ...faultRows(run)
+      .filter(({ kind, to }) => kind === 'fault' || to.length === 0)
+      .map((row) => ({ ...row, weight: essential })),
   ].sort((a, b) => a.time - b.time);
 }
 

@@ -1,0 +1,68 @@
+/** Runs one session of Break My Service in a dedicated process, so that neither labs nor the editor can stall it. */
+import { readApp } from '../app-file/read.ts';
+import { type AppSession, withAppSession } from '../app-testing/session.ts';
+import { bypassProxyForLoopback, setEditorProxy } from '../platform/downloads/http-proxy.ts';
+import { withResolvedPaths } from '../platform/files/user-path.ts';
+import { sendToHost, serveRequests } from '../platform/processes/ipc-server.ts';
+import {
+  type AppJob,
+  type AppProcessRequest,
+  appRequest,
+  type JobFinished,
+  type JobResult,
+} from '../protocol/app/process-messages.ts';
+import { parseSettings } from '../protocol/settings.ts';
+import type { Text } from '../protocol/text.ts';
+import { redactedReport } from '../redaction/error-reports.ts';
+import { cleanUpWhenKilled, releaseAll } from '../runtimes/cleanup/sweep.ts';
+
+async function runJob(session: AppSession, job: AppJob, seconds: number): Promise<JobResult> {
+  if (job.kind === 'search')
+    return { kind: 'search', result: await session.search(job.scenario, { seconds, extent: 'whole' }) };
+  return {
+    kind: 'replay',
+    result: await (job.kind === 'test' ? session.replayTest(job.test) : session.replayCase(job.case)),
+  };
+}
+
+async function runSession({ id, root, file, jobs, ...request }: AppProcessRequest, signal: AbortSignal): Promise<void> {
+  setEditorProxy(request.proxy);
+  const settings = withResolvedPaths(parseSettings(request.settings), root);
+  let current: number | undefined;
+  const options = {
+    app: await readApp(root, file),
+    settings,
+    owner: { window: process.env['DISTRIBUTED_LAB_WINDOW'] ?? `pid-${process.pid}` },
+    signal,
+    progress: (text: Text, part = 0): void =>
+      sendToHost({
+        type: 'progress',
+        id,
+        text,
+        fraction: current === undefined ? undefined : (current + part) / jobs.length,
+      }),
+    log: (text: string): void => sendToHost({ type: 'log', level: 'info', text }),
+  };
+  await withAppSession(options, async (session) => {
+    for (const [index, one] of jobs.entries()) {
+      signal.throwIfAborted();
+      current = index;
+      const job = await runJob(session, one, settings.search.seconds).catch((error: unknown): JobResult => {
+        const report = redactedReport(error);
+        // A mistake in one scenario does not affect the others. After any other error, no more requests may be sent.
+        if (report.code !== 'bad-app-file') throw error;
+        return { kind: 'error', error: report };
+      });
+      sendToHost<JobFinished>({ type: 'job', job });
+    }
+  });
+}
+
+let running: Promise<void> | undefined;
+
+bypassProxyForLoopback();
+cleanUpWhenKilled();
+await serveRequests(appRequest, { run: (request, signal) => (running ??= runSession(request, signal)) }, async () => {
+  await running?.catch(() => {});
+  await releaseAll();
+});

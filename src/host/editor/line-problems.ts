@@ -1,0 +1,109 @@
+/** Lists problems in the Problems view, highlights the lines that caused failures, and follows edits to those lines. */
+import * as vscode from 'vscode';
+import { localize } from '../ui/notifications.ts';
+import type { BlamedLine } from './blamed-line.ts';
+import { lineAfter } from './line-tracking.ts';
+
+/** A problem's line is highlighted only if it has a `short` annotation. The default severity is Error. */
+export type LineProblem = Pick<BlamedLine, 'line' | 'message'> &
+  Partial<BlamedLine & Pick<vscode.Diagnostic, 'severity' | 'code'>>;
+
+interface Shown {
+  readonly problem: LineProblem;
+  readonly uri: vscode.Uri;
+  /** The line's current position and content. */
+  readonly line: vscode.TextLine;
+}
+
+const isIn = ({ uri }: Shown, document: vscode.TextDocument): boolean => uri.toString() === document.uri.toString();
+
+export class LineProblems implements vscode.Disposable {
+  readonly #collection: vscode.DiagnosticCollection;
+  readonly #highlight = vscode.window.createTextEditorDecorationType({
+    isWholeLine: true,
+    backgroundColor: new vscode.ThemeColor('editorMarkerNavigationError.headerBackground'),
+    after: { color: new vscode.ThemeColor('editorError.foreground'), fontStyle: 'italic', margin: '0 0 0 2em' },
+  });
+  readonly #disposables: vscode.Disposable;
+  #shown: readonly Shown[] = [];
+  /** A generation counter that prevents a slow file open from applying outdated problems. */
+  #generation = 0;
+
+  constructor(name: string) {
+    this.#collection = vscode.languages.createDiagnosticCollection(name);
+    this.#disposables = vscode.Disposable.from(
+      this.#collection,
+      this.#highlight,
+      vscode.workspace.onDidChangeTextDocument((change) => this.#edited(change)),
+      vscode.window.onDidChangeVisibleTextEditors(() => this.#paint()),
+    );
+  }
+
+  dispose(): void {
+    this.#disposables.dispose();
+  }
+
+  clear(): void {
+    this.#generation++;
+    this.#put([]);
+  }
+
+  async add(problems: readonly LineProblem[]): Promise<void> {
+    const generation = this.#generation;
+    const added = await Promise.all(problems.map(locate));
+    if (generation === this.#generation) this.#put([...this.#shown, ...added.flat()]);
+  }
+
+  remove(problems: readonly LineProblem[]): void {
+    this.#put(this.#shown.filter(({ problem }) => !problems.includes(problem)));
+  }
+
+  #put(shown: readonly Shown[]): void {
+    this.#shown = shown;
+    this.#collection.clear();
+    this.#collection.set(shown.map((one) => [one.uri, [diagnosticOf(one)]]));
+    this.#paint();
+  }
+
+  /** Moves each problem along with its line, or removes it if the line itself was edited. */
+  #edited({ document, contentChanges }: vscode.TextDocumentChangeEvent): void {
+    if (contentChanges.length === 0 || !this.#shown.some((one) => isIn(one, document))) return;
+    this.#put(
+      this.#shown.flatMap((one) => {
+        if (!isIn(one, document)) return one;
+        const line = lineAfter(one.line.lineNumber, contentChanges, document);
+        return line === undefined || line >= document.lineCount ? [] : { ...one, line: document.lineAt(line) };
+      }),
+    );
+  }
+
+  #paint(): void {
+    for (const editor of vscode.window.visibleTextEditors) {
+      const decorations = this.#shown
+        .filter((one) => isIn(one, editor.document))
+        .flatMap(({ problem: { short }, line: { range } }) =>
+          short ? { range, renderOptions: { after: { contentText: `← ${localize(short)}` } } } : [],
+        );
+      editor.setDecorations(this.#highlight, decorations);
+    }
+  }
+}
+
+/** Returns nothing if the file has been deleted since the run. */
+async function locate(problem: LineProblem): Promise<Shown[]> {
+  const uri = vscode.Uri.file(problem.line.file);
+  const document = await vscode.workspace.openTextDocument(uri).then(undefined, () => undefined);
+  return document ? [{ problem, uri, line: document.lineAt(Math.min(problem.line.line, document.lineCount) - 1) }] : [];
+}
+
+function diagnosticOf({ problem: { message, related = [], severity, code }, line }: Shown): vscode.Diagnostic {
+  const start = line.range.start.with({ character: line.firstNonWhitespaceCharacterIndex });
+  const diagnostic = new vscode.Diagnostic(line.range.with({ start }), localize(message), severity);
+  diagnostic.source = vscode.l10n.t('Distributed Lab');
+  if (code) diagnostic.code = code;
+  diagnostic.relatedInformation = related.map(({ process, line: source }) => {
+    const location = new vscode.Location(vscode.Uri.file(source.file), new vscode.Position(source.line - 1, 0));
+    return new vscode.DiagnosticRelatedInformation(location, vscode.l10n.t('Executed by {0}', process));
+  });
+  return diagnostic;
+}

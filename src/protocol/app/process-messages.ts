@@ -1,0 +1,37 @@
+/** Messages between the extension host and the process that runs Break My Service. */
+import * as v from 'valibot';
+import { errorReport, requestId as id, response } from '../ipc-responses.ts';
+import { editorProxy } from '../lab-process-messages.ts';
+import { appCase, appTest } from './cases.ts';
+import { appReplayResult, appSearchResult } from './results.ts';
+
+const appJob = v.variant('kind', [
+  v.object({ kind: v.literal('search'), scenario: v.string() }),
+  v.object({ kind: v.literal('test'), test: appTest }),
+  v.object({ kind: v.literal('case'), case: appCase }),
+]);
+export type AppJob = v.InferOutput<typeof appJob>;
+
+const jobResult = v.variant('kind', [
+  v.object({ kind: v.literal('search'), result: appSearchResult }),
+  v.object({ kind: v.literal('replay'), result: appReplayResult }),
+  v.object({ kind: v.literal('error'), error: errorReport }),
+]);
+export type JobResult = v.InferOutput<typeof jobResult>;
+
+/** Starts a service, runs the jobs in order and stops the service. */
+export const appRequest = v.object({
+  id,
+  method: v.literal('run'),
+  root: v.string(),
+  file: v.string(),
+  settings: v.unknown(),
+  proxy: editorProxy,
+  jobs: v.array(appJob),
+});
+export type AppProcessRequest = v.InferOutput<typeof appRequest>;
+
+const jobFinished = v.object({ type: v.literal('job'), job: jobResult });
+export type JobFinished = v.InferOutput<typeof jobFinished>;
+
+export const appProcessMessage = v.variant('type', [...response.options, jobFinished]);

@@ -1,0 +1,179 @@
+import assert from 'node:assert/strict';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Locator } from 'playwright-core';
+import { testsFolder } from '../../src/app-file/saved-tests.ts';
+import { defaultAppFile } from '../../src/app-file/schema.ts';
+import { open, theServer } from '../support/editor.ts';
+import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
+import type { Window } from '../support/vscode.ts';
+
+const server = `import { createServer } from 'node:http';
+import pg from '${import.meta.resolve('pg')}';
+import { sell } from './sell.mjs';
+
+const db = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+await db.query('SELECT 1');
+createServer(async (request, response) => {
+  await sell(db);
+  response.writeHead(201).end();
+}).listen(process.env.PORT, '127.0.0.1');
+`;
+
+const sell = `export async function sell(db) {
+  const { rows } = await db.query('SELECT stock FROM product');
+  await db.query('UPDATE product SET stock = $1', [rows[0].stock - 1]);
+}
+`;
+
+const config = {
+  start: [process.execPath, 'server.mjs'],
+  prepare: [{ sql: 'schema.sql' }],
+  faults: ['pause'],
+  settle: '0ms',
+  scenarios: {
+    'two sales': {
+      together: [{ send: 'POST /sales' }, { send: 'POST /sales' }],
+      noRows: { 'every sale counts': `SELECT stock FROM product WHERE stock <> 10 - \${count.2xx}` },
+    },
+  },
+};
+
+// The tests share a window and run in order. The window is their own, because consent is stored per workspace.
+describe('Break My Service in VS Code', function () {
+  this.timeout(240_000);
+  let window: Window;
+  let folder: string;
+  const breakService = (...answers: string[]): Promise<void> =>
+    window.command('Distributed Lab: Break My Service', ...answers);
+  const problems = (): Locator => window.page.locator('.markers-panel .monaco-list-row[aria-level="2"]');
+
+  async function sessionProcesses(): Promise<Running[]> {
+    const all = (await theServer()).processes();
+    return all.filter(({ command }) => command.includes('app-process.mjs')).flatMap(({ pid }) => treeOf(pid));
+  }
+
+  /** Starts a service that never becomes ready, and returns all processes of its session. */
+  async function startEndless(): Promise<Running[]> {
+    await writeFile(join(folder, 'server.mjs'), 'setInterval(() => {}, 1000);');
+    await breakService(defaultAppFile);
+    await untilNone('services that have not started', 60_000, async () =>
+      (await sessionProcesses()).some(({ command }) => command.endsWith('server.mjs')) ? [] : ['A'],
+    );
+    return sessionProcesses();
+  }
+
+  before(async () => {
+    folder = (await theServer()).folder('service');
+    window = await open(folder, {
+      'server.mjs': server,
+      'sell.mjs': sell,
+      'schema.sql': 'CREATE TABLE product AS SELECT 10 AS stock;',
+      'package.json': '{ "main": "server.mjs" }',
+      'tsconfig.app.json': '{}',
+    });
+  });
+
+  after(() => window.close());
+
+  it('offers to create a service file, and reports each mistake once at its line', async () => {
+    await breakService();
+    await window.message('no service file').getByRole('button', { name: 'Create a Service File' }).click();
+    await window.line('"start": "node server.mjs"').waitFor();
+    await window.page.keyboard.press('Control+Shift+m');
+    const scaffold = await readFile(join(folder, defaultAppFile), 'utf8');
+    for (const [from, to, expected] of [
+      ['"env"', '"environment"', /environment is not allowed.*Ln 4,/],
+      ['postgres.url', 'postgres.uri', /postgres\.uri.* is not defined.*Ln 6,/],
+    ] as const) {
+      await window.replaceText('app.json', `// A comment\n${scaffold.replace(from, to)}`);
+      await problems().filter({ hasText: expected }).waitFor();
+      await problems().nth(1).waitFor({ state: 'detached' });
+    }
+    await window.screenshot('service-file');
+  });
+
+  it('saves the file, asks for consent, and shows the finding with its rows and source line', async () => {
+    await window.replaceText('app.json', JSON.stringify(config, null, 2));
+    await window.page.locator('.editor-actions').getByRole('button', { name: 'Break My Service' }).click();
+    const notice = window.page.locator('.monaco-dialog-box', { hasText: 'are real and will be repeated' });
+    await notice.waitFor();
+    assert.deepEqual(await sessionProcesses(), []);
+    await notice.getByRole('button', { name: 'Run Service' }).click();
+    await window.tab('sell.mjs').waitFor({ timeout: 180_000 });
+    const panel = await window.panel();
+    assert.equal(await panel.locator('.verdict.violated .evidence td').innerText(), '9');
+    assert.equal(await panel.locator('.sequence .row', { hasText: '→ stock = 10' }).count(), 2);
+    await problems()
+      .filter({ hasText: /every sale counts.*Learn the fix.*Ln 2,/s })
+      .waitFor();
+    await window.screenshot('service-finding');
+  });
+
+  it('replays a case from the gutter, and returns to the finding', async () => {
+    await window.page.keyboard.press('Control+j');
+    const faultCase = window.page.locator('.monaco-hover a[data-href*=replayServiceCase]').first();
+    await window.insist(() => window.line('UPDATE product').getByText('await').hover(), faultCase);
+    await window.screenshot('service-gutter');
+    await faultCase.click();
+    const panel = await window.panel();
+    await panel.getByText('Replay of one fault case').waitFor();
+    await panel.getByRole('button', { name: 'two sales' }).click();
+    await panel.getByText('Found after').waitFor();
+  });
+
+  it('opens the lab that teaches the fix from the panel and from the Problems view', async () => {
+    const panel = await window.panel();
+    await window.command('Problems: Focus on Problems View');
+    for (const place of [panel, problems()]) {
+      await place.getByText('Learn the fix in a lab').first().click();
+      await panel.locator('h1', { hasText: 'Locks and database transactions' }).waitFor();
+      await window.lab.filter({ hasText: / · ready$/ }).waitFor();
+      await window.command('Distributed Lab: Show Last Service Result');
+      await panel.locator('.evidence').waitFor();
+      await window.line('function sell(db)').waitFor();
+    }
+  });
+
+  it('replays the regression test, which fails until the code is fixed, and reports a damaged test', async () => {
+    await writeFile(join(folder, testsFolder, 'damaged.json'), '{ "format": 1,');
+    await window.command('Testing: Focus on Test Explorer View');
+    const row = (hasText: string): Locator =>
+      window.page.locator('.test-explorer .monaco-list-row', { hasText }).first();
+    for (const parent of [row('Break My Service'), row('damaged.json')]) {
+      if ((await parent.getAttribute('aria-expanded')) !== 'true') await parent.locator('.monaco-tl-twistie').click();
+    }
+    await row('damaged.json:1:').waitFor();
+    const test = row('two sales: every sale counts');
+    await window.press(test, /^Run Test/);
+    await test.locator('.codicon-testing-failed-icon').waitFor();
+    await window.frameWith('Replay of one regression test');
+    await window.screenshot('service-test');
+    await window.replaceText('sell.mjs', sell.replace("$1', [rows[0].stock - 1]", "stock - 1'"));
+    await window.press(test, /^Run Test/);
+    await test.locator('.codicon-testing-passed-icon').waitFor();
+    await (await window.panel()).locator('.verdict.holds').waitFor();
+  });
+
+  it('adds a sample, and explains a failed start from a subfolder with the output', async () => {
+    await window.clear();
+    await window.command('Distributed Lab: Add a Sample Service…', 'Express');
+    await window.message('Added shop-express').getByRole('button', { name: 'Open Folder' }).waitFor();
+    assert.ok((await readdir(join(folder, 'shop-express'))).includes('buggy.mjs'));
+    await breakService('shop-express/buggy.app.json', 'All scenarios');
+    await window.line('Cannot find module').waitFor();
+    await window.message('relative to the workspace root').getByRole('button', { name: 'Open Folder' }).waitFor();
+    await window.screenshot('service-failed-start');
+  });
+
+  it('leaves nothing running after Cancel, or after the window closes', async () => {
+    await window.clear();
+    const cancel = (): Promise<void> =>
+      window.message('Break My Service').getByRole('button', { name: 'Cancel' }).click();
+    for (const stop of [cancel, (): Promise<void> => window.close()]) {
+      const started = await startEndless();
+      await stop();
+      await untilNone('processes of the session', 60_000, () => stillRunning(started));
+    }
+  });
+});

@@ -11,8 +11,6 @@ export interface Lesson {
 }
 
 const inDoubt = { lab: 'two-phase-commit', scene: 'in-doubt' };
-const blocking = { ...inDoubt, heading: 'idle-blocker, deadlock' };
-const frozenWriter = { lab: 'lease-pause', scene: 'frozen-writer' };
 
 /**
  * The lab and scene that explain each warning. Only user interfaces use this table, so the analysis code does not
@@ -20,10 +18,10 @@ const frozenWriter = { lab: 'lease-pause', scene: 'frozen-writer' };
  */
 export const lessons: Readonly<Record<WarningName, Lesson>> = {
   'lock-without-expiry': { lab: 'redis-lock', scene: 'crash' },
-  'expired-while-held': frozenWriter,
+  'expired-while-held': { lab: 'lease-pause', scene: 'frozen-writer' },
   'released-by-non-owner': { lab: 'redis-lock', scene: 'wrong-release' },
-  'released-before-commit': { ...frozenWriter, heading: 'released-before-commit' },
-  'idle-blocker': blocking,
+  'released-before-commit': { lab: 'locks-and-transactions', scene: 'unlock-before-commit' },
+  'idle-blocker': { ...inDoubt, heading: 'idle-blocker' },
   'prepared-in-doubt': inDoubt,
-  deadlock: blocking,
+  deadlock: { lab: 'locks-and-transactions', scene: 'lost-update', heading: 'deadlock' },
 };

@@ -1,0 +1,109 @@
+/** Checks that the stock matches the orders, that every response is true, and that no lock outlives its request. */
+import { blameCommands } from '../../checkers/core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
+import { type Contract, checkContract } from '../../checkers/core/contract.ts';
+import { formatCount } from '../../checkers/core/message-formatting.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { type Request, type Sales, salesOf } from './sales-history.ts';
+import { instances } from './shop.ts';
+import { type Cause, explainRefusal, explainStock, findLeakedLock } from './violation-causes.ts';
+
+export interface Violation {
+  readonly name: string;
+  readonly sentence: Text;
+  readonly cause: Cause | undefined;
+  /** The request that got a wrong response or none. Undefined if the stock is wrong. */
+  readonly request?: Request;
+}
+
+const contract: Contract = { results: { buy: { field: 'status', values: ['sold', 'sold-out'] } } };
+
+export function checkSales(events: readonly HistoryEvent[]): CheckResult {
+  const sales = salesOf(events);
+  const violation = findViolation(sales);
+  if (violation) return violated(sales, violation);
+  const invalid = checkContract(events, contract, instances);
+  if (invalid) return invalid;
+  if (!sales.requests.some(({ status }) => status !== undefined))
+    return inconclusive('nobody-answered', text('No request received a response.', '没有任何请求得到响应。'));
+  return passed(
+    'stock-matches-orders',
+    text('The stock matches the orders, and nothing was oversold.', '库存与订单一致，没有超卖。'),
+  );
+}
+
+export function findViolation(sales: Sales): Violation | undefined {
+  return checkStock(sales) ?? checkResponses(sales) ?? checkLocks(sales);
+}
+
+function checkStock(sales: Sales): Violation | undefined {
+  const product = sales.products.find(({ initial, stock, sold }) => sold > initial || stock !== initial - sold);
+  if (!product) return undefined;
+  const { id, initial, stock, sold } = product;
+  const cause = explainStock(sales, product);
+  if (sold > initial) {
+    const sentence = text(
+      `The shop sold ${formatCount(sold, id)}, but had only ${initial}.`,
+      `${id} 超卖了：库存只有 ${initial} 件，却卖出了 ${sold} 件。`,
+    );
+    return { name: 'oversold', sentence, cause };
+  }
+  const sentence = text(
+    `The shop sold ${sold} of ${formatCount(initial, id)}, but the stock is ${stock} instead of ${initial - sold}.`,
+    `${id} 原有 ${initial} 件，卖出 ${sold} 件后应剩 ${initial - sold} 件，库存却是 ${stock}。`,
+  );
+  return { name: 'stock-miscounted', sentence, cause };
+}
+
+function checkResponses({ requests, orders, products }: Sales): Violation | undefined {
+  for (const request of requests) {
+    const { order, customer, product, quantity } = request.purchase;
+    const { process } = request.invoke;
+    const stored = orders.get(order);
+    const matches = stored?.customer === customer && stored.product === product && stored.quantity === quantity;
+    if (request.status === 'sold' && !matches) {
+      const sentence = text(
+        `${process} confirmed ${order}, but the database has no matching order.`,
+        `${process} 确认了 ${order}，数据库里却没有与之相符的订单。`,
+      );
+      return { name: 'false-success', sentence, cause: undefined, request };
+    }
+    // Nothing is restocked, so the final stock was available throughout the run.
+    const stock = products.find(({ id }) => id === product)?.stock ?? 0;
+    if (request.status === 'sold-out' && (stored || stock >= quantity)) {
+      const fact = stored
+        ? text('the order was stored', '订单却已保存')
+        : text(`the stock is still ${stock}`, `库存却还有 ${stock} 件`);
+      const sentence = text(
+        `${process} rejected ${order} as sold out, but ${fact.en}.`,
+        `${process} 以售罄为由拒绝了 ${order}，${fact['zh-cn']}。`,
+      );
+      return { name: 'false-refusal', sentence, cause: explainRefusal(request), request };
+    }
+  }
+  return undefined;
+}
+
+function checkLocks(sales: Sales): Violation | undefined {
+  const leak = findLeakedLock(sales);
+  if (!leak) return undefined;
+  const { order } = leak.blocked.purchase;
+  const sentence = text(
+    `The purchase for ${order} is blocked by a lock that was never released.`,
+    `${order} 被一把始终没有释放的锁阻塞，无法下单。`,
+  );
+  return { name: 'lock-leaked', sentence, cause: leak.cause, request: leak.blocked };
+}
+
+function violated({ operations }: Sales, { name, sentence, cause, request }: Violation): CheckResult {
+  const command = cause?.command ?? request?.commands.at(-1);
+  return {
+    outcome: 'violated',
+    name,
+    sentence,
+    ...(cause && { cause: cause.text }),
+    ...blameCommands(operations, command),
+    ...(request && { operations: [request.invoke.op] }),
+  };
+}

@@ -1,0 +1,91 @@
+/** Explains what kept the stock correct in a run that passed. */
+import { type Operation, wasRefused } from '../../checkers/core/operations.ts';
+import { waitsOf } from '../../checkers/transactions/row-lock-waits.ts';
+import { text } from '../../protocol/text.ts';
+import { claim, type Explanation } from '../../workloads/services/run-explanation.ts';
+import { changedNoRows, readsStock, type Sales, writesStock } from './sales-history.ts';
+import { earlyUnlock } from './violation-causes.ts';
+
+export function explainPass(sales: Sales): Explanation {
+  const uneventful = text(
+    'The stock fell by exactly the quantity ordered, and no update was overwritten.',
+    '库存的扣减量与下单数量完全一致，没有任何更新被覆盖。',
+  );
+  return (
+    conditionalUpdate(sales) ??
+    failedStatement(sales) ??
+    databaseLock(sales) ??
+    redisLock(sales) ?? { claims: [claim(uneventful)], decisive: undefined }
+  );
+}
+
+function conditionalUpdate({ requests }: Sales): Explanation | undefined {
+  for (const { invoke, commands } of requests) {
+    const update = commands.find((one) => writesStock(one) && changedNoRows(one));
+    if (!update) continue;
+    const { process } = invoke;
+    const reread = commands.slice(commands.indexOf(update)).find(readsStock);
+    const rejected = text(
+      `${process}'s conditional UPDATE matched no rows, so it overwrote nothing.`,
+      `${process} 的条件 UPDATE 没有匹配到任何行，因此没有覆盖其他更新。`,
+    );
+    const retried = text(`${process} then read the current stock.`, `${process} 随后重新读取了最新的库存。`);
+    return { claims: [claim(rejected), reread && claim(retried, reread.invoke)], decisive: update.invoke };
+  }
+  return undefined;
+}
+
+function failedStatement({ requests, orders }: Sales): Explanation | undefined {
+  for (const { commands, purchase } of requests) {
+    const failed = commands.find(
+      ({ invoke, completion }) => invoke.service === 'postgres' && completion?.type === 'fail',
+    );
+    if (!failed) continue;
+    const [{ process }, { order }] = [failed.invoke, purchase];
+    const result = orders.has(order)
+      ? text('The order was still counted exactly once.', '这笔订单最终只扣减了一次库存。')
+      : text(
+          'That purchase changed no stock and left no request blocked.',
+          '这次购买没有改变库存，也没有让其他请求一直阻塞。',
+        );
+    const sentence = text(
+      `A statement for ${order} failed on ${process}.`,
+      `${process} 处理 ${order} 时有一条语句失败。`,
+    );
+    return { claims: [claim(sentence), claim(result)], decisive: failed.invoke };
+  }
+  return undefined;
+}
+
+function databaseLock({ events, requests }: Sales): Explanation | undefined {
+  const wait = waitsOf(events).find(({ behind }) => behind.length > 0);
+  if (!wait) return undefined;
+  const { process, behind, target } = wait;
+  const lock = target === 'advisory' ? text('advisory lock', '咨询锁') : text('lock in Postgres', '数据库锁');
+  const sentence = text(
+    `${process} waited for ${behind[0]}'s ${lock.en}, and then used the committed stock.`,
+    `${process} 等到 ${behind[0]} 释放${lock['zh-cn']}后才继续，用的是已提交的最新库存。`,
+  );
+  const report = events.find((event) => event.type === 'state' && event.key === `waiting/${process}`);
+  const blocked = requests
+    .flatMap(({ commands }) => commands)
+    .findLast(({ invoke }) => invoke.process === process && invoke.time <= (report?.time ?? 0));
+  return { claims: [claim(sentence, report)], decisive: blocked?.invoke };
+}
+
+function redisLock({ requests }: Sales): Explanation | undefined {
+  const isDenied = (one: Operation): boolean => /^redis\.set(nx)?$/.test(one.invoke.operation) && wasRefused(one);
+  const denied = requests.flatMap(({ commands }) => commands).find(isDenied)?.invoke;
+  if (!denied) return undefined;
+  const waited = text(
+    `${denied.process} waited for the Redis lock, and then used the committed stock.`,
+    `${denied.process} 等到 Redis 锁释放后才继续，用的是已提交的最新库存。`,
+  );
+  const [unlock] = requests.flatMap((request) => earlyUnlock(request)?.invoke ?? []);
+  if (!unlock) return { claims: [claim(waited)], decisive: denied };
+  const flaw = text(
+    `However, ${unlock.process} released the lock before committing, so the lock did not cover the commit.`,
+    `不过，${unlock.process} 还没提交就释放了锁，提交并不在锁的保护范围内。`,
+  );
+  return { claims: [claim(waited), claim(flaw, unlock)], decisive: denied, lucky: true };
+}

@@ -1,0 +1,16 @@
+import type { ServiceTools } from 'distributed-lab';
+import type { Purchase, Receipt } from './purchase.ts';
+
+/** Locks the row while reading it. Postgres releases the lock when the transaction ends. */
+export const shop = ({ database }: ServiceTools) => ({
+  async buy({ order, customer, product, quantity }: Purchase): Promise<Receipt> {
+    return database.transaction(async ({ query }) => {
+      const { rows } = await query<{ stock: number }>('SELECT stock FROM product WHERE id = $1 FOR UPDATE', [product]);
+      const stock = rows[0]?.stock ?? 0;
+      if (stock < quantity) return { status: 'sold-out' };
+      await query('UPDATE product SET stock = $2 WHERE id = $1', [product, stock - quantity]);
+      await query('INSERT INTO orders VALUES ($1, $2, $3, $4)', [order, customer, product, quantity]);
+      return { status: 'sold' };
+    });
+  },
+});

@@ -165,8 +165,8 @@ export const appFile = v.strictObject({
   ),
   faults: optional(
     v.pipe(v.array(v.picklist(appFaultKinds)), v.minLength(1)),
-    'The faults to inject. Default: all.',
-    '要注入的故障。默认为全部。',
+    'The faults to inject, from "pause", "crash", "drop-reply" and "skip-time". Default: all.',
+    '要注入的故障，可选 "pause"、"crash"、"drop-reply" 和 "skip-time"。默认为全部。',
   ),
   failOn: optional(
     v.array(v.picklist(['warnings', ...appWarningNames])),

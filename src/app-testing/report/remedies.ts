@@ -34,7 +34,7 @@ const remedies = {
     lesson: lessons['expired-while-held'],
     advice: text(
       'A lease or key can expire while a request is paused. Make the server reject the late write, with an owner check, a version check or a fencing token.',
-      '请求暂停期间，租约或键可能过期。请用持有者检查、版本检查或 fencing token，让服务器拒绝迟到的写入。',
+      '请求暂停期间，租约或键可能过期。请用持有者检查、版本检查或隔离令牌（fencing token），让服务器拒绝迟到的写入。',
     ),
   },
   duplicate: {

@@ -23,9 +23,12 @@ export function firstEqual(together: readonly AppRequest[], request: number): nu
   return together.findIndex((other) => JSON.stringify(other) === JSON.stringify(together[request - 1])) + 1;
 }
 
+const hasPoints = ({ stage }: CaseRun): boolean => [...stage.trace.steps.values()].some(({ after }) => after);
+
 /** Returns a value that is equal for serial runs with the same outcome. */
-export function outcomeOf({ stage, violation }: CaseRun): string {
-  return `${finalAttempts(stage).map(({ response }) => response?.status)} ${violation?.kind === 'failOn' ? undefined : violation?.invariant}`;
+export function outcomeOf(run: CaseRun): string {
+  const statuses = finalAttempts(run.stage).map(({ response }) => response?.status);
+  return `${statuses} ${hasPoints(run)} ${run.violation?.kind === 'failOn' ? undefined : run.violation?.invariant}`;
 }
 
 export interface SerialRunner {
@@ -44,7 +47,10 @@ export async function runBaseline(app: App, scenario: string, runner: SerialRunn
   for (const first of positions.filter((one) => firstEqual(together, one) === one)) {
     const order = [first, ...positions.filter((one) => one !== first)];
     const observed = await runner.serial(order, 'observe');
-    if (first === 1) requireAcceptance(app, observed);
+    if (first === 1) {
+      requireAcceptance(app, observed);
+      requirePoints(app, observed);
+    }
     requireInvariants(app, observed);
     learnBackground(behavior, observed.stage.trace);
     const run = await runner.serial(order, 'measure', observed);
@@ -53,13 +59,17 @@ export async function runBaseline(app: App, scenario: string, runner: SerialRunn
     for (const [step, ms] of learnLeases(behavior, run.stage.trace)) leases.set(step, ms);
     runs.push(run);
   }
-  if (runs.some(({ stage }) => [...stage.trace.steps.values()].some(({ after }) => after))) return { runs, leases };
+  return { runs, leases };
+}
+
+function requirePoints(app: App, run: CaseRun): void {
+  if (hasPoints(run)) return;
   throw new AppFileError(
     app,
-    ['scenarios', scenario, 'together'],
+    ['scenarios', run.planned.scenario, 'together'],
     text(
-      `the requests sent no command to the sandbox (${responsesOf(runs[0])})`,
-      `这些请求没有向沙箱发送任何命令（${responsesOf(runs[0])}）`,
+      `the requests sent no command to the sandbox (${responsesOf(run)})`,
+      `这些请求没有向沙箱发送任何命令（${responsesOf(run)}）`,
     ),
     text(
       'Check the requests and "ignore", and make sure that all of the service\'s connections use the addresses in "env".',
@@ -68,8 +78,8 @@ export async function runBaseline(app: App, scenario: string, runner: SerialRunn
   );
 }
 
-function responsesOf(run: CaseRun | undefined): string {
-  const attempts = run?.stage.trace.attempts ?? [];
+function responsesOf(run: CaseRun): string {
+  const { attempts } = run.stage.trace;
   return [
     ...new Set(
       attempts.map(({ invoke, response }) => `${invoke.operation}: ${response && describeResponse(response)}`),
@@ -77,16 +87,16 @@ function responsesOf(run: CaseRun | undefined): string {
   ].join('; ');
 }
 
-/** Returns the requests that got a 4xx status that the service file does not list in `mayRefuse`. */
-function refusedIn({ config }: App, { stage, planned }: CaseRun): number[] {
+/** Returns the requests that got an error status below `limit` that is not listed in `mayRefuse`. */
+function refusedIn({ config }: App, { stage, planned }: CaseRun, limit = 600): number[] {
   const together = config.scenarios[planned.scenario]?.together ?? [];
   return finalAttempts(stage).flatMap(({ request, response: { status = 0 } = {} }) =>
-    status >= 400 && status < 500 && !together[request - 1]?.mayRefuse?.includes(status) ? request : [],
+    status >= 400 && status < limit && !together[request - 1]?.mayRefuse?.includes(status) ? request : [],
   );
 }
 
 function requireAcceptance(app: App, run: CaseRun): void {
-  if (refusedIn(app, run).length < run.planned.order.length) return;
+  if (refusedIn(app, run, 500).length < run.planned.order.length) return;
   throw new AppFileError(
     app,
     ['scenarios', run.planned.scenario, 'together'],
@@ -133,8 +143,8 @@ export function baselineNotes(app: App, { runs }: Baseline): Text[] {
     const result = response && describeResponse(response);
     if (!isAlwaysRefused && step) return [];
     return text(
-      `Request ${request} (${invoke.operation}) ${step ? 'was refused in every serial run' : `sent no command on instance ${invoke.process}`} (${result}), so it may not test anything.`,
-      `请求 ${request}（${invoke.operation}）${step ? '在每次串行运行中都被拒绝' : `在实例 ${invoke.process} 上没有发送任何命令`}（${result}），可能没有起到测试作用。`,
+      `Request ${request} (${invoke.operation}) ${step ? 'failed in every serial run' : `sent no command on instance ${invoke.process}`} (${result}), so it may not test anything.`,
+      `请求 ${request}（${invoke.operation}）${step ? '在每次串行运行中都失败' : `在实例 ${invoke.process} 上没有发送任何命令`}（${result}），可能没有起到测试作用。`,
     );
   });
   if (Object.keys({ ...noRows, ...responses, ...commands }).length > 0 || app.config.failOn?.length) return notes;

@@ -1,0 +1,98 @@
+/**
+ * Compares the cost of a Break My Service run with the cost of its requests, on the fixed Express sample.
+ * Usage: `npm run bench:app`
+ */
+import { Agent } from 'node:http';
+import { join } from 'node:path';
+import { readApp } from '../../src/app-file/read.ts';
+import type { CaseRun } from '../../src/app-testing/run/run-case.ts';
+import { CaseMap } from '../../src/app-testing/search/case-map.ts';
+import type { ScenarioRunner } from '../../src/app-testing/search/scenario-runner.ts';
+import { withAppSession } from '../../src/app-testing/session.ts';
+import { launchOf } from '../../src/app-testing/system/environment.ts';
+import { type HttpTarget, startRequest } from '../../src/app-testing/system/http.ts';
+import { Program } from '../../src/app-testing/system/program.ts';
+import type { AppSandbox } from '../../src/app-testing/system/sandbox.ts';
+import { freePort } from '../../src/platform/free-port.ts';
+import { retryUntilReady } from '../../src/platform/timeouts.ts';
+import { parseSettings } from '../../src/protocol/settings.ts';
+import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { root } from '../setup/project-paths.ts';
+import { digits, median, printTable, timed } from './statistics.ts';
+
+const samples = 200;
+const app = await readApp(join(root, 'sample/shop-express'), 'fixed.app.json');
+const direct: (HttpTarget & { readonly program: Program })[] = [];
+
+/** Starts an instance that connects straight to the servers and has no driver hooks. */
+async function startDirect({ endpoints }: AppSandbox): Promise<void> {
+  const port = await freePort();
+  const program = new Program(launchOf(app, app.config.start, endpoints, { port }), () => {});
+  const target = { host: '127.0.0.1', port, agent: new Agent({ keepAlive: true, timeout: 1000 }), program };
+  direct.push(target);
+  await retryUntilReady(AbortSignal.timeout(60_000), 50, async () => {
+    if ((await startRequest(target, { send: 'GET /health' }).response).status !== 200) throw new Error('Not ready.');
+  });
+}
+
+/** Times the scenario's requests, sent one after another. The reset is not timed. */
+function timeDirect({ deployment, scenario }: ScenarioRunner): Promise<number> {
+  return deployment.withCleanState(() =>
+    timed(async () => {
+      for (const [i, request] of (app.config.scenarios[scenario]?.together ?? []).entries()) {
+        const { status } = await startRequest(direct[i % 2] as HttpTarget, request).response;
+        if (status !== 201 && status !== 409) throw new Error(`${request.send} returned ${status}.`);
+      }
+    }),
+  );
+}
+
+/** Returns whether the second request had to wait for the paused one. */
+const waited = ({ stage }: CaseRun): boolean => !stage.trace.attempts[1]?.step?.overtakes;
+
+async function measure(runner: ScenarioRunner): Promise<string[][]> {
+  const { deployment, baseline, scenario } = runner;
+  while (direct.length < 2) await startDirect(deployment.sandbox);
+  const map = new CaseMap(app.config, baseline, false);
+  const rows: string[][] = [];
+  for (const [kind, count, hasSpare] of [
+    ['pause', samples],
+    ['drop-reply', samples / 4],
+    ['crash', 4],
+    ['crash', 4, true],
+  ] as const) {
+    const cases = map.singles(kind);
+    const times: { label: string; trial: number; plain: number }[] = [];
+    runner.wantsSpares = hasSpare ?? false;
+    for (const planned of Array.from({ length: count }, (_, i) => cases[i % cases.length] ?? []).flat()) {
+      if (hasSpare) {
+        deployment.stockSpares();
+        await deployment.untilSpareIsReady();
+      }
+      const plain = await timeDirect(runner);
+      const began = performance.now();
+      const run = await runner.run(planned);
+      const label = kind === 'pause' && waited(run) ? 'pause, lock wait' : hasSpare ? 'crash, spare ready' : kind;
+      times.push({ label, trial: performance.now() - began, plain });
+    }
+    for (const [label, group] of Map.groupBy(times, (one) => one.label)) {
+      const [trial, plain] = [median(group.map((one) => one.trial)), median(group.map((one) => one.plain))];
+      rows.push([scenario, label, String(group.length), digits(plain, 1), digits(trial, 1), digits(trial / plain, 2)]);
+    }
+  }
+  await deployment.discardSpares();
+  return rows;
+}
+
+const options = { app, settings: parseSettings({ runtime: 'processes' }), owner: { window: `bench-${process.pid}` } };
+await withAppSession({ ...options, signal: new AbortController().signal, progress() {}, log() {} }, async (session) => {
+  const rows: string[][] = [];
+  try {
+    for (const scenario of Object.keys(app.config.scenarios))
+      rows.push(...(await measure(await session.runnerFor(scenario))));
+  } finally {
+    await Promise.all(direct.map(({ program }) => program.kill()));
+  }
+  process.stdout.write('Medians. A run includes the reset, the requests, the warnings and the invariants.\n');
+  printTable(['scenario', 'fault', 'runs', 'direct ms', 'run ms', 'ratio'], rows);
+}).finally(releaseAll);

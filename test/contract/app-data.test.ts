@@ -1,0 +1,120 @@
+/** Resets of an application's data, on real servers. */
+import assert from 'node:assert/strict';
+import { withSandbox } from '../../src/app-testing/system/sandbox.ts';
+import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { withRedis } from '../../src/servers/redis/connection.ts';
+import { ZooKeeperSession } from '../../src/servers/zookeeper/connection.ts';
+import { fixtureOptions } from '../support/fixture-service.ts';
+import { scratchFolder } from '../support/scratch-folder.ts';
+
+const common = `
+CREATE TABLE child (parent bigint, FOREIGN KEY (parent) REFERENCES item (id) ON DELETE CASCADE);
+CREATE TABLE audit (found integer);`;
+const seed = `INSERT INTO item (t, r, at) VALUES ('a,"b" (中)', 'new', '2020-01-02 00:00:00'), (NULL, NULL, NULL), ('', 'new', NULL);
+INSERT INTO child VALUES (1)`;
+
+const schemas = {
+  postgres: [
+    `CREATE TYPE state AS ENUM ('new');
+     CREATE TABLE item (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, old integer, t text, r state, at timestamp,
+       size integer GENERATED ALWAYS AS (length(t)) STORED, "Mixed Case" jsonb DEFAULT '{"a": [1]}', bytes bytea DEFAULT '\\xff00');
+     ALTER TABLE item DROP COLUMN old; ${common}
+     CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO audit VALUES (1); RETURN NEW; END';
+     CREATE TRIGGER audit AFTER INSERT ON item FOR EACH ROW EXECUTE FUNCTION audit()`,
+    `BEGIN; DELETE FROM audit; PREPARE TRANSACTION 'left'`,
+  ],
+  mariadb: [
+    `CREATE TABLE item (id bigint AUTO_INCREMENT PRIMARY KEY, t text, r enum('new'), at datetime, size integer AS (length(t)) STORED)
+       CHARACTER SET utf8mb4; ${common}
+     CREATE TRIGGER audit AFTER INSERT ON item FOR EACH ROW BEGIN INSERT INTO audit VALUES (1); END`,
+    `XA START 'left'; DELETE FROM audit; XA END 'left'; XA PREPARE 'left'`,
+  ],
+};
+
+describe("an application's data", function () {
+  this.timeout(180_000);
+  const folder = scratchFolder();
+  after(releaseAll);
+
+  function withServer(kind, use) {
+    const config = { servers: [kind], prepare: [], scenarios: { one: { together: [{ send: 'GET /' }] } } };
+    return withSandbox(fixtureOptions(folder.path('.'), config), ({ data, endpoints }) =>
+      use(data.get(kind), endpoints.get(kind)),
+    );
+  }
+
+  for (const [kind, [schema, prepared]] of Object.entries(schemas)) {
+    it(`is restored and aged in ${kind}, including triggers, cascades, IDs and prepared transactions`, () =>
+      withServer(kind, async (data) => {
+        const content = async () => {
+          const tables = [];
+          for (const table of ['item', 'child', 'audit'])
+            tables.push(await data.query(`SELECT * FROM ${table} ORDER BY 1`));
+          return tables;
+        };
+        const change = () =>
+          data.execute(`DELETE FROM item WHERE id = 1; INSERT INTO item (t) VALUES ('x')`).then(content);
+        await data.execute(`${schema}; ${seed}`);
+        await data.save();
+        const saved = await content();
+        const changed = await change();
+        assert.notDeepEqual(changed, saved);
+        await data.restore(false);
+        assert.deepEqual(await content(), saved);
+        assert.deepEqual(await change(), changed);
+
+        await data.execute('CREATE TABLE later (id integer); INSERT INTO later VALUES (1)');
+        await data.execute(prepared);
+        await data.restore(true);
+        assert.deepEqual(await content(), saved);
+        assert.deepEqual((await data.query('SELECT * FROM later')).rows, []);
+
+        await data.age(86_400_000);
+        assert.deepEqual((await data.query('SELECT at FROM item WHERE id = 1')).rows, [['2020-01-01 00:00:00']]);
+        await data.restore(false);
+        assert.deepEqual(await content(), saved);
+      }));
+  }
+
+  it('keeps a Postgres sequence that hands out blocks of IDs', () =>
+    withServer('postgres', async (data) => {
+      await data.execute('CREATE SEQUENCE pooled INCREMENT 50');
+      await data.save();
+      await data.execute(`SELECT nextval('pooled'), nextval('pooled')`);
+      await data.restore(false);
+      assert.deepEqual((await data.query('SELECT last_value FROM pooled')).rows, [['51']]);
+    }));
+
+  it('is restored and aged in every Redis database', () =>
+    withServer('redis', (data, endpoint) =>
+      withRedis(endpoint, async (redis) => {
+        const bytes = Buffer.from([255, 0]);
+        await redis.pipeline().select(3).set('binary', bytes).set('lease', 1, 'EX', 600).exec();
+        await data.save();
+        await redis.mset('binary', 'changed', 'extra', 1);
+        await data.age(601_000);
+        assert.equal(await redis.exists('lease'), 0);
+        await data.restore(false);
+        assert.deepEqual(await redis.mgetBuffer('binary', 'extra'), [bytes, null]);
+        assert.deepEqual([...(await data.expiring()).keys()], ['lease']);
+      }),
+    ));
+
+  it('is restored in ZooKeeper, except for ephemeral znodes', () =>
+    withServer('zookeeper', async (data, endpoint) => {
+      const session = await ZooKeeperSession.open(endpoint, 30_000);
+      try {
+        for (const path of ['/changed', '/removed']) await session.create(path, Buffer.from([255]), 'persistent');
+        await data.save();
+        await session.set('/changed', 'x');
+        await session.remove('/removed');
+        await session.create('/extra', '', 'persistent');
+        await session.create('/member', '', 'ephemeral');
+        await data.restore(false);
+        assert.deepEqual((await session.children('/')).sort(), ['changed', 'member', 'removed', 'zookeeper']);
+        assert.equal((await session.data('/changed', undefined, 'hex')).data, 'ff');
+      } finally {
+        await session.close();
+      }
+    }));
+});

@@ -1,0 +1,32 @@
+/** Runs Break My Service on `test/fixtures/app/service.mjs`. */
+import { join } from 'node:path';
+import { parseApp } from '../../src/app-file/read.ts';
+import type { AppConfig } from '../../src/app-file/schema.ts';
+import type { AppOptions } from '../../src/app-testing/system/sandbox.ts';
+import { parseSettings } from '../../src/protocol/settings.ts';
+
+const folder = join(import.meta.dirname, '../fixtures/app');
+export const serviceCommand: string[] = [process.execPath, join(folder, 'service.mjs')];
+
+export const notOverdrawn = { 'not overdrawn': 'SELECT id, balance FROM account WHERE balance < 0' };
+
+/** Returns a variable in the syntax of a service file. */
+export const variable = (name: string): string => `\${${name}}`;
+
+export function fixtureOptions(root: string, config: Partial<AppConfig>): AppOptions {
+  const whole = {
+    start: serviceCommand,
+    ready: 'GET /health',
+    prepare: [{ sql: join(folder, 'schema.sql') }],
+    scenarios: { spend: { together: [{ send: 'POST /spend' }, { send: 'POST /spend' }], noRows: notOverdrawn } },
+    ...config,
+  };
+  return {
+    app: parseApp(root, { file: 'app.json', json: JSON.stringify(whole, null, 2) }),
+    settings: parseSettings({ runtime: 'processes', historyFolder: join(root, 'histories') }),
+    owner: { window: `test-${process.pid}` },
+    signal: new AbortController().signal,
+    progress: () => {},
+    log: () => {},
+  };
+}

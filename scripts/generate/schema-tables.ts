@@ -13,6 +13,7 @@ import { cliReference } from './cli-reference.ts';
 import { table } from './generated-sections.ts';
 import { code } from './markdown.ts';
 import { patternReference } from './pattern-reference.ts';
+import { serviceFileReference } from './service-file-reference.ts';
 import { settingsReference } from './settings-reference.ts';
 
 /** The properties of a valibot schema that this module reads. */
@@ -93,6 +94,8 @@ const events = { runHeader, runService, completion, watch, fault, passed, server
 export const schemaTables: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'docs/cli-reference.md': cliReference('en'),
   'docs/cli-reference.zh-cn.md': cliReference('zh-cn'),
+  'docs/service-file.md': serviceFileReference('en'),
+  'docs/service-file.zh-cn.md': serviceFileReference('zh-cn'),
   'docs/settings.md': { settings: settingsReference('en') },
   'docs/settings.zh-cn.md': { settings: settingsReference('zh-cn') },
   'docs/pattern-api.md': {

@@ -36,7 +36,7 @@ export class CaseMap {
   /** The cases at each injection point. */
   readonly #points = new Map<string, [Entry, ...Entry[]]>();
   readonly #entries = new Map<AppCase, Entry>();
-  readonly #pairs: AppCase[] = [];
+  readonly #pairs = new Map<AppCase, readonly Injected[]>();
   /** The tables and keys that the scenario writes. */
   readonly #written = new Set<string>();
   readonly #kinds: readonly AppFaultKind[];
@@ -97,7 +97,7 @@ export class CaseMap {
 
   /** The cases in which a request that overtook a paused one is paused in turn. They grow as runs are recorded. */
   get pairs(): readonly AppCase[] {
-    return this.#pairs;
+    return [...this.#pairs.keys()];
   }
 
   /** The fraction of the single faults that have run. */
@@ -105,9 +105,10 @@ export class CaseMap {
     return 1 - this.withOutcome('untried').length / Math.max(1, this.#entries.size);
   }
 
-  /** Returns a single fault with the command at its point. */
-  entryOf(planned: AppCase): Injected | undefined {
-    return this.#entries.get(planned);
+  /** Returns a planned case's faults, with the command at each point. The list is empty for any other case. */
+  faultsOf(planned: AppCase): readonly Injected[] {
+    const entry = this.#entries.get(planned);
+    return entry ? [entry] : (this.#pairs.get(planned) ?? []);
   }
 
   record(run: CaseRun): void {
@@ -122,7 +123,8 @@ export class CaseMap {
       const { after, attempt, overtakes } = step;
       if (!after || !attempt || !overtakes || attempt.step === step || !this.#canConflict(step)) continue;
       if (after.occurrence > (stage.behavior.repetitions.get(after.statement) ?? 1)) continue;
-      this.#pairs.push({ ...planned, faults: [entry.fault, { fault: 'pause', ...after }] });
+      const fault: AppFault = { fault: 'pause', ...after };
+      this.#pairs.set({ ...planned, faults: [entry.fault, fault] }, [entry, { fault, step }]);
     }
   }
 

@@ -31,6 +31,10 @@ export class ScenarioRunner implements SerialRunner {
   readonly #condition: Condition;
   readonly #warnings = new Map<string, AppWarning>();
   #keepsStateInMemory = false;
+  /** The servers whose drivers have recovered from a dropped reply, so that further drops need no check. */
+  readonly #reconnecting = new Set<string | undefined>();
+  /** The server whose reply to a request the latest run dropped. */
+  #dropped: string | undefined;
 
   constructor(deployment: Deployment, behavior: Behavior, condition: Condition, scenario: string) {
     this.deployment = deployment;
@@ -97,11 +101,12 @@ export class ScenarioRunner implements SerialRunner {
   async recover(): Promise<void> {
     const [expected] = this.baseline.runs;
     if (!expected || this.#condition.health === 'good') return;
+    const dropped = this.#dropped;
     const run = await this.#execute(expected.planned, {});
     if (outcomeOf(run) !== outcomeOf(expected)) {
       await this.deployment.restartAll();
       await this.#execute(expected.planned, {});
-    }
+    } else if (dropped) this.#reconnecting.add(dropped);
     this.#condition.health = 'good';
   }
 
@@ -113,7 +118,11 @@ export class ScenarioRunner implements SerialRunner {
       await deployment.restartAll();
       return runCase(deployment, behavior, planned, mode);
     });
-    if (run.stage.isDamaged) this.#condition.health = hasReconnected(run) ? 'cold' : 'suspect';
+    const { fault, server, request } = run.stage.injected[0]?.fault ?? {};
+    // A ZooKeeper client that reconnects can still own a znode that it does not know about.
+    this.#dropped = fault === 'drop-reply' && request && server !== 'zookeeper' ? server : undefined;
+    if (run.stage.isDamaged)
+      this.#condition.health = this.#reconnecting.has(this.#dropped) || wasReplaced(run) ? 'cold' : 'suspect';
     return run;
   }
 
@@ -126,26 +135,9 @@ export class ScenarioRunner implements SerialRunner {
   }
 }
 
-/** Returns whether the process that got the fault has been replaced, or has used the same server again. */
-function hasReconnected({ stage: { injected, trace, deployment } }: CaseRun): boolean {
+/** Returns whether each process that got a fault has been replaced. */
+function wasReplaced({ stage: { injected, deployment } }: CaseRun): boolean {
   return injected.every(
-    ({
-      fault,
-      step: {
-        command: { connection },
-        time = 0,
-      },
-    }) => {
-      if (!deployment.running.some(({ gateway }) => gateway === connection.gateway)) return true;
-      const later = [...trace.steps.values()].filter(
-        (step) => step.after && step.attempt?.request === fault.request && (step.time ?? 0) > time,
-      );
-      return (
-        connection.kind !== 'zookeeper' &&
-        later.some(
-          ({ command: { connection: used } }) => used.gateway === connection.gateway && used.kind === connection.kind,
-        )
-      );
-    },
+    ({ step }) => !deployment.running.some(({ gateway }) => gateway === step.command.connection.gateway),
   );
 }

@@ -75,11 +75,7 @@ export async function searchScenario(
       isRelated: ({ faults }) =>
         faults.length === 1 && faults[0]?.fault === 'pause' && performance.now() - began < 5000,
       complexity: ({ faults }) => faults.length,
-      describe: (planned) => {
-        const entry = map.entryOf(planned);
-        if (entry) return [describeFault(entry)];
-        return planned.faults.length > 0 ? [text('Two requests pause in turn.', '两个请求先后暂停。')] : [];
-      },
+      describe: (planned) => map.faultsOf(planned).map(describeFault),
       budget: seconds * 1000,
       extent,
       signal,
@@ -88,7 +84,7 @@ export async function searchScenario(
       progress: (message) =>
         progress(text(`${scenario}: ${message.en}`, `${scenario}：${message['zh-cn']}`), map.progress),
       async tryOut(planned) {
-        runner.wantsSpares = crashes.size > 0 && map.entryOf(planned) !== undefined;
+        runner.wantsSpares = crashes.size > 0 && map.faultsOf(planned).length === 1;
         crashes.delete(planned);
         // A spare's background work would add a third instance to the failure.
         if (!runner.wantsSpares && failures.size > 0 && behavior.reaction > 0) await deployment.discardSpares();

@@ -57,7 +57,7 @@ export class Deployment {
     const { app, data, progress } = this.sandbox;
     const start = async (name: string, worker?: CommandLine): Promise<void> => {
       const waiting = (reason: Text): void =>
-        progress(text(`Starting ${name}: ${reason.en}`, `正在启动 ${name}：${reason['zh-cn']}`));
+        progress(text(`Waiting for ${name} to start (${reason.en})`, `正在等待 ${name} 启动（${reason['zh-cn']}）`));
       this.#active.set(name, await this.#launch(name, worker, waiting));
     };
     await start('A');

@@ -99,12 +99,13 @@ export class ServiceProcess implements HttpTarget {
         ? undefined
         : { reason: text('it has not connected through the sandbox', '它还没有连接沙箱') };
     }
+    const requests = [this.#sandbox.app.config.ready ?? []].flat();
     // A server that listens on 'localhost' may have only an IPv6 address.
-    if (!(await isListening(this))) {
+    if (!(this.isReady && requests.length > 0) && !(await isListening(this))) {
       if (await isListening({ host: '::1', port: this.port })) this.host = '::1';
       else return { reason: text(`nothing is listening on port ${this.port}`, `端口 ${this.port} 上没有程序在监听`) };
     }
-    for (const line of [this.#sandbox.app.config.ready ?? []].flat()) {
+    for (const line of requests) {
       const response = await send(this, { send: line }, limit);
       if (response.status !== undefined && response.status < 400) continue;
       const result = describeResponse(response);

@@ -49,7 +49,8 @@ function keyCommand(operation: string, key: string | undefined): Statement {
   const isSetup = isPreparation(operation) || /UNSUBSCRIBE|UNWATCH|CONFIG|MULTI|DISCARD/.test(name);
   return {
     shape: `${name} ${keyFamily(key)}`.trim(),
-    label: `${name} ${abbreviateText(key?.replace(/[\da-f-]{16,}/gi, '*') ?? '', 40)}`.trim(),
+    label:
+      `${name} ${abbreviateText(key?.replace(/[\da-f-]{16,}|(?=[\w-]{0,40}[A-Z\d])[\w-]{22,}/g, '*') ?? '', 40)}`.trim(),
     role: isSetup && operation !== 'zookeeper.multi' ? 'setup' : keyReads.test(operation) ? 'read' : 'write',
     subjects: key === undefined ? [] : [key],
     blocks: /^(B[LRZ]|XREAD)/.test(name),

@@ -124,10 +124,10 @@ export const commands = {
     ],
   },
   init: {
-    summary: text('Create a service file for dlab break --app.', '为 dlab break --app 创建服务文件。'),
+    summary: text('Create a service file for Break My Service.', '为“攻破我的服务”创建服务文件。'),
     details: text(
-      'Writes .distributed-lab/app.json in the current folder, with a start command that suits the project. An existing file is never overwritten.',
-      '在当前文件夹中写入 .distributed-lab/app.json，并根据项目类型填写启动命令。不会覆盖已有的文件。',
+      'Writes app.json to .distributed-lab/ in the current folder, and guesses the start command from the files in the project. An existing file is never overwritten.',
+      '把 app.json 写入当前文件夹的 .distributed-lab/，并根据项目中的文件推测启动命令。不会覆盖已有的文件。',
     ),
     options: {},
     examples: [''],

@@ -60,6 +60,8 @@ async function providePackages(needs: ReadonlySet<Prerequisite>): Promise<readon
   if ((needs.has('servers') || needs.has('linters')) && !(await succeeds('go', ['version'])))
     packages.push('golang-go');
   if (needs.has('servers') && isFullSuite && !(await succeeds('mvn', ['--version']))) packages.push('maven');
+  if (needs.has('servers') && isFullSuite && !(await succeeds('javac', ['-version'])))
+    packages.push('default-jdk-headless');
   if (needs.has('servers') && !(await findPgBouncer())) packages.push('pgbouncer');
   if (needs.has('linters') && !(await succeeds('java', ['-version']))) packages.push('default-jre-headless');
   if ((needs.has('pip') || needs.has('linters')) && !(await succeeds('python3', ['-m', 'pip', '--version'])))

@@ -46,6 +46,13 @@ const libraries: Suite = {
   exclusive: true,
 };
 
+const apps: Suite = {
+  name: 'apps',
+  files: ['test/apps/**/*.test.ts'],
+  needs: ['servers', 'pip'],
+  exclusive: true,
+};
+
 /** The suites in start order. Slow single-process suites start first so that they do not delay the end of the run. */
 export const suites: readonly Suite[] = [
   {
@@ -107,7 +114,7 @@ export const suites: readonly Suite[] = [
     // traffic in the test process.
     wide: '**/services.test.ts',
   },
-  ...(isFullSuite ? [libraries] : []),
+  ...(isFullSuite ? [libraries, apps] : []),
   {
     name: 'search',
     files: ['test/search/**/*.test.ts'],

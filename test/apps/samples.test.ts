@@ -1,0 +1,70 @@
+/** Runs Break My Service on the sample shops. */
+import assert from 'node:assert/strict';
+import { readFile, symlink } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { root } from '../../scripts/setup/project-paths.ts';
+import { copySampleService } from '../../scripts/setup/sample-workspace.ts';
+import { scratchFolder } from '../support/scratch-folder.ts';
+import { assertFindings, assertPasses, type ExpectedFinding, testTimeout } from './support/break-service.ts';
+
+const findings: readonly ExpectedFinding[] = [
+  { invariant: 'stock matches orders', faults: /^pause after SELECT FROM product$/ },
+  {
+    invariant: 'stock matches orders',
+    faults: /^pause after EVAL lock:product:book$/,
+    warning: 'released-before-commit',
+  },
+  { invariant: 'one coupon per customer', faults: /^pause after SELECT FROM coupon$/ },
+];
+
+/** For each finding, the file that it points at and text that first occurs on its line. */
+const sourceLines = {
+  'shop-express': [
+    ['buggy.mjs', 'SELECT stock FROM product'],
+    ['setup.mjs', 'redis.eval('],
+    ['buggy.mjs', 'SELECT id FROM coupon'],
+  ],
+  'shop-spring': [
+    ['BuggyShop.java', 'SELECT stock FROM product'],
+    ['RedisLocks.java', 'redis.execute('],
+    ['BuggyShop.java', 'SELECT id FROM coupon'],
+  ],
+} as const;
+
+for (const [name, lines] of Object.entries(sourceLines)) {
+  describe(`the ${name} sample`, function () {
+    this.timeout(testTimeout);
+    const scratch = scratchFolder();
+    let folder: string;
+
+    beforeEach(async () => {
+      folder = scratch.path(name);
+      copySampleService(name, folder);
+      await symlink(join(root, 'node_modules'), scratch.path('node_modules'), 'junction');
+    });
+
+    it('has service files that differ only in the start command', async () => {
+      const withoutStart = async (file: string): Promise<object> => ({
+        ...JSON.parse(await readFile(join(folder, file), 'utf8')),
+        start: undefined,
+      });
+      assert.deepEqual(await withoutStart('fixed.app.json'), await withoutStart('buggy.app.json'));
+    });
+
+    it('fails each scenario at the expected source line in the buggy version', async () => {
+      const results = await assertFindings({ folder, file: 'buggy.app.json' }, findings);
+      for (const [index, [file, code]] of lines.entries()) {
+        const actual = results[index]?.line;
+        assert.ok(actual, `The finding at "${code}" has no source line.`);
+        const source = (await readFile(actual.file, 'utf8')).split('\n');
+        assert.deepEqual(
+          [basename(actual.file), actual.line],
+          [file, source.findIndex((line) => line.includes(code)) + 1],
+        );
+      }
+    });
+
+    it('passes a complete search without warnings in the fixed version', () =>
+      assertPasses({ folder, file: 'fixed.app.json' }));
+  });
+}

@@ -23,8 +23,9 @@ import { cardsOf } from './views/views.ts';
  * Renders a run. The verdict and the main diagram come first, so that they are visible without scrolling. By default,
  * the other cards collapse when the run ends.
  * @param between content to show directly below the selected tab
+ * @param verdict the verdict to show, if it covers more than this run
  */
-export function run(frame: Frame, model: RunModel, between: unknown): TemplateResult {
+export function run(frame: Frame, model: RunModel, between: unknown, verdict = model.verdict): TemplateResult {
   // The cards show server state, which the history of a user's service does not record.
   const cards = isAppRun(model) ? [] : [...cardsOf(frame, model), currentStateCard(frame, model)];
   const isLive = model.verdict === undefined;
@@ -32,7 +33,7 @@ export function run(frame: Frame, model: RunModel, between: unknown): TemplateRe
   const hasSequence = defaultTab(frame.view.lab) === 'sequence';
   const aboveTimeline = frame.tab === 'timeline' && !hasSequence ? featured : undefined;
   const showsSequence = hasSequence && (frame.tab === 'sequence' || frame.tab === 'compare');
-  return html`<div role="status" aria-live="polite">${verdictCard(frame, model.verdict)}</div>
+  return html`<div role="status" aria-live="polite">${verdictCard(frame, verdict)}</div>
     ${runTabs(frame, showsSequence ? allRowsToggle(frame, model) : nothing, tabContent(frame, model, aboveTimeline))} ${between}
     ${cards.filter((card) => card !== aboveTimeline).map((card) => drawCard(frame, card, isLive || card === featured))}`;
 }

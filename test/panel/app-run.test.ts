@@ -65,11 +65,23 @@ describe("a run of the user's service", () => {
 
   it('lists warnings and notes before a run that passed', async () => {
     const panel = await open();
-    await panel.snapshot(viewOf(earlyUnlock({ outcome: 'holds' }), report));
+    await panel.snapshot(viewOf(earlyUnlock({ outcome: 'holds' }), { ...report, selected: 1 }));
+    await panel.page.locator('.verdict.holds', { hasText: 'The search found no failure' }).waitFor();
     assert.match(
       await panel.page.locator('main').innerText(),
       /A returned 500.*db\.js:3.*Time was not skipped.*Sequence/s,
     );
+  });
+
+  it('does not show an incomplete search as passed', async () => {
+    const panel = await open();
+    await panel.snapshot(
+      viewOf(earlyUnlock({ outcome: 'holds' }), {
+        ...report,
+        searches: [{ scenario: 'two orders', outcome: 'unknown' }],
+      }),
+    );
+    assert.equal(await panel.page.locator('.verdict.unknown h3').innerText(), 'The search is incomplete.');
   });
 
   it("treats the service's data as text in every tab", async () => {

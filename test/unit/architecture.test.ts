@@ -33,6 +33,7 @@ const mayImport: Record<string, readonly string[]> = {
     ...base,
     'app-file',
     'checkers/core',
+    'driver-hooks',
     'engine',
     'history',
     'inspector',

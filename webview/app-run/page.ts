@@ -2,11 +2,13 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import { appTitle } from '../../src/protocol/app/lab-info.ts';
 import type { AppReport } from '../../src/protocol/app/panel-report.ts';
+import type { Verdict } from '../../src/protocol/history.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { icons, outcomeIcons } from '../parts/icons.ts';
 import { link, sourceLink } from '../parts/links.ts';
 import { tooltip } from '../parts/tooltip.ts';
 import { run } from '../run-view.ts';
+import { phrase } from '../sequence/model/phrases.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { lessonLink } from './finding.ts';
 import { strings } from './strings.ts';
@@ -17,15 +19,24 @@ export function appPage(frame: Frame, model: RunModel): TemplateResult {
   const remarks = report ? remarkList(frame, report) : nothing;
   // If nothing failed, the warnings matter more than the run.
   const hasFailed = model.verdict?.outcome === 'violated';
+  const overall = report && !hasFailed ? searchVerdict(report) : undefined;
   return html`<header class="head app-head">
       <h1><span class="dim">${say(frame, appTitle)}</span>${report && html`<span class="dim separator" aria-hidden="true">›</span>${report.file}`}</h1>
       <div class="scene-line"><h2 id="scene-title">${model.header.scene}</h2>
         <vscode-button appearance="icon" title=${t.share} aria-label=${t.share} @click=${() => act.post({ type: 'share' })}>${icons.share}</vscode-button>
         ${report && html`<vscode-button appearance="secondary" @click=${() => act.post({ type: 'search-service' })}>${say(frame, strings.searchAgain)}</vscode-button>`}
       </div>
-      ${report && [scenarioList(frame, report), summaryLine(frame, report, hasFailed)]}
+      ${report && [scenarioList(frame, report), overall ? nothing : summaryLine(frame, report)]}
     </header>
-    ${hasFailed ? nothing : remarks} ${run(frame, model, hasFailed ? remarks : nothing)} ${tooltip(frame)}`;
+    ${hasFailed ? nothing : remarks} ${run(frame, model, hasFailed ? remarks : nothing, overall)} ${tooltip(frame)}`;
+}
+
+/** A search that found no failure has its own verdict, because one passing run says nothing about the others. */
+function searchVerdict({ searches, selected = -1, summary }: AppReport): Verdict | undefined {
+  const outcome = searches[selected]?.outcome;
+  const sentence = outcome === 'holds' ? strings.passed : strings.incomplete;
+  const cause = phrase(summary, strings.example);
+  return outcome && { type: 'verdict', index: 0, time: 0, operations: [], expected: true, outcome, sentence, cause };
 }
 
 function scenarioList(frame: Frame, { searches, selected }: AppReport): TemplateResult | typeof nothing {
@@ -37,10 +48,9 @@ function scenarioList(frame: Frame, { searches, selected }: AppReport): Template
   )}</nav>`;
 }
 
-function summaryLine(frame: Frame, { summary, test, selected }: AppReport, hasFailed: boolean): TemplateResult {
+function summaryLine(frame: Frame, { summary, test }: AppReport): TemplateResult {
   const label = say(frame, strings.test);
   return html`<p class="search-summary">${say(frame, summary)}
-    ${selected === undefined || hasFailed ? nothing : say(frame, strings.example)}
     ${test && link(label, label, () => frame.act.post({ type: 'goto', line: { file: test, line: 1 } }))}</p>`;
 }
 

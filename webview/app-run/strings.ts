@@ -11,6 +11,8 @@ export const strings = {
   remarks: text('Warnings and notes', '警告和说明'),
   warning: text('Warning:', '警告：'),
   note: text('Note:', '说明：'),
+  passed: text('The search found no failure.', '搜索没有发现问题。'),
+  incomplete: text('The search is incomplete.', '搜索未完成。'),
   example: text('One of the runs is shown below.', '下面是其中一次运行。'),
   lab: (id: string): Text => text(`The ${id} lab teaches the fix.`, `修复方法见 ${id} 实验。`),
 } as const;

@@ -70,7 +70,7 @@ export function parseSql(sql: string, operation: string): ParsedSql {
   const writes = statements.flatMap((statement) => writesIn(statement.shape));
   const write = writes.at(-1);
   const outerQuery = shape.replace(/\([^()]*\)/g, '').replace(/\([^()]*\)/g, '');
-  const source = /\b(?:from|table)\s+(?:\w+\.)?(\w+)/i.exec(outerQuery) ?? /^select\s+(\w+)\(/i.exec(shape);
+  const source = /\b(?:from|table)\s+(?!as\b)(?:\w+\.)?(\w+)/i.exec(outerQuery) ?? /^select\s+(\w+)\(/i.exec(shape);
   const joins = shape.match(/\bjoin\b/gi)?.length ?? 0;
   const action = /\b(do|duplicate\s+key)\s+update\b/i.test(shape) ? 'UPSERT' : write?.action.split(' ')[0];
   const name = write ? `${action} ${write.table}` : `${verb || 'SQL'} ${source?.[1] ?? ''}`.trim();

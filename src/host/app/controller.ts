@@ -19,6 +19,7 @@ import { addSampleService, createServiceFile } from './new-files.ts';
 import { RegressionTests } from './regression-tests.ts';
 import { AppResults } from './results.ts';
 import { AppRunner } from './runner.ts';
+import { searchesOf } from './search-report.ts';
 import { chooseScenarios, chooseServiceFile, type ServiceFile } from './service-files.ts';
 
 const caseLink = v.object({ place: v.number(), index: v.number() });
@@ -96,7 +97,7 @@ export class AppController {
         service,
         scenarios.map((scenario) => ({ kind: 'search', scenario })),
       );
-      const searches = jobs.flatMap((job) => (job.kind === 'search' ? job.result : []));
+      const searches = searchesOf(scenarios, jobs);
       if (searches.length > 0) await this.#results.setSearches(app, searches, edited);
       await this.tests.refresh();
       await this.#showErrors(service, jobs);

@@ -11,9 +11,10 @@ import {
   appProcessMessage,
   type JobFinished,
   type JobResult,
+  jobResult,
 } from '../../protocol/app/process-messages.ts';
 import { outsideCallsNotice } from '../../protocol/app/results.ts';
-import { cancelledError } from '../../protocol/errors.ts';
+import { cancelledError, reportOf } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
 import type { Host } from '../actions/host.ts';
 import { forkOptions } from '../processes/fork-options.ts';
@@ -69,7 +70,7 @@ export class AppRunner {
     return this.#enqueue(async () => {
       const converted = await editorPaths(root);
       if (this.#isClosed) throw cancelledError();
-      const process = this.#createProcess(({ job }) => options.finished(converted(job)));
+      const process = this.#createProcess(({ job }) => options.finished(converted(readJob(job))));
       this.#process = process;
       try {
         await process.request(
@@ -103,4 +104,10 @@ export class AppRunner {
       log: (level, line) => log[level](line),
     });
   }
+}
+
+function readJob(job: unknown): JobResult {
+  const parsed = v.safeParse(jobResult, job);
+  if (parsed.success) return parsed.output;
+  return { kind: 'error', error: reportOf(new Error(`The result has an invalid ${v.getDotPath(parsed.issues[0])}.`)) };
 }

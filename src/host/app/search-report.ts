@@ -1,8 +1,21 @@
-/** Summarizes the search of one scenario for the panel. */
+/** Summarizes searches for the panel. */
 import type { AppReport } from '../../protocol/app/panel-report.ts';
+import type { JobResult } from '../../protocol/app/process-messages.ts';
 import type { AppSearchResult } from '../../protocol/app/results.ts';
 import { isComplete, searchSummary } from '../../protocol/search-result.ts';
 import { type Text, text } from '../../protocol/text.ts';
+
+/** Returns the searches that have a result, with a note about any requested scenarios that have none. */
+export function searchesOf(scenarios: readonly string[], jobs: readonly JobResult[]): AppSearchResult[] {
+  const searches = jobs.flatMap((job) => (job.kind === 'search' ? job.result : []));
+  const missing = scenarios.filter((name) => !searches.some(({ scenario }) => scenario === name));
+  if (missing.length === 0) return searches;
+  const note = text(
+    `Scenarios not tested because of an error or a cancellation: ${missing.join(', ')}.`,
+    `以下场景因出错或取消而未测试：${missing.join('、')}。`,
+  );
+  return searches.map((search) => ({ ...search, notes: [note, ...search.notes] }));
+}
 
 /** A search that was canceled or left cases untested does not count as passed. */
 export function outcomeOf({ search, interrupted }: AppSearchResult): AppReport['searches'][number]['outcome'] {
@@ -15,8 +28,5 @@ export function summaryOf({ search, interrupted }: AppSearchResult): Text {
   const runs = `${tries} ${tries === 1 ? 'run' : 'runs'}`;
   if (search.found) return text(`Found after ${runs}.`, `运行 ${tries} 次后找到。`);
   if (!interrupted) return searchSummary(search);
-  return text(
-    `Incomplete: the search was canceled after ${runs}, none of which failed.`,
-    `搜索未完成：运行 ${tries} 次后被取消，此前没有发现问题。`,
-  );
+  return text(`Canceled after ${runs}, none of which failed.`, `运行 ${tries} 次后被取消，此前没有发现问题。`);
 }

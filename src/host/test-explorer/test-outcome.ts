@@ -38,11 +38,12 @@ export function testOutcome(verdict: Verdict, failedBefore = false): TestOutcome
 export function regressionOutcome({ verdict, warnings }: AppReplayResult): TestOutcome {
   const outcome = testOutcome({ ...verdict, expected: false });
   const { rows, output } = verdict.finding ?? {};
+  const others = warnings.filter(({ message }) => !outcome.message.en.includes(message.en));
   const evidence = rows?.values.map((row) =>
     row.map((value, i) => `${rows.columns[i]} = ${value ?? 'NULL'}`).join(', '),
   );
   const lines = (language: Language): string =>
-    [outcome.message[language], ...(evidence ?? []), output, ...warnings.map(({ message }) => message[language])]
+    [outcome.message[language], ...(evidence ?? []), output, ...others.map(({ message }) => message[language])]
       .filter(Boolean)
       .join('\n');
   const state = verdict.outcome === 'holds' ? 'passed' : outcome.state;

@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import { cancelledError } from '../../protocol/errors.ts';
 import type { LabRequestOptions } from '../processes/lab-process.ts';
-import { localize } from './notifications.ts';
+import { localize, withoutLinks } from './notifications.ts';
 
 /** Runs a long task with a progress indicator. A progress notification has a Cancel button that aborts the signal. */
 export function withProgress<T>(
@@ -20,7 +20,7 @@ export function withProgress<T>(
         progress: (text, fraction) => {
           const increment = fraction === undefined ? undefined : Math.max(0, fraction * 100 - shown);
           shown += increment ?? 0;
-          progress.report({ message: localize(text), ...(increment === undefined ? {} : { increment }) });
+          progress.report({ message: withoutLinks(localize(text)), ...(increment === undefined ? {} : { increment }) });
         },
       });
     } finally {

@@ -12,7 +12,7 @@ const appJob = v.variant('kind', [
 ]);
 export type AppJob = v.InferOutput<typeof appJob>;
 
-const jobResult = v.variant('kind', [
+export const jobResult = v.variant('kind', [
   v.object({ kind: v.literal('search'), result: appSearchResult }),
   v.object({ kind: v.literal('replay'), result: appReplayResult }),
   v.object({ kind: v.literal('error'), error: errorReport }),
@@ -31,7 +31,8 @@ export const appRequest = v.object({
 });
 export type AppProcessRequest = v.InferOutput<typeof appRequest>;
 
-const jobFinished = v.object({ type: v.literal('job'), job: jobResult });
+/** `job` is a {@link jobResult}. It is validated separately, so that an invalid result fails its job instead of being lost. */
+const jobFinished = v.object({ type: v.literal('job'), job: v.unknown() });
 export type JobFinished = v.InferOutput<typeof jobFinished>;
 
 export const appProcessMessage = v.variant('type', [...response.options, jobFinished]);

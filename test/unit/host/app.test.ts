@@ -5,7 +5,7 @@ import { defaultAppFile } from '../../../src/app-file/schema.ts';
 import { editorPaths } from '../../../src/host/app/editor-paths.ts';
 import { isServiceFile, testsFolderName } from '../../../src/host/app/file-names.ts';
 import { copySample } from '../../../src/host/app/samples.ts';
-import { outcomeOf, summaryOf } from '../../../src/host/app/search-report.ts';
+import { outcomeOf, searchesOf, summaryOf } from '../../../src/host/app/search-report.ts';
 import { regressionOutcome } from '../../../src/host/test-explorer/test-outcome.ts';
 import type { AppSearchResult } from '../../../src/protocol/app/results.ts';
 import type { Verdict } from '../../../src/protocol/history.ts';
@@ -24,7 +24,7 @@ describe('Break My Service in the extension host', () => {
     assert.ok(!isServiceFile('/shop/app.json', assert.fail));
   });
 
-  it('never reports a canceled search as passed', () => {
+  it('never reports a canceled search as passed, and names the scenarios that did not run', () => {
     const passed: AppSearchResult = {
       ...common,
       cases: [],
@@ -33,7 +33,9 @@ describe('Break My Service in the extension host', () => {
     };
     const canceled = { ...passed, interrupted: true } as const;
     assert.deepEqual([passed, canceled].map(outcomeOf), ['holds', 'unknown']);
-    assert.match(summaryOf(canceled).en, /^Incomplete/);
+    assert.match(summaryOf(canceled).en, /^Canceled/);
+    const [first] = searchesOf(['one', 'two'], [{ kind: 'search', result: passed }]);
+    assert.match(first?.notes[0]?.en ?? '', /not tested.*: two\.$/);
   });
 
   it('fails a regression test with its rows, and passes it only if the invariants hold', () => {

@@ -110,7 +110,7 @@ describe("the sequence diagram of a user's service", () => {
     run.command(request, 'zookeeper.create', ['/lock/n-', '', 'ephemeral'], '/lock/n-01');
     run.command(request, 'zookeeper.delete', ['/lock/n-01'], null);
     assert.deepEqual(linesOf(run).slice(1), [
-      'A: SELECT … FROM p WHERE id = 1 FOR UPDATE → stock = 3, id = 1, title = a, …',
+      'A: SELECT … FROM p WHERE id = 1 FOR UPDATE → stock = 3, …',
       "A: UPDATE p SET stock = 2 WHERE url = 'a.b?' AND x = '$&' → 0 rows",
       'A: EVAL (GET, DEL) k 0f8f…0e → 0',
       'A: CREATE /lock/n- ephemeral → /lock/n-01',

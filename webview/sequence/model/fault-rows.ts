@@ -1,4 +1,5 @@
 /** Builds the rows for faults and recoveries. */
+import { isAppRun } from '../../../src/protocol/app/lab-info.ts';
 import type { FaultSpan } from '../../model/run-types.ts';
 import { lastIndex } from '../../model/sorted-lists.ts';
 import { covers } from '../../model/state-at-time.ts';
@@ -65,7 +66,7 @@ export function faultRows(run: RunIndex): DraftRow[] {
     const commands = request ? run.childrenOf(request) : [];
     const previous = commands.findLast(({ from }) => from <= fault.from);
     const next = commands.find(({ from }) => from > fault.from);
-    const isUnnoticed = kind === 'stop' && to !== undefined && to - fault.from < negligibleStop;
+    const isUnnoticed = kind === 'stop' && to !== undefined && to - fault.from < negligibleStop && !isAppRun(run.model);
     if (isUnnoticed && !indexesOf(fault).some((index) => run.cited.has(index))) return [];
     const row = draftRow({
       id: `fault-${id}`,

@@ -57,7 +57,7 @@ function describeSql(command: Operation, sql: ParsedSql, updated: ReadonlySet<st
   const kind = sqlKind(sql, statement);
   const rows = asRow(command.reply)?.['rows'];
   const count = Number(fieldOf(command.reply, 'rowCount'));
-  const only = count === 1 && Array.isArray(rows) ? fieldsText(rows[0], updated) : '';
+  const only = count === 1 && !/^insert/i.test(statement) && Array.isArray(rows) ? fieldsText(rows[0], updated) : '';
   return {
     label: verbatim(statementText(statement, argumentsOf(command).slice(1).flat())),
     reply: only ? verbatim(only) : subjects.length > 0 ? rowCount(count) : undefined,

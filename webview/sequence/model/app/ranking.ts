@@ -14,10 +14,11 @@ export interface CommandRow extends AppCommand {
 }
 
 const priorities = {
-  suspect: 90,
-  end: 85,
+  error: 95,
+  suspectWrite: 90,
+  end: 88,
+  suspectRead: 85,
   lock: 80,
-  error: 75,
   contended: 60,
   write: 50,
   begin: 30,
@@ -47,10 +48,11 @@ export function rankCommands(run: RunIndex, commands: readonly CommandRow[]): vo
       isIdle &&
       (row.count > 1 || !subjects.some((one) => written.has(one)) || /^(0|nil|\[\])/.test(row.reply?.en ?? ''));
     if (kind === 'setup' || isEmptyPoll) return 0;
-    if (subjects.some((one) => suspects.has(one) && written.has(one))) return priorities.suspect;
+    if (row.status === 'failed' || row.status === 'unanswered') return priorities.error;
+    if (subjects.some((one) => suspects.has(one) && written.has(one)))
+      return isIdle ? priorities.suspectRead : priorities.suspectWrite;
     if (kind === 'end') return priorities.end;
     if (kind === 'lock' || subjects.some((one) => locks.has(one))) return priorities.lock;
-    if (row.status !== 'ok') return priorities.error;
     if (subjects.some((one) => written.has(one) && read.has(one))) return priorities.contended;
     return kind === 'read' && commands.length > shortRun ? 0 : priorities[kind];
   };

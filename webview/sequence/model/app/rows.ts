@@ -16,11 +16,19 @@ import { valueText } from './values.ts';
 
 const statuses = { ok: 'ok', fail: 'failed', info: 'unanswered', pending: 'pending' } as const;
 
+/** A failure, such as a deadlock, releases its locks when the error is returned. */
+const effectTime = ({ operation: { outcome, from, to = from } }: CommandRow): number =>
+  outcome === 'fail' ? to : from;
+
 /** Returns the rows in order. Each row's `weight` is its priority. */
 export function appRows(run: RunIndex): DraftRow[] {
   const commands = withoutRepeats(run, commandRows(run));
   rankCommands(run, commands);
-  const effects = commands.filter(({ isIdle, kind, isBackground }) => !isIdle || (kind === 'lock' && !isBackground));
+  const effects = commands
+    .filter(
+      ({ isIdle, kind, isBackground, row }) => !isIdle || row.status === 'failed' || (kind === 'lock' && !isBackground),
+    )
+    .sort((a, b) => effectTime(a) - effectTime(b));
   const requests = run.operations.filter(({ service, name }) => service === undefined && name !== backgroundOperation);
   return [
     ...requests.flatMap((request) => requestRows(run, request)),
@@ -39,12 +47,14 @@ function requestRows(run: RunIndex, request: Operation): DraftRow[] {
   const received = draftRow({ ...common, id: `request-${op}`, time: from, label, events: run.startOf(request) });
   if (to === undefined) return [received];
   const status = fieldOf(reply, 'status');
+  const body = valueText(asRow(reply)?.['body'] ?? '');
+  const isPage = body.trimStart().startsWith('<');
   const response = draftRow({
     ...common,
     id: `response-${op}`,
     time: to,
     label: verbatim(valueText(name, 60)),
-    reply: status ? phrase(status, valueText(asRow(reply)?.['body'] ?? '')) : text('no response', '无响应'),
+    reply: status ? phrase(status, !isPage && body) : text('no response', '无响应'),
     status: Number(status) >= 400 ? 'refused' : statuses[outcome],
     events: run.endOf(request),
   });
@@ -107,11 +117,12 @@ function withoutRepeats(run: RunIndex, commands: readonly CommandRow[]): Command
 }
 
 /** Gives a response its own row if another task changed the server meanwhile, as when a command waits for a lock. */
-function withLateResponse({ operation, row, task }: CommandRow, effects: readonly CommandRow[]): DraftRow[] {
+function withLateResponse({ operation, row, task, kind }: CommandRow, effects: readonly CommandRow[]): DraftRow[] {
+  if (row.count > 1 || (row.status === 'ok' && (kind === 'begin' || kind === 'end'))) return [row];
   const { op, from, to = from, service } = operation;
-  const after = (time: number): number => lastIndex(effects, time, (one) => one.operation.from) + 1;
+  const after = (time: number): number => lastIndex(effects, time, effectTime) + 1;
   const meanwhile = effects.slice(after(from), after(to));
-  if (row.count > 1 || !meanwhile.some((one) => one.task !== task && one.operation.service === service)) return [row];
+  if (!meanwhile.some((one) => one.task !== task && one.operation.service === service)) return [row];
   const label = row.reply ?? (row.status === 'ok' ? text('OK', '成功') : text('no response', '无响应'));
   const route = { from: row.to[0] ?? '', to: [row.from] };
   return [

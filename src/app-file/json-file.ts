@@ -68,7 +68,7 @@ function mostSpecific(issues: readonly [Issue, ...Issue[]]): Issue {
 
 function describe({ type, requirement, path, received }: Issue): Text | undefined {
   const name = `"${path?.map(({ key }) => key).join('.')}"`;
-  if (type === 'min_length') return text(`${name} must not be empty`, `${name} 不能为空`);
+  if (type === 'min_length' || type === 'non_empty') return text(`${name} must not be empty`, `${name} 不能为空`);
   const wanted = patternDescriptions.get(requirement);
   const got = received.slice(0, 80);
   return wanted && text(`${name} must be ${wanted.en}, but is ${got}`, `${name} 应为${wanted['zh-cn']}，实际是 ${got}`);

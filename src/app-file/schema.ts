@@ -88,8 +88,8 @@ const scenario = v.strictObject({
     v.array(request),
     v.minLength(1),
     about(
-      `The concurrent requests, at most ${maxTogether}. They alternate between instances A and B.`,
-      `并发请求，最多 ${maxTogether} 个，轮流发往实例 A 和 B。`,
+      `The concurrent requests, at most ${maxTogether}. Each goes to the less busy of instances A and B.`,
+      `并发请求，最多 ${maxTogether} 个，每个请求发往实例 A 和 B 中较空闲的一个。`,
     ),
   ),
   noRows: optional(

@@ -95,11 +95,14 @@ export class AppSession {
       text(`${scenario}: running the requests one at a time`, `${scenario}：正在逐个发送请求`),
     );
     await this.#runner?.recover();
+    const isFirst = !this.#idle;
+    // The idle run also lets late startup work finish before the snapshot.
     this.#idle ??= (
       await runCase(deployment, new Behavior(), { scenario, order: [], faults: [] }, { purpose: 'observe' })
     ).stage.trace;
     const runner = new ScenarioRunner(deployment, new Behavior(), this.#condition, scenario);
     learnPolls(runner.behavior, this.#idle, settleTime(deployment.sandbox.app.config));
+    if (isFirst) await deployment.save(runner.behavior.polls);
     await runner.prepare();
     this.#runner = runner;
     return runner;

@@ -78,8 +78,12 @@ function wantedBy(issue: v.BaseIssue<unknown>): Text {
   if (issue.type === 'integer') return text('an integer', '整数');
   if (issue.type === 'non_empty') return text('non-empty', '非空');
   const expected = issue.expected ?? '';
-  const known = kinds[expected];
-  if (known !== undefined) return known;
+  const known = expected
+    .replace(/^\(|\)$/g, '')
+    .split(' | ')
+    .map((name) => kinds[name]);
+  if (known.every((one) => one !== undefined))
+    return text(known.map(({ en }) => en).join(' or '), known.map((one) => one['zh-cn']).join('或'));
   const least = /^>=(\d+)$/.exec(expected)?.[1];
   if (least !== undefined) return text(`at least ${least}`, `不小于 ${least} 的数`);
   const choices = expected.match(/"[^"]*"/g);

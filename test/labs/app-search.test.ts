@@ -59,6 +59,20 @@ const bugs = {
 };
 
 const moreBugs = {
+  'a race on Redis': {
+    scenario: { ...twice('redis-race'), responses: { 'one winner': 'at most one 200' } },
+    config: { servers: ['redis'] },
+    faults: ['pause after GET winner'],
+    lab: 'redis-lock',
+  },
+  'a response that precedes its commit': {
+    scenario: {
+      together: [post('respond-early')],
+      noRows: { stored: `SELECT count(*) FROM job HAVING count(*) < ${variable('count.200')}` },
+    },
+    faults: ['crash before COMMIT'],
+    lab: 'local-message-table',
+  },
   'a race on MariaDB': { ...race, scenario: twice('spend'), config: { servers: ['mariadb'] } },
   'a race through a command': {
     ...race,
@@ -138,6 +152,14 @@ describe('Break My Service', function () {
     assert.equal(faultsOf(await search(scenario, { faults: ['pause'] }))?.length, 2);
   });
 
+  it("does not mistake a check command's requests for background work", async () => {
+    const commands = {
+      reachable: [process.execPath, '-e', `fetch('http://127.0.0.1:${variable('port')}/pay', { method: 'POST' })`],
+    };
+    const { search: result } = await search({ together: [post('spend')], commands }, { faults: ['drop-reply'] });
+    assert.deepEqual([...new Set(result.places.map(({ during }) => during))], ['POST /spend']);
+  });
+
   it('lists a deadlock and its 5xx without failing', async () => {
     assertPassed(await search(swaps, { faults: ['pause'] }), ['5xx', 'deadlock']);
   });
@@ -176,6 +198,15 @@ describe('Break My Service', function () {
   itInFullSuite('restarts an instance that never reconnects', async () => {
     const scenario = { together: [post('transfer'), post('transfer')], noRows: notOverdrawn };
     assertPassed(await search(scenario, { env: { WITH: 'one-connection' } }));
+  });
+
+  itInFullSuite('waits until a restarted worker polls again', async () => {
+    const config = {
+      env: { FIXED: 1, WITH: 'slow-start' },
+      workers: [[...serviceCommand, 'worker']],
+      faults: ['crash'],
+    };
+    assertPassed(await search(once('enqueue'), config));
   });
 
   itInFullSuite('reports a request that never responds', async () => {

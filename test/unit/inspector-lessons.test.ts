@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
+import { remedies } from '../../src/app-testing/report/remedies.ts';
 import { guideFile, parseGuide } from '../../src/course/guides/parse-guide.ts';
 import { lessons } from '../../src/protocol/inspector/warning-lessons.ts';
 
-describe('lessons linked from Inspector warnings', () => {
+describe('lessons linked from Inspector warnings and service findings', () => {
   it('name scenes and headings that exist in both guides', async () => {
-    for (const [warning, { lab, scene, heading }] of Object.entries(lessons)) {
+    for (const [warning, { lab, scene, heading }] of [
+      ...Object.entries(lessons),
+      ...Object.entries(remedies).map(([name, { lesson }]) => [name, lesson]),
+    ]) {
       for (const language of ['en', 'zh-cn'] as const) {
         const guide = await readFile(new URL(`../../src/labs/${lab}/${guideFile(language)}`, import.meta.url), 'utf8');
         assert.ok(parseGuide(guide, lab).scenes.has(scene), warning);

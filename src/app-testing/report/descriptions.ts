@@ -1,5 +1,6 @@
 /** Describes a run's faults and what the service did afterward. */
 import { formatList, joinSentences } from '../../checkers/core/message-formatting.ts';
+import { isStatement } from '../../protocol/command-classification.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { describeTimeSkip } from '../../protocol/time-skips.ts';
 import type { CaseRun } from '../run/run-case.ts';
@@ -8,11 +9,11 @@ import type { Attempt, Step } from '../run/trace.ts';
 
 export function describeFault({
   fault: { fault, side, occurrence, ms = 0 },
-  step: { command, attempt, invoke },
+  step: { command, attempt, outlives, invoke },
 }: Injected): Text {
   const who = invoke?.process ?? command.connection.client.id;
   const name = command.statement.label + (occurrence > 1 ? ` #${occurrence}` : '');
-  const request = attempt?.invoke.operation;
+  const request = (attempt ?? outlives)?.invoke.operation;
   const within = request ? text(`in ${request}`, `处理 ${request} 时`) : text('in background work', '执行后台任务时');
   const where = text(
     `${side} ${name} ${within.en}`,
@@ -55,14 +56,19 @@ export function wasResent({
 
 const maxListed = 3;
 
-/** Names the writes that follow a fault. It prefers those that failed, and then those on the same table or key. */
+/**
+ * Names the writes that follow a fault. It prefers those that failed, and then a request's writes to the same table or key.
+ * For background work it prefers SQL, because the other commands are usually a queue's bookkeeping.
+ */
 function writesAfter(faulted: Step, steps: readonly Step[]): Text | undefined {
   const { subjects } = faulted.command.statement;
   const writes = steps.filter(
     ({ after, time = 0, command }) =>
       after && time > (faulted.time ?? 0) && ['write', 'commit'].includes(command.statement.role),
   );
-  const related = writes.filter(({ command }) => command.statement.subjects.some((one) => subjects.includes(one)));
+  const related = writes.filter(({ attempt, command }) =>
+    attempt ? command.statement.subjects.some((one) => subjects.includes(one)) : isStatement(command.operation),
+  );
   const best = [writes.filter(({ reply }) => reply?.error), related, writes].find((some) => some.length > 0);
   return best && formatList([...new Set(best.map(({ command }) => command.statement.label))].slice(0, maxListed));
 }
@@ -111,11 +117,24 @@ export function describeReaction(run: CaseRun): Text {
       return say(`${process} continued`, `${process} 继续执行`);
     });
   const [first] = injected;
+  const early =
+    first &&
+    writesAfter(
+      first.step,
+      stepsOf().filter(({ overtakes }) => overtakes),
+    );
+  if (early) {
+    const overtook = text(
+      `During the pause, background work sent ${early.en}.`,
+      `暂停期间，后台任务发送了 ${early['zh-cn']}。`,
+    );
+    return joinSentences([overtook, ...blocked, ...endings]);
+  }
   const writes = first && writesAfter(first.step, stepsOf());
   const background = writes
     ? text(`After the fault, background work sent ${writes.en}.`, `故障之后，后台任务发送了 ${writes['zh-cn']}。`)
     : first &&
-      !first.step.attempt &&
+      !(first.step.attempt ?? first.step.outlives) &&
       text('After the fault, background work wrote nothing.', '故障之后，后台任务没有写入任何数据。');
   return joinSentences([...blocked, ...endings, ...(background ? [background] : [])]);
 }

@@ -4,6 +4,7 @@ import type { AppWarning } from '../../protocol/app/results.ts';
 import { type Lesson, lessons } from '../../protocol/inspector/warning-lessons.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { CaseRun } from '../run/run-case.ts';
+import type { Step, Trace } from '../run/trace.ts';
 import { wasResent } from './descriptions.ts';
 
 interface Remedy {
@@ -22,12 +23,55 @@ const adviceByWarning: Partial<Record<AppWarning['name'], Text>> = {
   deadlock: text('Lock rows in the same order in every request.', '请让所有请求按相同的顺序给行加锁。'),
 };
 
-const remedies = {
-  race: {
-    lesson: { lab: 'locks-and-transactions', scene: 'lost-update' },
+const lostUpdate = { lab: 'locks-and-transactions', scene: 'lost-update' };
+const beforeCommit = { lab: 'local-message-table', scene: 'dies-before-committing' };
+
+function race(lesson: Lesson, en: string, zh: string): Remedy {
+  return {
+    lesson,
     advice: text(
-      'Make the read and the write that depends on it atomic, with a conditional write, a unique constraint or a shared lock such as SELECT … FOR UPDATE. The requests run on two instances, so an in-process mutex does not help.',
-      '请让读取和依赖它的写入成为原子操作，例如使用条件写入、唯一约束或 SELECT … FOR UPDATE 等跨实例的锁。请求运行在两个实例上，进程内的互斥锁不起作用。',
+      `Make the read and the write that depends on it atomic, with ${en}. The requests run on two instances, so an in-process mutex does not help.`,
+      `请让读取和依赖它的写入成为原子操作，可用的方法有：${zh}。请求运行在两个实例上，进程内的互斥锁不起作用。`,
+    ),
+  };
+}
+
+export const remedies = {
+  rowRace: race(
+    lostUpdate,
+    'a conditional write, SELECT … FOR UPDATE on every row that is read, or SERIALIZABLE isolation',
+    '条件写入、对读取的每一行使用 SELECT … FOR UPDATE，或 SERIALIZABLE 隔离级别',
+  ),
+  insertRace: race(
+    lostUpdate,
+    'a unique constraint, a lock on a parent row, an advisory lock or SERIALIZABLE isolation',
+    '唯一约束、锁定父表的行、咨询锁，或 SERIALIZABLE 隔离级别',
+  ),
+  redis: race(
+    { lab: 'redis-lock', scene: 'one-at-a-time' },
+    'SET NX, a Lua script, WATCH or a lock',
+    'SET NX、Lua 脚本、WATCH 或锁',
+  ),
+  zookeeper: race({ lab: 'zk-lock', scene: 'herd' }, 'a version check or a ZooKeeper lock', '版本检查或 ZooKeeper 锁'),
+  staleCopy: {
+    lesson: { lab: 'request-order', scene: 'on-the-way' },
+    advice: text(
+      'The database can change before its data is copied to another server, such as a cache. Store a version with the copy, and reject older versions.',
+      '数据复制到缓存等其他服务器之前，数据库可能已经变化。请随副本保存版本号，并拒绝较旧的版本。',
+    ),
+  },
+  earlyJob: {
+    lesson: beforeCommit,
+    advice: text(
+      'Background work started before the request had committed its data. Store the job in the same transaction, and publish it after the commit.',
+      '请求还没有提交数据，后台任务就开始运行了。请把任务写入同一个事务，并在提交之后再发布。',
+    ),
+  },
+  earlyResponse: {
+    lesson: beforeCommit,
+    advice: text(
+      'The response was sent while the transaction was still open. Wait for the commit before responding.',
+      '发送响应时事务尚未结束。请等提交完成之后再响应。',
     ),
   },
   lease: {
@@ -76,10 +120,11 @@ export function remedyFor(run: CaseRun): Remedy {
   const warning = forbidden?.lesson ? forbidden : warnings.find(({ name }) => isInterleaving && adviceByWarning[name]);
   if (warning) return { warning, lesson: warning.lesson, advice: adviceByWarning[warning.name] };
   if (!first || (forbidden && kind !== 'pause')) return { warning: forbidden };
-  if (isInterleaving) return kind === 'pause' ? remedies.race : remedies.lease;
+  if (first.step.outlives) return remedies.earlyResponse;
+  if (isInterleaving) return kind === 'pause' ? raceRemedy(first.step, trace) : remedies.lease;
   const { attempt } = first.step;
-  if (wasResent(run)) return remedies.duplicate;
   if (!attempt) return remedies.consumer;
+  if (wasResent(run)) return remedies.duplicate;
   // A retry is the cause only if it repeated a write that had already taken effect.
   const writes = [...trace.steps.values()].filter(
     (step) => step.isDurable && step.attempt?.request === attempt.request,
@@ -91,4 +136,20 @@ export function remedyFor(run: CaseRun): Remedy {
       (!last || (step.command.statement.shape === last.command.statement.shape && step.reply?.value !== null)),
   );
   return isRepeated ? remedies.duplicate : remedies.partial;
+}
+
+/** Classifies a race by the command before the pause and the writes that follow it. */
+function raceRemedy({ command, parent, attempt, isDurable, time = 0 }: Step, trace: Trace): Remedy {
+  const later = [...trace.steps.values()].filter((step) => step.after && (step.time ?? 0) > time);
+  const overtaking = later.filter(({ overtakes }) => overtakes);
+  if (attempt && isDurable && overtaking.length > 0 && overtaking.every((step) => !step.attempt))
+    return remedies.earlyJob;
+  const { kind } = command.connection;
+  if (kind === 'redis' || kind === 'zookeeper') return remedies[kind];
+  const writes = later.flatMap((step) =>
+    step.parent === parent && step.command.statement.role === 'write' ? step.command : [],
+  );
+  const sql = writes.filter(({ connection }) => connection.kind === kind);
+  if (sql.length === 0) return writes.length > 0 ? remedies.staleCopy : remedies.rowRace;
+  return sql.every(({ statement }) => statement.label.startsWith('INSERT')) ? remedies.insertRace : remedies.rowRace;
 }

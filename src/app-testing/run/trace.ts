@@ -35,6 +35,8 @@ export interface Step {
   readonly attempt: Attempt | undefined;
   /** The `op` of the request or the background operation. */
   readonly parent: number;
+  /** For background work, the request that began the command's transaction and has already responded. */
+  outlives?: Attempt | undefined;
   before?: AppPoint | undefined;
   after?: AppPoint | undefined;
   invoke?: Invoke;
@@ -118,6 +120,7 @@ export class Trace {
       parent: attempt?.invoke.op ?? this.#backgroundOf(command.connection.gateway),
     };
     step.time = this.now();
+    if (!attempt) step.outlives = this.#openers.get(command.transaction)?.attempt;
     this.steps.set(command, step);
     if (isNew && (attempt || !this.#isPoll(command) || this.#productive.has(command.transaction)))
       step.before = this.#point(step, 'before');

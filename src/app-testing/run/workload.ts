@@ -60,7 +60,10 @@ export class Workload {
     const evaluate = async (): Promise<void> => {
       await stage.supervise();
       await stage.deployment.untilIdle();
+      // A check command may call the service, and those commands are not part of the run.
+      stage.deployment.observer = undefined;
       this.violation = await evaluateInvariants(stage, name, this.#scenario, this.#variables);
+      stage.deployment.observer = stage;
     };
     await evaluate();
     if (stage.behavior.reaction === 0 && this.#config.settle === undefined && !this.#config.workers) return;

@@ -32,10 +32,12 @@ export function learnPolls(behavior: Behavior, trace: Trace, duration: number): 
 /** Learns from a serial run that waited for background work. */
 export function learnBackground(behavior: Behavior, trace: Trace): void {
   learnOrigins(behavior, trace);
+  // A worker can receive a job before the request receives its own reply, so requests count from when they send.
+  const activity = [...trace.steps.values()].flatMap(({ after, attempt, invoke, time }) =>
+    after ? { attempt, time: (attempt ? invoke?.time : time) ?? 0 } : [],
+  );
   let previous = 0;
-  for (const { time = 0, attempt } of [...trace.steps.values()]
-    .filter(({ after }) => after)
-    .sort((a, b) => (a.time ?? 0) - (b.time ?? 0))) {
+  for (const { time, attempt } of activity.sort((a, b) => a.time - b.time)) {
     if (!attempt) behavior.reaction = Math.max(behavior.reaction, (2 * (time - previous)) / 1e6 + reactionMargin);
     previous = time;
   }

@@ -53,8 +53,10 @@ export async function searchScenario(
   let [tries, pairsRun] = [0, 0];
   let pairs: AppCase[] = [];
   const firstPairs = (): AppCase[] => {
-    pairs = shuffled(randomFrom(seed), map.pairs);
-    return pairs.splice(0, systematicPairs[behavior.reaction > slowReaction ? 'slow' : 'fast']);
+    const count = systematicPairs[behavior.reaction > slowReaction ? 'slow' : 'fast'];
+    // If all pairs will run, a fixed order makes every search save the same test.
+    pairs = map.pairs.length > count ? shuffled(randomFrom(seed), map.pairs) : [...map.pairs];
+    return pairs.splice(0, count);
   };
   const unreached = (): AppCase[] => map.withOutcome('unreached');
   const crashes = new Set(map.singles('crash'));

@@ -12,6 +12,8 @@ export const instanceNames = ['A', 'B'] as const;
 const spareName = 'spare';
 /** How long a process may keep a command or transaction open after a run, in milliseconds. */
 const busyLimit = 2000;
+/** How long a restarted worker may take to send its first poll, in milliseconds. */
+const pollingLimit = 30_000;
 const maxScripts = 256;
 
 export class Deployment {
@@ -27,6 +29,8 @@ export class Deployment {
   readonly #spares: Promise<ServiceProcess | undefined>[] = [];
   /** Resolves when the current run ends. */
   #run: Promise<void> | undefined;
+  #polls: ReadonlySet<string> = new Set();
+  #isSaved = false;
   #isSpareWriting = false;
   #startupWrites = false;
   #hasStructuralChange = false;
@@ -52,9 +56,9 @@ export class Deployment {
     return found;
   }
 
-  /** Starts the processes one at a time, because each may migrate the schema. Then saves the servers' data. */
+  /** Starts the processes one at a time, because each may migrate the schema. */
   async start(): Promise<void> {
-    const { app, data, progress } = this.sandbox;
+    const { app, progress } = this.sandbox;
     const start = async (name: string, worker?: CommandLine): Promise<void> => {
       const waiting = (reason: Text): void =>
         progress(text(`Waiting for ${name} to start (${reason.en})`, `正在等待 ${name} 启动（${reason['zh-cn']}）`));
@@ -66,8 +70,17 @@ export class Deployment {
     await requireConnections(this.sandbox, this.processes);
     this.#startupWrites = false;
     await start('B');
+  }
+
+  /**
+   * Saves the data that every later run starts with. Earlier runs do not reset anything.
+   * @param polls the shapes of the commands that the idle service sends
+   */
+  async save(polls: ReadonlySet<string>): Promise<void> {
     await this.untilIdle();
-    await Promise.all([...data.values()].map((server) => server.save()));
+    await Promise.all([...this.sandbox.data.values()].map((server) => server.save()));
+    this.#polls = polls;
+    this.#isSaved = true;
   }
 
   /** Starts spares in the background. Only one starts at a time if the service writes data during startup. */
@@ -100,7 +113,23 @@ export class Deployment {
     const isUsable = spare !== undefined && !spare.program.ending;
     if (isUsable) spare.gateway.client.id = name;
     this.#active.set(name, isUsable ? spare : await this.#launch(name, worker));
+    if (worker) await this.#untilPolling(this.named(name), old);
     return isUsable;
+  }
+
+  /** A worker can connect long before it takes jobs, so its replacement is ready only when it polls too. */
+  async #untilPolling({ gateway, program }: ServiceProcess, old: ServiceProcess): Promise<void> {
+    const polls = [...old.gateway.shapes].filter((shape) => this.#polls.has(shape));
+    const deadline = performance.now() + pollingLimit;
+    while (
+      polls.length > 0 &&
+      !polls.some((shape) => gateway.shapes.has(shape)) &&
+      !program.ending &&
+      performance.now() < deadline
+    ) {
+      this.sandbox.signal.throwIfAborted();
+      await delay(20);
+    }
   }
 
   /** Replaces every process, so that no state remains in memory. */
@@ -125,6 +154,7 @@ export class Deployment {
 
   /** Resets the servers' data, and calls `run` while no spare can change it. */
   async withCleanState<T>(run: () => Promise<T>): Promise<T> {
+    if (!this.#isSaved) return run();
     const dead = this.processes.filter(({ program }) => program.ending);
     for (const one of new Set([...dead, ...(await this.untilIdle())])) await this.replace(one);
     await this.#untilSparesHaveWritten();

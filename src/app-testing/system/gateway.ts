@@ -18,6 +18,8 @@ import { type Statement, statementOf } from './statements.ts';
 
 const wires: Readonly<Record<InspectedKind, WireProtocol>> = { postgres, mariadb, redis, zookeeper };
 
+const maxShapes = 1000;
+
 export type Endpoints = ReadonlyMap<InspectedKind, Endpoint>;
 
 export interface AppConnection extends Connection {
@@ -55,6 +57,8 @@ export class Gateway {
   readonly endpoints = new Map<InspectedKind, Endpoint>();
   /** The servers that the process has connected to. */
   readonly reached = new Set<InspectedKind>();
+  /** The shapes of the first commands that the process has sent. */
+  readonly shapes = new Set<string>();
   /** A server whose traffic could not be decoded. */
   unreadable: InspectedKind | undefined;
   /** The `performance.now()` of the latest reply. */
@@ -144,6 +148,7 @@ export class Gateway {
   async #pass(command: AppCommand, send: () => Promise<DecodedReply | undefined>): Promise<void> {
     const { connection, statement } = command;
     connection.pending = command;
+    if (this.shapes.size < maxShapes) this.shapes.add(statement.shape);
     await this.#interceptor?.before(command);
     const reply = connection.socket.destroyed
       ? undefined

@@ -20,6 +20,12 @@ import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
 import { root } from '../setup/project-paths.ts';
 import { digits, median, printTable, timed } from './statistics.ts';
 
+/** The duration of a run, and of the direct requests just before it, in milliseconds. */
+interface Sample {
+  readonly trial: number;
+  readonly plain: number;
+}
+
 const samples = 200;
 const app = await readApp(join(root, 'sample/shop-express'), 'fixed.app.json');
 const direct: (HttpTarget & { readonly program: Program })[] = [];
@@ -27,7 +33,8 @@ const direct: (HttpTarget & { readonly program: Program })[] = [];
 /** Starts an instance that connects straight to the servers and has no driver hooks. */
 async function startDirect({ endpoints }: AppSandbox): Promise<void> {
   const port = await freePort();
-  const program = new Program(launchOf(app, app.config.start, endpoints, { port }), () => {});
+  const launch = launchOf(app, app.config.start, endpoints, { port });
+  const program = new Program({ ...launch, env: { ...launch.env, PGAPPNAME: `direct-${direct.length}` } }, () => {});
   const target = { host: '127.0.0.1', port, agent: new Agent({ keepAlive: true, timeout: 1000 }), program };
   direct.push(target);
   await retryUntilReady(AbortSignal.timeout(60_000), 50, async () => {
@@ -50,6 +57,25 @@ function timeDirect({ deployment, scenario }: ScenarioRunner): Promise<number> {
 /** Returns whether the second request had to wait for the paused one. */
 const waited = ({ stage }: CaseRun): boolean => !stage.trace.attempts[1]?.step?.overtakes;
 
+/** Times the direct requests after one instance has lost its Postgres connection, as it does after a dropped reply. */
+async function measureReconnection(runner: ScenarioRunner): Promise<string[]> {
+  const postgres = runner.deployment.sandbox.data.get('postgres');
+  const times: Sample[] = [];
+  for (let i = 0; i < samples / 10; i++) {
+    const plain = await timeDirect(runner);
+    await postgres?.query?.(
+      `SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE application_name = 'direct-0'`,
+    );
+    times.push({ plain, trial: await timeDirect(runner) });
+  }
+  return rowOf(runner.scenario, 'direct, reconnecting', times);
+}
+
+function rowOf(scenario: string, label: string, times: readonly Sample[]): string[] {
+  const [trial, plain] = [median(times.map((one) => one.trial)), median(times.map((one) => one.plain))];
+  return [scenario, label, String(times.length), digits(plain, 1), digits(trial, 1), digits(trial / plain, 2)];
+}
+
 async function measure(runner: ScenarioRunner): Promise<string[][]> {
   const { deployment, baseline, scenario } = runner;
   while (direct.length < 2) await startDirect(deployment.sandbox);
@@ -62,7 +88,7 @@ async function measure(runner: ScenarioRunner): Promise<string[][]> {
     ['crash', 4, true],
   ] as const) {
     const cases = map.singles(kind);
-    const times: { label: string; trial: number; plain: number }[] = [];
+    const times: (Sample & { readonly label: string })[] = [];
     runner.wantsSpares = hasSpare ?? false;
     for (const planned of Array.from({ length: count }, (_, i) => cases[i % cases.length] ?? []).flat()) {
       if (hasSpare) {
@@ -76,11 +102,11 @@ async function measure(runner: ScenarioRunner): Promise<string[][]> {
       times.push({ label, trial: performance.now() - began, plain });
     }
     for (const [label, group] of Map.groupBy(times, (one) => one.label)) {
-      const [trial, plain] = [median(group.map((one) => one.trial)), median(group.map((one) => one.plain))];
-      rows.push([scenario, label, String(group.length), digits(plain, 1), digits(trial, 1), digits(trial / plain, 2)]);
+      rows.push(rowOf(scenario, label, group));
     }
   }
   await deployment.discardSpares();
+  rows.push(await measureReconnection(runner));
   return rows;
 }
 

@@ -61,14 +61,13 @@ async function projectIn(root: string): Promise<Project> {
     const version = /^version\s*=?\s*["']([\w.-]+)["']/m.exec(gradle)?.[1];
     return javaProject(gradle, `${tool('gradlew', 'gradle')} -q assemble`, `build/libs/${jarName(name, version)}`);
   }
-  if (has('manage.py')) {
+  const script = ['manage.py', 'app.py', 'main.py', 'server.py'].find(has);
+  if (script) {
     const environments = ['.venv', 'venv'].map((name) => `${name}/${isWindows ? 'Scripts/python.exe' : 'bin/python'}`);
-    const manage = `${environments.find(has) ?? (isWindows ? 'python' : 'python3')} manage.py`;
-    return {
-      start: `${manage} runserver --noreload ${variable('port')}`,
-      migrate: `${manage} migrate`,
-      manifest: await read('requirements.txt', 'pyproject.toml', 'Pipfile'),
-    };
+    const run = `${environments.find(has) ?? (isWindows ? 'python' : 'python3')} ${script}`;
+    const manifest = await read('requirements.txt', 'pyproject.toml', 'Pipfile', script);
+    if (script !== 'manage.py') return { start: run, manifest };
+    return { start: `${run} runserver --noreload ${variable('port')}`, migrate: `${run} migrate`, manifest };
   }
   if (has('go.mod')) {
     const program = `./bin/service${isWindows ? '.exe' : ''}`;
@@ -139,6 +138,7 @@ function contentOf(project: Project, language: Language): string {
   return `{
   "start": "${start}",
   ${serversField(project)},
+  "ready": "GET ${project.manifest.includes('starter-actuator') ? '/actuator' : ''}/health",
   "prepare": [${steps.join(', ')}],
   "scenarios": {
     "${text('two buyers, one item', '两人抢购最后一件商品')[language]}": {

@@ -72,7 +72,11 @@ const definitions = {
     group: text('network partitions', '网络分区'),
     label: text('uses a partitioned server', '请求的节点与其他节点断开'),
   },
-  'time-skip': { on: 'client', group: text('time skips', '时间跳过'), label: text('pauses while time passes', '暂停期间时间流逝') },
+  'time-skip': {
+    on: 'client',
+    group: text('time skips', '时间跳过'),
+    label: text('pauses while time passes', '暂停期间时间流逝'),
+  },
   ...errorCases,
   'reject:repeatedly': { ...serverError, label: text('gets an error on every retry', '每次重试都收到错误') },
 } satisfies Partial<Record<FaultKind | `${FaultKind}:${string}`, FaultCaseDefinition>>;

@@ -2,11 +2,11 @@
  * Messages between the panel (webview) and the extension host. Messages that do not match these schemas are ignored.
  */
 import * as v from 'valibot';
-import { lesson } from './app/evidence.ts';
 import { card } from './catalogue.ts';
 import { coverageReport } from './code-coverage.ts';
 import { sourceLine } from './history.ts';
 import { faultRequest } from './lab-process-messages.ts';
+import { lesson } from './lesson.ts';
 import { chosen, run, viewMessage } from './panel-state.ts';
 import { bilingual } from './text-schema.ts';
 

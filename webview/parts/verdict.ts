@@ -29,6 +29,8 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
   }
   const shown = isUntested(verdict) ? 'unknown' : verdict.outcome;
   const { summary } = verdict;
+  // The verdict of a user's service quotes the user's names and responses, which are not Markdown.
+  const format = isAppRun(frame.model) ? String : inline;
   const cause = summary?.explanation ?? verdict.cause;
   const remark = summary?.lucky ? t.luckyPass : remarkOn(frame, verdict);
   const diagnosis = diagnosisOf(frame, verdict);
@@ -41,13 +43,13 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
     <span class="sign" role="img" aria-label=${t.outcomes[shown]}>${outcomeIcons[shown]}</span>
     <div>
       ${resultNotice(frame)}
-      <h3>${inline(say(frame, summary?.consequence ?? verdict.sentence))}</h3>
-      ${cause ? html`<p>${inline(say(frame, cause))}</p>` : nothing}
+      <h3>${format(say(frame, summary?.consequence ?? verdict.sentence))}</h3>
+      ${cause ? html`<p>${format(say(frame, cause))}</p>` : nothing}
       ${verdict.incomplete ? html`<p class="incomplete">${say(frame, verdict.incomplete.note)}</p>` : nothing}
       ${reason === undefined ? nothing : html`<p class="dim">${reason}</p>`}
       &ensp;<div class="verdict-links">${links(frame, verdict)}${lessonLink(frame, verdict.finding?.lesson)}${remark ? html`<span class="remark">${remark}</span>` : nothing}${details.length > 0 ? toggle : nothing}</div>
       ${verdict.finding ? findingEvidence(frame, verdict.finding) : nothing}
-      ${definitionList([...diagnosis.shown, ...(showsDetails ? details : [])])}
+      ${definitionList([...diagnosis.shown, ...(showsDetails ? details : [])], format)}
     </div>
   </section>`;
 }
@@ -77,9 +79,12 @@ function detailsOf(frame: Frame, { summary, sentence, cause, outcome }: Verdict)
   return all.filter(([, value]) => value !== '');
 }
 
-function definitionList(rows: readonly Definition[]): TemplateResult | typeof nothing {
+function definitionList(
+  rows: readonly Definition[],
+  format: (text: string) => unknown,
+): TemplateResult | typeof nothing {
   if (rows.length === 0) return nothing;
-  return html`<dl class="diagnosis">${rows.map(([label, value]) => html`<div><dt>${label}</dt><dd>${inline(value)}</dd></div>`)}</dl>`;
+  return html`<dl class="diagnosis">${rows.map(([label, value]) => html`<div><dt>${label}</dt><dd>${format(value)}</dd></div>`)}</dl>`;
 }
 
 function links(frame: Frame, { line, interval }: Verdict): TemplateResult[] {

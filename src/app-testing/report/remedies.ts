@@ -1,7 +1,8 @@
 /** Chooses the advice and the lab for a failure, from the fault that exposed it and the run's warnings. */
 
 import type { AppWarning } from '../../protocol/app/results.ts';
-import { type Lesson, lessons } from '../../protocol/inspector/warning-lessons.ts';
+import { lessons } from '../../protocol/inspector/warning-lessons.ts';
+import type { Lesson } from '../../protocol/lesson.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Step, Trace } from '../run/trace.ts';

@@ -39,6 +39,7 @@ export interface ScenarioSearch {
 /** The number of pairs that run before the time limit applies. Runs are slow if they wait for background work. */
 const systematicPairs = { fast: 150, slow: 20 } as const;
 const slowReaction = 100;
+const maxRelatedRuns = 20;
 
 /** If the search is canceled, resolves with its partial results. */
 export async function searchScenario(
@@ -75,7 +76,7 @@ export async function searchScenario(
       extras: () => pairs,
       // The remaining pauses show how wide a race window is. They run only while they are cheap.
       isRelated: ({ faults }) =>
-        faults.length === 1 && faults[0]?.fault === 'pause' && performance.now() - began < 5000,
+        faults.length === 1 && faults[0]?.fault === 'pause' && behavior.reaction === 0 && tries < maxRelatedRuns,
       complexity: ({ faults }) => faults.length,
       describe: (planned) => map.faultsOf(planned).map(describeFault),
       budget: seconds * 1000,

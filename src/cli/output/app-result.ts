@@ -4,7 +4,7 @@ import { rowLines } from '../../protocol/app/evidence.ts';
 import type { AppReplayResult, AppSearchResult, AppWarning } from '../../protocol/app/results.ts';
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import type { SourceLine, Verdict } from '../../protocol/history.ts';
-import type { Lesson } from '../../protocol/inspector/warning-lessons.ts';
+import type { Lesson } from '../../protocol/lesson.ts';
 import { isComplete, searchSummary } from '../../protocol/search-result.ts';
 import { text } from '../../protocol/text.ts';
 import { language } from '../arguments/language-and-usage-error.ts';

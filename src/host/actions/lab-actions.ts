@@ -1,8 +1,8 @@
 /** Selects, starts, resets and stops labs. */
 import * as vscode from 'vscode';
-import type { AppFinding } from '../../protocol/app/evidence.ts';
 import { type LabInfo, mine, type SceneInfo } from '../../protocol/catalogue.ts';
 import { HumanError } from '../../protocol/errors.ts';
+import type { Lesson } from '../../protocol/lesson.ts';
 import { text } from '../../protocol/text.ts';
 import { findLab } from '../labs/catalogue.ts';
 import type { Choice } from '../labs/window-session.ts';
@@ -47,15 +47,12 @@ export async function startLab(host: Host, id?: string): Promise<void> {
 }
 
 /** Starts a lab at the scene that explains a warning or a finding in the user's own program. */
-export async function openLesson(
-  host: Host,
-  { lab, scene, heading }: NonNullable<AppFinding['lesson']>,
-): Promise<void> {
+export async function openLesson(host: Host, { lab, scene, client, heading }: Lesson): Promise<void> {
   await startLab(host, lab);
   const current = host.session.state.lab;
   // The user may have chosen another lab while the servers were starting.
   if (current?.id !== lab) return;
-  setSelection(host, { scene });
+  setSelection(host, { scene, ...(client && { client }) });
   if (heading) await host.viewer.showGuide(current, heading);
 }
 

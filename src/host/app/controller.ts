@@ -2,10 +2,10 @@
 import * as v from 'valibot';
 import * as vscode from 'vscode';
 import { readApp } from '../../app-file/read.ts';
-import { lesson } from '../../protocol/app/evidence.ts';
 import { appTitle } from '../../protocol/app/lab-info.ts';
 import type { AppJob, JobResult } from '../../protocol/app/process-messages.ts';
 import { type ErrorReport, reportOf } from '../../protocol/errors.ts';
+import { lesson } from '../../protocol/lesson.ts';
 import type { FromPanel } from '../../protocol/panel-messages.ts';
 import type { Host } from '../actions/host.ts';
 import { openLesson } from '../actions/lab-actions.ts';

@@ -1,14 +1,12 @@
 /** The evidence that Break My Service adds to a verdict. */
 import * as v from 'valibot';
+import { lesson } from '../lesson.ts';
 
 /** The `lab` field in the header of a history that Break My Service recorded. Its `scene` is the scenario's name. */
 export const appLabId = 'my-service';
 
 /** The operation that contains the commands that a process sends outside any request. */
 export const backgroundOperation = 'background';
-
-/** The lab that teaches a fix. `heading` names a section of its guide. */
-export const lesson = v.object({ lab: v.string(), scene: v.string(), heading: v.optional(v.string()) });
 
 export const offendingRows = v.object({
   columns: v.array(v.string()),

@@ -2,11 +2,11 @@
 import * as v from 'valibot';
 import { sourceLine, verdict } from '../history.ts';
 import { warningNames } from '../inspector/records.ts';
+import { lesson } from '../lesson.ts';
 import { searchResult } from '../search-result.ts';
 import { type Text, text } from '../text.ts';
 import { bilingual } from '../text-schema.ts';
 import { appCase } from './cases.ts';
-import { lesson } from './evidence.ts';
 
 export const appWarningNames = [...warningNames, '5xx', 'no-response', 'process-exited'] as const;
 

@@ -1,14 +1,5 @@
+import type { Lesson } from '../lesson.ts';
 import type { WarningName } from './records.ts';
-
-export interface Lesson {
-  readonly lab: string;
-  readonly scene: string;
-  /**
-   * The heading of the guide section that explains the warning, in both the English and Chinese guides. This field is
-   * set when the scene demonstrates a related problem rather than the exact cause of the warning.
-   */
-  readonly heading?: string;
-}
 
 const inDoubt = { lab: 'two-phase-commit', scene: 'in-doubt' };
 
@@ -20,7 +11,7 @@ export const lessons: Readonly<Record<WarningName, Lesson>> = {
   'lock-without-expiry': { lab: 'redis-lock', scene: 'crash' },
   'expired-while-held': { lab: 'lease-pause', scene: 'frozen-writer' },
   'released-by-non-owner': { lab: 'redis-lock', scene: 'wrong-release' },
-  'released-before-commit': { lab: 'locks-and-transactions', scene: 'unlock-before-commit' },
+  'released-before-commit': { lab: 'locks-and-transactions', scene: 'unlock-before-commit', client: 'unlock-first' },
   'idle-blocker': { ...inDoubt, heading: 'idle-blocker' },
   'prepared-in-doubt': inDoubt,
   deadlock: { lab: 'locks-and-transactions', scene: 'lost-update', heading: 'deadlock' },

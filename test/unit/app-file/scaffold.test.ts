@@ -51,6 +51,7 @@ const projects = [
     start: `.venv/bin/python manage.py runserver --noreload \${port}`,
     prepare: [{ run: '.venv/bin/python manage.py migrate' }],
   },
+  { name: 'a Python script', files: { 'app.py': '' }, start: 'python3 app.py', prepare: [] },
   {
     name: 'a Go module',
     files: { 'go.mod': 'module shop' },

@@ -66,7 +66,9 @@ export function faultLabelsOf(
       // Only one request pauses, so the labels name it. The process keeps serving other requests.
       const what = lastsToEnd ? text('hangs', '卡住') : phrase(text('paused', '暂停'), duration);
       const subject = requestId && text(`${requestId} request`, `${requestId} 的请求`);
-      return [phrase(subject, atCrashPoint(what, point)), phrase(subject, resumes)];
+      const say = (event: Text): Text =>
+        subject ? text(`${subject.en} ${event.en}`, subject['zh-cn'] + event['zh-cn']) : event;
+      return [say(atCrashPoint(what, point)), say(resumes)];
     }
     case 'freeze':
       return [phrase(atCrashPoint(phrase(text('frozen', '冻结'), duration), point), request), resumes];

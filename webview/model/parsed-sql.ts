@@ -73,7 +73,8 @@ export function parseSql(sql: string, operation: string): ParsedSql {
   const source = /\b(?:from|table)\s+(?!as\b)(?:\w+\.)?(\w+)/i.exec(outerQuery) ?? /^select\s+(\w+)\(/i.exec(shape);
   const joins = shape.match(/\bjoin\b/gi)?.length ?? 0;
   const action = /\b(do|duplicate\s+key)\s+update\b/i.test(shape) ? 'UPSERT' : write?.action.split(' ')[0];
-  const name = write ? `${action} ${write.table}` : `${verb || 'SQL'} ${source?.[1] ?? ''}`.trim();
+  const lock = /\bfor\s+update\b/i.test(outerQuery) ? ' FOR UPDATE' : '';
+  const name = write ? `${action} ${write.table}` : `${verb || 'SQL'} ${source?.[1] ?? ''}`.trim() + lock;
   const result: ParsedSql = {
     label: ending
       ? verb

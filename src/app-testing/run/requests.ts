@@ -102,7 +102,10 @@ export class Requests {
       const failed = [...stage.trace.steps.values()].find(
         (step) => step.attempt === attempt && step.after && step.reply?.error,
       );
-      const result = describeResponse(response);
+      const result = [
+        describeResponse(response),
+        ...(failed?.reply?.error ? [failed.reply.error.message.slice(0, 200)] : []),
+      ].join('; ');
       const when =
         stage.injected.length > 0
           ? text('when requests overlapped', '在请求并发时')

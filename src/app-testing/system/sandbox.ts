@@ -47,6 +47,7 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
       const account = await applicationAccount(kind, node.endpoint, password);
       endpoints.set(kind, account);
       data.set(kind, new dataTypes[kind](account));
+      await data.get(kind)?.configure?.();
     }
     const services = servers.map(({ kind, node }) => ({ id: kind, kind, version: node.version }));
     return await use({ ...options, sourceLines, endpoints, data, services, runtime: set.runtime?.kind ?? '' });

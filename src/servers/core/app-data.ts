@@ -9,6 +9,8 @@ export interface QueryResult {
 }
 
 export interface AppData {
+  /** Configures the server before the application connects. */
+  configure?(): Promise<void>;
   /** Takes a snapshot that the application cannot see. */
   save(): Promise<void>;
   /**

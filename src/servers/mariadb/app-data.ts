@@ -97,6 +97,12 @@ export class MariaDbData implements AppData {
     this.#endpoint = endpoint;
   }
 
+  /** Recent versions reject a stale write by default, which would hide the lost updates that MySQL allows. */
+  async configure(): Promise<void> {
+    const { rows } = await this.query(`SHOW VARIABLES LIKE 'innodb_snapshot_isolation'`);
+    if (rows.length > 0) await this.execute('SET GLOBAL innodb_snapshot_isolation = OFF');
+  }
+
   async save(): Promise<void> {
     const client = await this.#connect(setup);
     for (const [i, table] of (await tablesOf(client)).entries()) {

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { execSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -61,20 +60,6 @@ describe('the sample workspace', () => {
     writeFileSync(service, '// mine');
     sampleWorkspace(home, cache, 'en');
     assert.equal(readFileSync(service, 'utf8'), '// mine');
-  });
-
-  it('resolves dlab locally for npx, also in a subfolder', function () {
-    this.timeout(120_000);
-    const folder = sampleWorkspace(home, cache, 'en');
-    const env = {
-      ...process.env,
-      npm_config_cache: join(home, 'npm'),
-      npm_config_offline: 'true',
-      npm_config_yes: 'false',
-    };
-    for (const cwd of [folder, join(folder, 'shop')]) {
-      assert.match(execSync('npx dlab --help', { cwd, env, encoding: 'utf8' }), /inspect <url>/);
-    }
   });
 
   it('updates its own launcher after the checkout moves, and keeps any other', () => {

@@ -1,23 +1,32 @@
 /** Compiles the native ZooKeeper client for the running Node, which is the version that VS Code uses. */
 import { readFileSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { addonFolder, addonPackage, addonVersion } from '../../src/platform/node/zookeeper-addon.ts';
 import { text } from '../../src/protocol/text.ts';
 import { install, mayInstall, missing } from './apt.ts';
-import { nodeHeaders } from './node-headers.ts';
+import { interrupted } from './cleanup-on-exit.ts';
+import { installNodeHeaders } from './node-headers.ts';
 import { makeFolder, npm } from './npm-packages.ts';
 import { type Detail, step } from './progress.ts';
+import { run } from './run-command.ts';
 
 /** The Debian packages needed to compile the addon. */
 export const addonIsMadeWith = ['g++', 'make', 'python3'];
 
 /**
- * Compiles the addon unless it is already cached.
- * @throws CommandFailed if compilation fails.
+ * Compiles the addon unless the cache has a copy that loads.
+ * @throws CommandFailed if compilation fails or the compiled addon does not load.
  */
 export async function installZooKeeperAddon(): Promise<void> {
-  if (addonPackage()) return;
+  try {
+    await verifyAddon(addonFolder());
+    return;
+  } catch {
+    interrupted.throwIfAborted();
+    await rm(addonFolder(), { recursive: true, force: true });
+  }
   const needed = (await mayInstall()) ? await missing(addonIsMadeWith) : [];
   if (needed.length > 0) {
     await step(text(`Installing ${needed.join(', ')}`, `安装 ${needed.join('、')}`), (detail) =>
@@ -26,25 +35,35 @@ export async function installZooKeeperAddon(): Promise<void> {
   }
   await step(
     text(
-      'Compiling the native ZooKeeper client (first run only, about 20 seconds)',
-      '编译 ZooKeeper 原生客户端（约 20 秒，仅此一次）',
+      'Compiling the native ZooKeeper client (first run only, about 30 seconds)',
+      '编译 ZooKeeper 原生客户端（约 30 秒，仅此一次）',
     ),
     (detail) => makeFolder(addonFolder(), (dir) => compileIn(dir, detail)),
   );
+}
+
+/**
+ * Loads the addon in a child process, because an incompatible addon can crash Node.
+ * @throws CommandFailed if the addon is missing or does not load.
+ */
+async function verifyAddon(folder: string): Promise<void> {
+  await run(process.execPath, ['--eval', 'require(process.argv[1])', addonPackage(folder)], { limit: 60_000 });
 }
 
 async function compileIn(dir: string, detail: Detail): Promise<void> {
   // Install a separate node-gyp. The copy in Debian's npm always links addons against Debian's Node, regardless of the
   // target version.
   await npm(dir, ['install', '--ignore-scripts', 'node-gyp@13.1.0', `zookeeper@${addonVersion}`], detail);
-  const modules = join(dir, 'node_modules');
-  applyPatches(modules);
+  applyPatches(addonPackage(dir));
+  const headers = join(dir, 'headers');
   await npm(dir, ['rebuild', '--foreground-scripts'], detail, {
-    ...nodeHeaders(),
-    npm_config_node_gyp: join(modules, 'node-gyp', 'bin', 'node-gyp.js'),
+    ...(await installNodeHeaders(headers, detail)),
+    npm_config_node_gyp: join(dir, 'node_modules', 'node-gyp', 'bin', 'node-gyp.js'),
     npm_config_ignore_scripts: 'false',
     MAKEFLAGS: `-j${availableParallelism()}`,
   });
+  await rm(headers, { recursive: true });
+  await verifyAddon(dir);
 }
 
 interface Patch {
@@ -101,9 +120,9 @@ const patches: readonly Patch[] = [
   },
 ];
 
-function applyPatches(modules: string): void {
+function applyPatches(packageRoot: string): void {
   for (const { file, was, is } of patches) {
-    const path = join(modules, 'zookeeper', file);
+    const path = join(packageRoot, file);
     const source = readFileSync(path, 'utf8');
     if (!source.includes(was)) throw new Error(`Cannot patch ${path}: the expected code was not found.`);
     writeFileSync(

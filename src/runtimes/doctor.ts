@@ -2,7 +2,7 @@
 
 import { dockerPackages as engineOrigin, installCommand, startCommand } from '../platform/executables/install-hints.ts';
 import { unwritableFolders } from '../platform/files/writable-folders.ts';
-import { addonPackage, addonVersion } from '../platform/node/zookeeper-addon.ts';
+import { addonVersion, loadAddon } from '../platform/node/zookeeper-addon.ts';
 import { within } from '../platform/timeouts.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { errorMessage, HumanError } from '../protocol/errors.ts';
@@ -159,7 +159,7 @@ export function tooOldFor(
  * addon.
  */
 function zooKeeperClient(): DoctorFinding {
-  if (addonPackage()) {
+  if (loadAddon()) {
     const name = `zookeeper ${addonVersion}`;
     return {
       id: 'zookeeper-client',

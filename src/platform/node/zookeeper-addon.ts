@@ -1,8 +1,8 @@
 /**
- * Locates the native ZooKeeper client. The setup scripts compile it locally, because not every Node version has a
+ * Loads the native ZooKeeper client. The setup scripts compile it locally, because not every Node version has a
  * prebuilt binary.
  */
-import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { cacheFolder } from '../files/cache-folder.ts';
 
@@ -27,8 +27,19 @@ export function addonFolder(): string {
   );
 }
 
-/** Returns the path of the installed package, or undefined if it has not been built for this Node version. */
-export function addonPackage(): string | undefined {
-  const dir = join(addonFolder(), 'node_modules', 'zookeeper');
-  return existsSync(dir) ? dir : undefined;
+/** Returns the path of the `zookeeper` package in an installation folder. */
+export function addonPackage(folder: string): string {
+  return join(folder, 'node_modules', 'zookeeper');
+}
+
+/**
+ * Returns the package's exports, or undefined if the addon is missing or does not load. For example, a shared home
+ * folder may contain an addon that was built on another system.
+ */
+export function loadAddon(): unknown {
+  try {
+    return createRequire(import.meta.url)(addonPackage(addonFolder()));
+  } catch {
+    return undefined;
+  }
 }

@@ -21,7 +21,7 @@ import { processesRuntime, startOptions, uniqueId } from './runtimes.ts';
 export const libraries: Readonly<Record<string, () => Promise<Library>>> = {
   'node-zookeeper-client': javascriptLibrary,
   zookeeper: async () =>
-    nativeLibrary() ?? assert.fail('The native client has not been built. Run npm test to build it.'),
+    nativeLibrary() ?? assert.fail('The native client is missing or does not load. Run npm test to build it.'),
 };
 
 /** A ZooKeeper server and its clients. */

@@ -8,10 +8,9 @@
  * `setImmediate`.
  * Source: zookeeper 7.3.0
  */
-import { createRequire } from 'node:module';
 import { setImmediate as afterwards } from 'node:timers/promises';
 import type { NodeMode, NodeStat, Watch } from '../../../learner-api/api.ts';
-import { addonPackage } from '../../../platform/node/zookeeper-addon.ts';
+import { loadAddon } from '../../../platform/node/zookeeper-addon.ts';
 import type { Driver, DriverEvents, Library } from './driver.ts';
 import { zooKeeperError } from './errors.ts';
 import { modeFlags, notifyWatch } from './protocol.ts';
@@ -65,15 +64,8 @@ const noNode = -101;
 const expired = -112;
 /** Loads the library. Returns undefined if it was not built for this Node version or fails to load. */
 export function nativeLibrary(): Library | undefined {
-  const dir = addonPackage();
-  if (!dir) return undefined;
-  let Client: RawModule;
-  try {
-    Client = createRequire(import.meta.url)(dir) as RawModule;
-  } catch {
-    // The addon was built on another system, which can happen with a shared home folder.
-    return undefined;
-  }
+  const Client = loadAddon() as RawModule | undefined;
+  if (!Client) return undefined;
   return {
     name: 'zookeeper',
     open: (address, sessionTimeout, events) =>

@@ -13,11 +13,14 @@ import { step } from './progress.ts';
 export const oldestEditor = { codeServer: '4.104.0', node: '22.18.0' } as const;
 
 /**
- * Newer versions of two addons. The versions that this code-server release requires have no prebuilt binaries on npm.
+ * Newer versions of the native packages. The versions that this code-server release requires have no prebuilt binaries
+ * on npm.
  */
-const prebuilt = { pty: '1.2.0-beta.15', argon2: '0.44.0' } as const;
+const prebuilt = { pty: '1.2.0-beta.15', argon2: '0.44.0', ripgrep: '1.18.0' } as const;
 
-const folder = (): string => join(cacheFolder(), 'code-server', oldestEditor.codeServer);
+/** The name includes every pinned version, so that changing one causes a new installation. */
+const folder = (): string =>
+  join(cacheFolder(), 'code-server', Object.values({ ...oldestEditor, ...prebuilt }).join('_'));
 
 export function oldestEditorCommand(): [node: string, entry: string] {
   return [join(folder(), 'node', 'node_modules', 'node', 'bin', 'node'), codeServerEntry(folder())];
@@ -39,7 +42,8 @@ export async function installOldestEditor(): Promise<void> {
       );
       writeFileSync(join(dir, 'package.json'), JSON.stringify({ overrides: { argon2: prebuilt.argon2 } }));
       const vscode = await installCodeServerIn(dir, oldestEditor.codeServer, detail);
-      await npm(vscode, ['install', '--ignore-scripts', '--omit=dev', `node-pty@${prebuilt.pty}`], detail);
+      const replacements = [`node-pty@${prebuilt.pty}`, `@vscode/ripgrep@${prebuilt.ripgrep}`];
+      await npm(vscode, ['install', '--ignore-scripts', '--omit=dev', ...replacements], detail);
     }),
   );
 }

@@ -86,7 +86,11 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'oldest-editor',
-    files: [isFullSuite ? 'test/e2e/{first-lab,exercise,break,inspector}.test.ts' : 'test/e2e/first-lab.test.ts'],
+    files: [
+      isFullSuite
+        ? 'test/e2e/{first-lab,exercise,break,break-my-service,inspector}.test.ts'
+        : 'test/e2e/first-lab.test.ts',
+    ],
     needs: ['servers', 'browser', 'oldest-vscode', 'package'],
     env: { DISTRIBUTED_LAB_EDITOR: 'oldest' },
     timeout: 120_000,

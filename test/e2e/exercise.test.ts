@@ -122,7 +122,7 @@ describe('the exercise in VS Code', function () {
     // Editing the file clears the failure marker, and the next run includes unsaved changes.
     await window.replaceText('redis-lock.ts', await solution());
     await untilBlamed(window, false);
-    assert.equal(await window.page.locator('.squiggly-error').count(), 0);
+    await window.page.locator('.squiggly-error').first().waitFor({ state: 'detached' });
     await panel.run();
     await panel.verdict('Passed');
     await frame.locator('.passes li.holds', { hasText: "Releasing another client's lock" }).waitFor();
@@ -169,7 +169,9 @@ describe('the exercise in VS Code', function () {
     await panel.verdict('Failed');
 
     const frame = await window.panel();
-    const link = frame.locator('.verdict vscode-link', { hasText: /redis-lock\.ts:\d+/ }).first();
+    // The panel may show a stale verdict from an earlier test until this run starts.
+    const link = frame.locator('.verdict:not(:has(.stale)) vscode-link', { hasText: /redis-lock\.ts:\d+/ }).first();
+    await link.waitFor();
     await (await frame.frameElement()).evaluate(delayFocusReport);
     await link.hover();
     await window.page.mouse.down();

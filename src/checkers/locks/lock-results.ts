@@ -15,6 +15,7 @@ import {
   type Operations,
   operationsNamed,
   operationsOf,
+  statesOf,
   successfulAcquires,
 } from '../core/operations.ts';
 import { explainMissedRenewal } from './fencing/explain-missed-renewal.ts';
@@ -152,6 +153,7 @@ export function checkRenewal(events: readonly HistoryEvent[], key: string): Chec
     ({ invoke }) => invoke.op,
   );
   const faultsOf = faultsByProcess(events);
+  const statesBy = indexByTime(statesOf(events, key), ({ owner }) => owner);
   for (const turn of turnsAtOneServer(events, key)) {
     const { process, op, to } = turn;
     const acquire = acquiresBy(process).find({ from: op });
@@ -166,8 +168,16 @@ export function checkRenewal(events: readonly HistoryEvent[], key: string): Chec
       (one) => one.from < ended.time && one.to > turn.from - lease,
     );
     const lastChance = to - 0.55 * lease;
+    // A time skip can end a lease just after a successful renewal. That renewal does not excuse the expiration.
+    const hasRenewed = ({ invoke, completion }: Operation): boolean =>
+      completion?.type === 'ok' &&
+      completion.time - invoke.time < lease / 3 &&
+      statesBy(process).find(
+        { from: invoke.time, to },
+        ({ time, left }) => time + (left ?? 0) > invoke.time + 0.9 * lease,
+      ) !== undefined;
     const tried = childrenOf(operations, op).some(
-      (one) => one.invoke.time > lastChance && one.invoke.time < to && isSlowOrLost(one),
+      (one) => one.invoke.time > lastChance && one.invoke.time < to && isSlowOrLost(one) && !hasRenewed(one),
     );
     if (ended.time < to + expiryMargin || tried) continue;
     if (

@@ -56,6 +56,24 @@ describe('checkRenewal', () => {
     assert.equal(expiresDuringWork(220), 'lost-while-working');
   });
 
+  for (const [renewal, answeredAt, isApplied, expected] of [
+    ['succeeded after a short delay', 230, true, 'lost-while-working'],
+    ['reached the server too late', 360, false, undefined],
+    ['succeeded but was answered much later', 550, true, undefined],
+    ['succeeded but was never answered', undefined, true, undefined],
+  ] as const) {
+    it(`${expected ? 'fails' : 'excuses'} a holder whose last renewal before a time skip ${renewal}`, () => {
+      const builder = newHistory();
+      const parent = builder.acquire('A', 100, 110, 'a', 600);
+      builder.operation('A', 'work', [120, 1300], {});
+      builder.operation('A', 'redis.eval', [200, answeredAt], { parent, reply: Number(isApplied) });
+      if (isApplied) builder.state('a', 'A', 600, 'expire', 225);
+      // Checkers do not receive time skips, so the lease appears to expire early.
+      builder.state(null, null, undefined, 'expired', 350);
+      assert.equal(checkRenewal(builder.history().events, lockKey)?.name, expected);
+    });
+  }
+
   it('accepts a renewal that writes the key again', () => {
     const builder = newHistory();
     builder.acquire('A', 100, 110, 'a', 600);

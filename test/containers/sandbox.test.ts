@@ -34,3 +34,19 @@ describe('a sandbox in containers', function () {
     assert.deepEqual(await containersOf(`test-${process.pid}`), []);
   });
 });
+
+describe("a sandbox when the runtime is 'external'", function () {
+  this.timeout(120_000);
+  after(() => releaseAll());
+
+  it('starts its own server', async () => {
+    await using cleanup = new AsyncDisposableStack();
+    const external = await testSandbox(['redis']);
+    cleanup.defer(() => external.close());
+    const settings = { external: { redis: external.url('redis') } };
+    const sandbox = await testSandbox(['redis'], { runtime: 'external', settings });
+    cleanup.defer(() => sandbox.close());
+    assert.equal(await query(sandbox, 'redis', 'SET a 1'), 'OK');
+    assert.deepEqual(external.inspector.snapshot().clients, []);
+  });
+});

@@ -64,13 +64,6 @@ describe('starting a sandbox', function () {
     assert.match(`${(await start()).notices[0]?.en}`, /Cannot write/);
   });
 
-  it("starts its own server when the runtime is 'external'", async () => {
-    const external = await start();
-    const sandbox = await start({ runtime: 'external', settings: { external: { redis: external.url('redis') } } });
-    assert.equal(await query(sandbox, 'redis', 'SET a 1'), 'OK');
-    assert.deepEqual(external.inspector.snapshot().clients, []);
-  });
-
   for (const step of ['Choosing', 'Starting', 'Connecting']) {
     it(`leaves nothing running when canceled at '${step}'`, async () => {
       const cancel = new AbortController();

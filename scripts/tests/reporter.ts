@@ -1,6 +1,7 @@
 /** Extends Mocha's 'spec' reporter to append each result to a file, so that results survive if the suite is killed. */
 import { appendFileSync } from 'node:fs';
 import Mocha from 'mocha';
+import { detailsEvent } from './failure-details.ts';
 import type { ResultLine } from './tally.ts';
 
 /** Maximum number of lines to keep for each failure. */
@@ -13,7 +14,11 @@ class Reporter extends Mocha.reporters.Spec {
     if (!file) throw new Error('the reporter needs --reporter-option results=<file>');
     const write = (line: ResultLine): void => appendFileSync(file, `${JSON.stringify(line)}\n`);
     runner.on('pass', (test) => write({ title: test.fullTitle() }));
-    runner.on('fail', (test, error: Error) => write({ title: test.fullTitle(), why: explained(error) }));
+    runner.on('fail', (test, error: Error) => {
+      const title = test.fullTitle();
+      write({ title, why: explained(error) });
+      test.on(detailsEvent, (details: string) => write({ title, details }));
+    });
     // A skipped test counts as a failure.
     runner.on('pending', (test) => write({ title: test.fullTitle(), why: 'was skipped' }));
     runner.once('end', () => write({ end: true }));

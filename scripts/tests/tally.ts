@@ -23,8 +23,18 @@ export function add(a: Tally, b: Tally): Tally {
   return { passed: a.passed + b.passed, failures: [...a.failures, ...b.failures] };
 }
 
-/** One line of reporter output: a passed test (no `why`), a failed test or the end-of-run marker. */
-export type ResultLine = { readonly title: string; readonly why?: string } | { readonly end: true };
+/** One line of reporter output: a passed test (no `why`), a failed test, details of a failure or the end-of-run marker. */
+export type ResultLine =
+  | { readonly title: string; readonly why?: string }
+  | { readonly title: string; readonly details: string }
+  | { readonly end: true };
+
+function withDetails({ passed, failures }: Tally, title: string, details: string): Tally {
+  return {
+    passed,
+    failures: failures.map((one) => (one.title === title ? { title, why: `${one.why}\n${details}` } : one)),
+  };
+}
 
 /** Parses the reporter's output. Returns the results and whether the run finished. */
 export function readResults(lines: string): { readonly tally: Tally; readonly ended: boolean } {
@@ -34,6 +44,7 @@ export function readResults(lines: string): { readonly tally: Tally; readonly en
     if (!line) continue;
     const entry = JSON.parse(line) as ResultLine;
     if ('end' in entry) ended = true;
+    else if ('details' in entry) tally = withDetails(tally, entry.title, entry.details);
     else tally = add(tally, entry.why === undefined ? onePassed : oneFailed(entry.title, entry.why));
   }
   return { tally, ended };

@@ -93,6 +93,22 @@ describe('runSuite', () => {
     assert.deepEqual(await sum(runSuite(suite, { folder })), { passed: 3, failed: 2 });
   });
 
+  it('appends the details from a hook to the failure of its test', async () => {
+    const folder = mkdtempSync(join(baseFolder, 'suite-'));
+    writeFileSync(
+      join(folder, 'a.test.mjs'),
+      `import { addFailureDetails } from '${import.meta.resolve('../../scripts/tests/failure-details.ts')}';
+afterEach(function () { addFailureDetails(this.currentTest, 'State', [this.currentTest.title]); });
+it('a', () => { throw new Error('no'); }); it('b', () => {}); it('c', () => { throw new Error('no'); });`,
+    );
+    const { passed, failures } = await runSuite({ name: 'some', files: ['*.test.mjs'], needs: [] }, { folder });
+    assert.equal(passed, 1);
+    assert.deepEqual(
+      failures.map(({ why }) => why.split('\nState:\n').slice(1)),
+      [['  a'], ['  c']],
+    );
+  });
+
   it('counts only the selected tests, and accepts a file that has none of them', async () => {
     const folder = mkdtempSync(join(baseFolder, 'suite-'));
     writeFileSync(join(folder, 'a.test.mjs'), `it('cap', () => {}); it('cap-consul', () => {});`);

@@ -1,6 +1,7 @@
 /** Runs VS Code (code-server) with isolated settings, extensions and folders, and cleans up afterward. */
 import type { ChildProcess } from 'node:child_process';
 import { execFile, spawn } from 'node:child_process';
+import { globSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -50,6 +51,8 @@ const quiet = {
   'editor.semanticHighlighting.enabled': false,
   'editor.stickyScroll.enabled': false,
   'workbench.settings.enableNaturalLanguageSearch': false,
+  // A tooltip stays open while the pointer rests, and Playwright does not move the pointer to a covered element.
+  'workbench.hover.delay': 3_600_000,
   'distributedLab.exerciseLanguage': 'typescript',
   // Render the terminal as DOM elements, so that tests can read its text.
   'terminal.integrated.gpuAcceleration': 'off',
@@ -196,6 +199,17 @@ export class CodeServer {
       if (Date.now() > limit) throw new Error(`${name} is ${JSON.stringify(settings[name])}, not ${value}`);
       await delay(100);
     }
+  }
+
+  /** Returns the most recent entries in the extension's logs of all windows. */
+  async recentLog(): Promise<string[]> {
+    const files = globSync(join(this.#home, 'data/logs/**/Distributed Lab.log'));
+    const logs = await Promise.all(files.map((file) => readFile(file, 'utf8')));
+    // Each entry starts with a timestamp.
+    return logs
+      .flatMap((log) => log.match(/^\d{4}-.*/gm) ?? [])
+      .sort()
+      .slice(-12);
   }
 
   /** Returns the whole process tree, including the extension hosts and their descendants. */

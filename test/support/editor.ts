@@ -3,6 +3,8 @@
  * window only if it needs a different setup.
  */
 import type { BrowserContext } from 'playwright-core';
+import { addFailureDetails } from '../../scripts/tests/failure-details.ts';
+import { within } from '../../src/platform/timeouts.ts';
 import type { Files } from './code-server.ts';
 import { CodeServer, chores } from './code-server.ts';
 import { launchWithProfile, Window } from './vscode.ts';
@@ -86,7 +88,7 @@ export async function open(folder: string | undefined, files?: Files): Promise<W
   return window;
 }
 
-afterEach('save screenshots after a failure', async function () {
+afterEach('record the state of the editor after a failure', async function () {
   this.timeout(120_000);
   const failed = this.currentTest?.state === 'failed';
   needsReload ||= failed && used;
@@ -95,7 +97,11 @@ afterEach('save screenshots after a failure', async function () {
   const name = this.currentTest.title.replaceAll(/[^\w]+/g, '-');
   for (const [i, window] of [...windows].entries()) {
     await window.screenshot(`failed-${name}-${i + 1}`).catch(() => undefined);
+    const state = within(10_000, window.describe(), () => new Error('The window is not responding.'));
+    addFailureDetails(this.currentTest, `Window ${i + 1}`, await state.catch((error) => [String(error)]));
   }
+  const log = await starting?.then(({ server }) => server.recentLog()).catch(() => undefined);
+  if (log) addFailureDetails(this.currentTest, `Extension log at ${new Date().toTimeString()}`, log);
 });
 
 after('stop the editor and check for leftover processes', async function () {

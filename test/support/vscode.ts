@@ -276,14 +276,18 @@ export class Window {
     await tab.waitFor({ state: 'detached' });
   }
 
-  /** Pastes `text` over an open editor's content without saving it. */
+  /** Pastes `text` over the content of an open, nonempty editor without saving it. */
   async replaceText(name: string, text: string): Promise<void> {
     await this.tab(name).click();
     // Wait for the editor to get the focus. Otherwise, another element would receive the key presses.
     await this.page.locator('.monaco-editor.focused').waitFor();
     await this.page.keyboard.press('Control+a');
+    const selection = this.page.locator('.monaco-editor.focused .selected-text').first();
+    await selection.waitFor({ state: 'attached' });
     await this.page.evaluate(`navigator.clipboard.writeText(${JSON.stringify(text)})`);
     await this.page.keyboard.press('Control+v');
+    // Pasting is asynchronous, and the tab may already be dirty.
+    await selection.waitFor({ state: 'detached' });
     await this.page.locator('.tab.dirty', { hasText: name }).waitFor();
   }
 
@@ -378,6 +382,22 @@ export class Window {
     const folder = join(root, 'out', 'screenshots');
     await mkdir(folder, { recursive: true });
     await this.page.screenshot({ path: join(folder, `${oldest ? 'oldest-editor' : 'e2e'}-${name}.png`) });
+  }
+
+  /** Lists the text of the tabs, popups and status bar, for a failure report. */
+  async describe(): Promise<string[]> {
+    const parts = {
+      Tabs: '.tabs-container .tab',
+      'Active tabs': '.tab.active',
+      'Unsaved tabs': '.tab.dirty',
+      Popups: '.monaco-dialog-box, .quick-input-widget, .context-view, .notification-list-item',
+      'Status bar': '.statusbar-item',
+    };
+    const lines = Object.entries(parts).map(async ([name, selector]) => {
+      const texts = await this.page.locator(selector).filter({ visible: true }).allInnerTexts();
+      return `${name}: ${texts.join(' | ').replace(/\s+/g, ' ') || 'none'}`;
+    });
+    return Promise.all(lines);
   }
 
   async close(): Promise<void> {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Locator } from 'playwright-core';
 import { testsFolder } from '../../src/app-file/saved-tests.ts';
@@ -8,10 +8,13 @@ import { open, theServer } from '../support/editor.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
 import type { Window } from '../support/vscode.ts';
 
-const server = `import { createServer } from 'node:http';
+const server = `import { existsSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { setTimeout as delay } from 'node:timers/promises';
 import pg from '${import.meta.resolve('pg')}';
 import { sell } from './sell.mjs';
 
+while (existsSync('blocked')) await delay(50);
 const db = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 await db.query('SELECT 1');
 createServer(async (request, response) => {
@@ -53,14 +56,26 @@ describe('Break My Service in VS Code', function () {
     return all.filter(({ command }) => command.includes('app-process.mjs')).flatMap(({ pid }) => treeOf(pid));
   }
 
-  /** Starts a service that never becomes ready, and returns all processes of its session. */
-  async function startEndless(): Promise<Running[]> {
-    await writeFile(join(folder, 'server.mjs'), 'setInterval(() => {}, 1000);');
-    await breakService(defaultAppFile);
+  /** Starts a search whose service waits until the file `blocked` is deleted. Returns all processes of the session. */
+  async function startBlocked(...answers: string[]): Promise<Running[]> {
+    await writeFile(join(folder, 'blocked'), '');
+    await breakService(...answers);
     await untilNone('services that have not started', 60_000, async () =>
       (await sessionProcesses()).some(({ command }) => command.endsWith('server.mjs')) ? [] : ['A'],
     );
     return sessionProcesses();
+  }
+
+  /** Runs a search with only the service's log open, and calls `change` while the search is running. */
+  async function searchWhile(change: () => Promise<void>): Promise<void> {
+    await window.clear();
+    await window.treeRow('service.log').click();
+    await window.line('first entry').waitFor();
+    await startBlocked();
+    await change();
+    await window.line('second entry').waitFor();
+    await rm(join(folder, 'blocked'));
+    await window.frameWith('Found after');
   }
 
   before(async () => {
@@ -69,6 +84,7 @@ describe('Break My Service in VS Code', function () {
       'server.mjs': server,
       'sell.mjs': sell,
       'schema.sql': 'CREATE TABLE product AS SELECT 10 AS stock;',
+      'service.log': 'first entry',
       'package.json': '{ "main": "server.mjs" }',
       'tsconfig.app.json': '{}',
     });
@@ -100,7 +116,8 @@ describe('Break My Service in VS Code', function () {
     await notice.waitFor();
     assert.deepEqual(await sessionProcesses(), []);
     await notice.getByRole('button', { name: 'Run Service' }).click();
-    await window.tab('sell.mjs').waitFor({ timeout: 180_000 });
+    await window.tab('Distributed Lab').waitFor({ timeout: 120_000 });
+    await window.tab('sell.mjs').waitFor();
     const panel = await window.panel();
     assert.equal(await panel.locator('.verdict.violated .evidence td').innerText(), '9');
     assert.equal(await panel.locator('.sequence .row', { hasText: '→ stock = 10' }).count(), 2);
@@ -120,6 +137,16 @@ describe('Break My Service in VS Code', function () {
     await panel.getByText('Replay of one fault case').waitFor();
     await panel.getByRole('button', { name: 'two sales' }).click();
     await panel.getByText('Found after').waitFor();
+  });
+
+  it('does not replace an editor that the user typed in during the search', async () => {
+    await searchWhile(() => window.replaceText('service.log', 'second entry'));
+    assert.equal(await window.tab('sell.mjs').count(), 0);
+  });
+
+  it('opens the source line although an open file changed on disk during the search', async () => {
+    await searchWhile(() => writeFile(join(folder, 'service.log'), 'second entry'));
+    await window.line('function sell(db)').waitFor();
   });
 
   it('opens the lab that teaches the fix from the panel and from the Problems view', async () => {
@@ -171,7 +198,7 @@ describe('Break My Service in VS Code', function () {
     const cancel = (): Promise<void> =>
       window.message('Break My Service').getByRole('button', { name: 'Cancel' }).click();
     for (const stop of [cancel, (): Promise<void> => window.close()]) {
-      const started = await startEndless();
+      const started = await startBlocked(defaultAppFile);
       await stop();
       await untilNone('processes of the session', 60_000, () => stillRunning(started));
     }

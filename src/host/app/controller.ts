@@ -13,6 +13,7 @@ import type { AppCommand } from '../manifest-ids.ts';
 import { requireTrust } from '../settings/workspace-trust.ts';
 import { localize, showingErrors } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';
+import { EditTracker } from './edit-tracker.ts';
 import { showAppError } from './errors.ts';
 import { ServiceFileDiagnostics } from './file-diagnostics.ts';
 import { addSampleService, createServiceFile } from './new-files.ts';
@@ -83,29 +84,26 @@ export class AppController {
     if (this.#isSearching)
       return void vscode.window.showInformationMessage(vscode.l10n.t('Break My Service is already running.'));
     this.#isSearching = true;
-    const edited = new Set<string>();
-    const edits = vscode.workspace.onDidChangeTextDocument(({ document, contentChanges }) => {
-      if (contentChanges.length > 0 && document.uri.scheme === 'file') edited.add(document.uri.fsPath);
-    });
+    let edits: EditTracker | undefined;
     try {
       const app = await readApp(service.root, service.file);
       const scenarios = await chooseScenarios(app);
       if (!scenarios) return;
       await this.#runner.prepare();
-      edited.clear();
+      edits = new EditTracker();
       const jobs = await this.#runJobs(
         service,
         scenarios.map((scenario) => ({ kind: 'search', scenario })),
       );
       const searches = searchesOf(scenarios, jobs);
-      if (searches.length > 0) await this.#results.setSearches(app, searches, edited);
+      if (searches.length > 0) await this.#results.setSearches(app, searches, edits);
       await this.tests.refresh();
       await this.#showErrors(service, jobs);
     } catch (error) {
       await this.#showError(service, reportOf(error));
     } finally {
       this.#isSearching = false;
-      edits.dispose();
+      edits?.dispose();
     }
   }
 

@@ -19,6 +19,7 @@ import { type LineProblem, LineProblems } from '../editor/line-problems.ts';
 import { appCommands, contexts } from '../manifest-ids.ts';
 import { SearchDecorations } from '../search/gutter-decorations.ts';
 import { localize } from '../ui/notifications.ts';
+import type { EditTracker } from './edit-tracker.ts';
 import { inEditorPaths } from './editor-paths.ts';
 import { outcomeOf, summaryOf } from './search-report.ts';
 import type { ServiceFile } from './service-files.ts';
@@ -42,14 +43,12 @@ export class AppResults implements vscode.Disposable {
     this.#gutter.dispose();
   }
 
-  /**
-   * Replaces all results, and shows the first failure.
-   * @param edited the files that changed during the search, whose line numbers may no longer match
-   */
-  async setSearches(app: App, searches: readonly AppSearchResult[], edited: ReadonlySet<string>): Promise<void> {
+  /** Replaces all results, and shows the first failure. */
+  async setSearches(app: App, searches: readonly AppSearchResult[], edits: EditTracker): Promise<void> {
+    const { changedFiles } = edits;
     this.#last = { app, searches };
     const places = searches.flatMap(({ search }) => search.places ?? []);
-    const files = new Set(places.flatMap(({ line }) => (line && !edited.has(line.file) ? line.file : [])));
+    const files = new Set(places.flatMap(({ line }) => (line && !changedFiles.has(line.file) ? line.file : [])));
     this.#gutter.show(
       [...files],
       places,
@@ -62,11 +61,12 @@ export class AppResults implements vscode.Disposable {
       const problems = problemsOf(search.found ? search.verdict : undefined, warnings, line);
       this.#findings.set(test, problems);
       const listed = notes.map((message) => ({ line, message, severity: vscode.DiagnosticSeverity.Information }));
-      await this.#problems.add([...problems, ...listed].filter((problem) => !edited.has(problem.line.file)));
+      await this.#problems.add([...problems, ...listed].filter((problem) => !changedFiles.has(problem.line.file)));
     }
     await vscode.commands.executeCommand('setContext', contexts.hasServiceResult, true);
-    // Do not replace an editor that the user may be typing in.
-    await this.showSearch(undefined, edited.size === 0);
+    if (edits.hasUserEdits)
+      this.#host.log.info('Keeping the current editor, because a file was edited during the search.');
+    await this.showSearch(undefined, !edits.hasUserEdits);
   }
 
   /** Replaces the problems of a finding with those of its regression test's latest run. */
@@ -99,7 +99,7 @@ export class AppResults implements vscode.Disposable {
     if (!app || !result) return;
     const { history, search, warnings, notes, test } = result;
     const line = search.found && search.verdict.line;
-    if (line && revealsLine) await this.#host.viewer.revealLine(line);
+    if (line && revealsLine) await this.#reveal(line);
     await this.#show(app, history, { selected, summary: summaryOf(result), warnings, notes, test });
   }
 
@@ -111,6 +111,12 @@ export class AppResults implements vscode.Disposable {
     await this.#show(service, history, { summary, warnings, notes: [], test });
   }
 
+  /** A result is shown even if its file was deleted or belongs to a library outside the workspace. */
+  async #reveal(line: SourceLine): Promise<void> {
+    const { viewer, log } = this.#host;
+    await viewer.revealLine(line).catch((error: unknown) => log.warn(`Could not open ${line.file}:`, error));
+  }
+
   async #show(service: ServiceFile, history: string, report: Omit<AppReport, 'file' | 'searches'>): Promise<void> {
     const { root, file } = service;
     const { header, events } = await inEditorPaths((await readHistory(history)).history, [root]);
@@ -118,10 +124,10 @@ export class AppResults implements vscode.Disposable {
     const own = this.#last?.app.root === root && this.#last.app.file === file ? this.#last.searches : [];
     const searches = own.map((result) => ({ scenario: result.scenario, outcome: outcomeOf(result) }));
     const { scene, client } = header;
-    const { panel, viewer } = this.#host;
+    const { panel } = this.#host;
     // In an empty window, the panel would take the first column, where source files open.
     if (vscode.window.tabGroups.all.every(({ tabs }) => tabs.length === 0))
-      await viewer.revealLine({ file: resolve(root, file), line: 1 });
+      await this.#reveal({ file: resolve(root, file), line: 1 });
     this.displayed = service;
     panel.replay(history, {
       ...emptyView,

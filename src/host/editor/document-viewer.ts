@@ -77,15 +77,11 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
     this.highlight.set(location, { untilCursorLeaves: true });
   }
 
-  /** Scrolls a workspace file to a line, without moving the focus or the cursor. Does nothing if it cannot be opened. */
+  /** Scrolls a workspace file to a line, without moving the focus or the cursor. */
   async revealLine(line: SourceLine): Promise<void> {
-    try {
-      const { uri, range } = locationOf(line, null);
-      const editor = await this.#show(uri, { preserveFocus: true });
-      editor.revealRange(range, vscode.TextEditorRevealType.InCenterIfOutsideViewport);
-    } catch {
-      // The file was deleted, or belongs to a library outside the workspace.
-    }
+    const { uri, range } = locationOf(line, null);
+    const editor = await this.#show(uri, { preserveFocus: true });
+    editor.revealRange(range, vscode.TextEditorRevealType.InCenterIfOutsideViewport);
   }
 
   /** Registers the source files embedded in a shared run, so that its line links can be opened. */

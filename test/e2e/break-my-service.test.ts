@@ -6,6 +6,7 @@ import { testsFolder } from '../../src/app-file/saved-tests.ts';
 import { defaultAppFile } from '../../src/app-file/schema.ts';
 import { open, theServer } from '../support/editor.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
+import { installExtension } from '../support/test-extension.ts';
 import type { Window } from '../support/vscode.ts';
 
 const server = `import { existsSync } from 'node:fs';
@@ -28,6 +29,13 @@ const sell = `export async function sell(db) {
   await db.query('UPDATE product SET stock = $1', [rows[0].stock - 1]);
 }
 `;
+
+/** Keeps the Test Explorer's own save of sell.mjs in progress for longer than the service takes to start. */
+const slowFormatter = `exports.activate = () => {
+  require('vscode').languages.registerDocumentFormattingEditProvider({ pattern: '**/sell.mjs' }, {
+    provideDocumentFormattingEdits: () => new Promise((resolve) => setTimeout(resolve, 4000, [])),
+  });
+};`;
 
 const config = {
   start: [process.execPath, 'server.mjs'],
@@ -80,7 +88,11 @@ describe('Break My Service in VS Code', function () {
 
   before(async () => {
     folder = (await theServer()).folder('service');
+    await installExtension(await theServer(), 'test.formatter', slowFormatter, ['workspaceContains:sell.mjs']);
     window = await open(folder, {
+      '.vscode/settings.json': JSON.stringify({
+        '[javascript]': { 'editor.formatOnSave': true, 'editor.defaultFormatter': 'test.formatter' },
+      }),
       'server.mjs': server,
       'sell.mjs': sell,
       'schema.sql': 'CREATE TABLE product AS SELECT 10 AS stock;',
@@ -180,6 +192,17 @@ describe('Break My Service in VS Code', function () {
     await window.press(test, /^Run Test/);
     await test.locator('.codicon-testing-passed-icon').waitFor();
     await (await window.panel()).locator('.verdict.holds').waitFor();
+  });
+
+  it('refuses to run if a file cannot be saved, and keeps the edit', async () => {
+    await window.replaceText('sell.mjs', '// Edited in the editor');
+    await writeFile(join(folder, 'sell.mjs'), sell);
+    await breakService();
+    await window.message('sell.mjs has changes that were not saved').waitFor();
+    await window.screenshot('service-unsaved');
+    await window.line('Edited in the editor').waitFor();
+    assert.deepEqual(await sessionProcesses(), []);
+    assert.equal(await readFile(join(folder, 'sell.mjs'), 'utf8'), sell);
   });
 
   it('adds a sample, and explains a failed start from a subfolder with the output', async () => {

@@ -1,27 +1,20 @@
 /** Checks that the editor's Python interpreter, proxy and workspace folder reach the lab process. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { readdir, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { run } from '../../scripts/setup/run-command.ts';
 import { CodeServer } from '../support/code-server.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
+import { installExtension } from '../support/test-extension.ts';
 import { launchChromium, Window } from '../support/vscode.ts';
 
 /** Installs a stand-in for the Python extension that always selects `interpreter`. */
 async function installPythonExtension(server: CodeServer, interpreter: string): Promise<void> {
-  const extensions = server.folder('../extensions');
-  const path = join(extensions, 'ms-python.python-1.0.0');
-  const manifest = { publisher: 'ms-python', name: 'python', version: '1.0.0', engines: { vscode: '^1.104.0' } };
-  await server.fill(path, {
-    'package.json': JSON.stringify({ ...manifest, main: 'main.js', activationEvents: [] }),
-    'main.js': `exports.activate = () => ({ environments: { getActiveEnvironmentPath: () => (${JSON.stringify({ path: interpreter })}) } });`,
-  });
-  const list = join(extensions, 'extensions.json');
-  const entry = { identifier: { id: 'ms-python.python' }, version: '1.0.0', location: { scheme: 'file', path } };
-  await writeFile(list, JSON.stringify([...JSON.parse(await readFile(list, 'utf8')), entry]));
+  const code = `exports.activate = () => ({ environments: { getActiveEnvironmentPath: () => (${JSON.stringify({ path: interpreter })}) } });`;
+  await installExtension(server, 'ms-python.python', code);
 }
 
 describe('toolchains in the editor', function () {

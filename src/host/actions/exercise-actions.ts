@@ -4,7 +4,7 @@ import * as vscode from 'vscode';
 import { byTrack, type LabInfo, mine } from '../../protocol/catalogue.ts';
 import { noSolutionNotice, solutionFor } from '../../protocol/exercise-hints.ts';
 import { documentUri } from '../editor/document-viewer.ts';
-import { saveIfDirty } from '../exercises/exercise-files.ts';
+import { saveIfDirty } from '../editor/save-documents.ts';
 import { commands } from '../manifest-ids.ts';
 import { localize, offerCommand } from '../ui/notifications.ts';
 import type { Host, Target } from './host.ts';

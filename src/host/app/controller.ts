@@ -9,6 +9,7 @@ import { lesson } from '../../protocol/lesson.ts';
 import type { FromPanel } from '../../protocol/panel-messages.ts';
 import type { Host } from '../actions/host.ts';
 import { openLesson } from '../actions/lab-actions.ts';
+import { saveAllFiles } from '../editor/save-documents.ts';
 import type { AppCommand } from '../manifest-ids.ts';
 import { requireTrust } from '../settings/workspace-trust.ts';
 import { localize, showingErrors } from '../ui/notifications.ts';
@@ -50,7 +51,7 @@ export class AppController {
     switch (command) {
       case 'breakMyService': {
         requireTrust();
-        await vscode.workspace.saveAll();
+        await saveAllFiles();
         const service = await chooseServiceFile(argument);
         return service && this.#search(service);
       }
@@ -76,7 +77,7 @@ export class AppController {
     const { displayed } = this.#results;
     if (message.type === 'scenario') await this.#results.showSearch(message.index);
     if (message.type !== 'search-service' || !displayed) return;
-    await vscode.workspace.saveAll();
+    await saveAllFiles();
     await this.#search(displayed);
   }
 

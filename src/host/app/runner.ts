@@ -17,6 +17,7 @@ import { outsideCallsNotice } from '../../protocol/app/results.ts';
 import { cancelledError, reportOf } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
 import type { Host } from '../actions/host.ts';
+import { saveAllFiles } from '../editor/save-documents.ts';
 import { forkOptions } from '../processes/fork-options.ts';
 import { type RequestOptions, RequestProcess, type WithoutId } from '../processes/request-process.ts';
 import { currentProxy, currentSettings } from '../settings/current-settings.ts';
@@ -47,7 +48,7 @@ export class AppRunner {
 
   /**
    * Asks for consent before a workspace's first run, and saves all files.
-   * @throws HumanError 'untrusted-workspace', or 'cancelled' if the user declines.
+   * @throws HumanError 'untrusted-workspace', 'unsaved-file', or 'cancelled' if the user declines.
    */
   async prepare(): Promise<void> {
     requireTrust();
@@ -61,7 +62,7 @@ export class AppRunner {
       if (!accepted) throw cancelledError();
       await workspaceState.update(noticeKey, true);
     }
-    await vscode.workspace.saveAll();
+    await saveAllFiles();
   }
 
   /** Resolves when the service and its servers have stopped. Call {@link prepare} first. */

@@ -10,6 +10,7 @@ import type { LabInfo } from '../../protocol/catalogue.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import type { ExerciseLanguage } from '../../protocol/exercise-languages.ts';
 import { text } from '../../protocol/text.ts';
+import { saveIfDirty } from '../editor/save-documents.ts';
 import { localFolders } from '../settings/current-settings.ts';
 import { requireTrust } from '../settings/workspace-trust.ts';
 import { displayLanguage } from '../ui/display-language.ts';
@@ -103,12 +104,6 @@ export class ExerciseFiles {
   #given(): ExerciseSources {
     return { labs: `${this.#dist}/labs`, types: `${this.#dist}/types`, language: displayLanguage() };
   }
-}
-
-/** Saves any unsaved changes, so that the file on disk matches the editor. */
-export async function saveIfDirty(file: vscode.Uri): Promise<void> {
-  const open = vscode.workspace.textDocuments.find(({ uri }) => uri.toString() === file.toString());
-  if (open?.isDirty) await open.save();
 }
 
 function noFolder(): HumanError {

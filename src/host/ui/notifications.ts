@@ -32,6 +32,7 @@ const errorsWithoutDoctor = new Set([
   'not-a-file',
   'not-writable',
   'no-file',
+  'unsaved-file',
   'no-progress',
   'damaged-progress',
   'edited-progress',

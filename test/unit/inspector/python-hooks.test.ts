@@ -166,7 +166,8 @@ describe('Python hooks', function () {
       '        raise ValueError',
       '    async with Block():',
       '        await Block().__aexit__()',
-      'asyncio.run(main()); server.close(); print(sys.version_info >= (3, 10))',
+      // In debug mode, asyncio prints a warning whenever a step takes more than 100 ms.
+      'asyncio.run(main(), debug=False); server.close(); print(sys.version_info >= (3, 10))',
     ];
     const isExact = (await run(program)) === 'True';
     assert.deepEqual(

@@ -81,7 +81,6 @@ describe('Break My Service in VS Code', function () {
     await window.line('first entry').waitFor();
     await startBlocked();
     await change();
-    await window.line('second entry').waitFor();
     await rm(join(folder, 'blocked'));
     await window.frameWith('Found after');
   }
@@ -102,7 +101,10 @@ describe('Break My Service in VS Code', function () {
     });
   });
 
-  after(() => window.close());
+  after(async () => {
+    await window.close();
+    await (await theServer()).setSettings({});
+  });
 
   it('offers to create a service file, and reports each mistake once at its line', async () => {
     await breakService();
@@ -156,8 +158,19 @@ describe('Break My Service in VS Code', function () {
     assert.equal(await window.tab('sell.mjs').count(), 0);
   });
 
+  it('opens the source line although VS Code saved a setting during the search', async () => {
+    await searchWhile(async () => {
+      await window.command('View: Toggle Control Characters');
+      await (await theServer()).untilSetting('editor.renderControlCharacters', false);
+    });
+    await window.line('function sell(db)').waitFor();
+  });
+
   it('opens the source line although an open file changed on disk during the search', async () => {
-    await searchWhile(() => writeFile(join(folder, 'service.log'), 'second entry'));
+    await searchWhile(async () => {
+      await writeFile(join(folder, 'service.log'), 'second entry');
+      await window.line('second entry').waitFor();
+    });
     await window.line('function sell(db)').waitFor();
   });
 

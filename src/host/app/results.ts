@@ -64,9 +64,10 @@ export class AppResults implements vscode.Disposable {
       await this.#problems.add([...problems, ...listed].filter((problem) => !changedFiles.has(problem.line.file)));
     }
     await vscode.commands.executeCommand('setContext', contexts.hasServiceResult, true);
-    if (edits.hasUserEdits)
-      this.#host.log.info('Keeping the current editor, because a file was edited during the search.');
-    await this.showSearch(undefined, !edits.hasUserEdits);
+    const { lastEdited } = edits;
+    if (lastEdited)
+      this.#host.log.info(`Keeping the current editor, because ${lastEdited.fsPath} was edited during the search.`);
+    await this.showSearch(undefined, !lastEdited);
   }
 
   /** Replaces the problems of a finding with those of its regression test's latest run. */

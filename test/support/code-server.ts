@@ -35,7 +35,8 @@ const quiet = {
   'chat.disableAIFeatures': true,
   'telemetry.telemetryLevel': 'off',
   'extensions.ignoreRecommendations': true,
-  'extensions.autoUpdate': false,
+  // VS Code migrates an outdated value some time after a window opens, which races with tests that change settings.
+  'extensions.autoUpdate': oldest ? false : 'off',
   'extensions.autoCheckUpdates': false,
   'git.enabled': false,
   // Keep the TypeScript server from loading projects or downloading types. `withTypes` enables project loading.

@@ -9,8 +9,8 @@ import { basename, join, sep } from 'node:path';
 import { promisify } from 'node:util';
 import type { BuildOptions, BuildResult, Metafile, Plugin } from 'esbuild';
 import * as esbuild from 'esbuild';
-import { preloadBundle } from '../src/driver-hooks/node/bundle-options.ts';
-import { sampleServices } from '../src/host/app/samples.ts';
+import { sampleServices } from '../src/extension/app/samples.ts';
+import { preloadBundle } from '../src/servers/driver-hooks/node/bundle-options.ts';
 import { typePackageManifests, writeTypes } from './generate/learner-types.ts';
 import { noticesFile, noticesFor } from './generate/license-notices.ts';
 import { writeLibrary } from './generate/npm-library.ts';
@@ -22,7 +22,7 @@ const production = process.argv.includes('--production');
 const watching = process.argv.includes('--watch');
 
 /** The oldest Node version that `dlab` supports. Keep it in sync with bin/dlab.mjs and `engines` in package.json. */
-const oldestNode: BuildOptions = { target: 'node20.16', inject: ['src/platform/node/install-polyfills.ts'] };
+const oldestNode: BuildOptions = { target: 'node20.16', inject: ['src/common/platform/node/install-polyfills.ts'] };
 
 const common: BuildOptions = {
   absWorkingDir: root,
@@ -168,7 +168,7 @@ const mySqlApart: Plugin = {
 /** VS Code loads an extension with `require`. */
 const extension: BuildOptions = {
   ...common,
-  entryPoints: { extension: 'src/extension.ts' },
+  entryPoints: { extension: 'src/extension/main.ts' },
   outdir: 'dist',
   outExtension: { '.js': '.cjs' },
   format: 'cjs',
@@ -187,13 +187,13 @@ const programs: BuildOptions = {
   ...common,
   ...oldestNode,
   entryPoints: {
-    'lab-process': 'src/lab-process/main.ts',
-    'inspector-process': 'src/inspector-process/main.ts',
-    'app-process': 'src/app-process/main.ts',
+    'lab-process': 'src/course/process/main.ts',
+    'inspector-process': 'src/inspector/process/main.ts',
+    'app-process': 'src/break-my-service/process/main.ts',
     dlab: 'src/cli/main.ts',
-    cleanup: 'src/runtimes/cleanup/cleanup-main.ts',
-    'client-watchdog': 'src/clients/watchdog.ts',
-    'client-typescript': 'src/clients/typescript/compile-hooks.ts',
+    cleanup: 'src/servers/runtimes/cleanup/cleanup-main.ts',
+    'client-watchdog': 'src/engine/clients/watchdog.ts',
+    'client-typescript': 'src/engine/clients/typescript/compile-hooks.ts',
   },
   plugins: [lightContainers, lightRedis, lightMySql, keepTestcontainersLazy],
   outdir: 'dist',
@@ -223,8 +223,8 @@ const client: BuildOptions = {
   minifySyntax: true,
   minifyWhitespace: true,
   entryPoints: {
-    client: 'src/clients/bundled-main.ts',
-    'client-code': 'src/clients/client-process.ts',
+    client: 'src/engine/clients/bundled-main.ts',
+    'client-code': 'src/engine/clients/client-process.ts',
     'client-mysql': 'node_modules/mysql2/promise.js',
   },
   plugins: [lightRedis, lightMySql, mySqlApart],
@@ -239,7 +239,7 @@ const client: BuildOptions = {
 const nodePreload: BuildOptions = {
   ...common,
   ...preloadBundle,
-  entryPoints: ['src/driver-hooks/node/preload.ts'],
+  entryPoints: ['src/servers/driver-hooks/node/preload.ts'],
   outfile: 'dist/node-preload.cjs',
 };
 
@@ -259,22 +259,19 @@ const webview: BuildOptions = {
   define: { 'process.env.NODE_ENV': production ? '"production"' : '"development"' },
 };
 
-/** Copies lab and pattern sources without bundling them, because clients run them directly and users read them. */
+/** Copies labs, patterns and library clients without bundling them, because clients run them and users read them. */
 async function copySources(): Promise<void> {
   const wanted = (file: string): boolean => !basename(file).startsWith('.');
-  for (const folder of ['labs', 'patterns']) {
+  for (const folder of ['labs', 'patterns', 'libraries']) {
     await rm(join(dist, folder), { recursive: true, force: true });
     await cp(join(root, 'src', folder), join(dist, folder), { recursive: true, filter: wanted });
   }
-  const libraries = join(root, 'src', 'libraries');
-  await rm(join(dist, 'libraries'), { recursive: true, force: true });
-  await cp(libraries, join(dist, 'libraries'), { recursive: true, filter: (file) => !file.endsWith('.ts') });
   // The Java and Python hooks are installed from their sources.
   const isHookSource = (file: string): boolean => !file.endsWith('.ts') && basename(file) !== '__pycache__';
   await rm(join(dist, 'driver-hooks'), { recursive: true, force: true });
   for (const language of ['java', 'python']) {
     const folder = join('driver-hooks', language);
-    await cp(join(root, 'src', folder), join(dist, folder), { recursive: true, filter: isHookSource });
+    await cp(join(root, 'src', 'servers', folder), join(dist, folder), { recursive: true, filter: isHookSource });
   }
   const about = { type: 'module', version: fingerprint(['{labs,patterns}/**'], dist) };
   await writeFile(join(dist, 'package.json'), `${JSON.stringify(about)}\n`);
@@ -343,11 +340,7 @@ async function keepBuilding(): Promise<void> {
   }
   let pending: NodeJS.Timeout | undefined;
   watch(join(root, 'src'), { recursive: true }, (_event, file) => {
-    if (
-      !file ||
-      !/^(labs|patterns|driver-hooks|engine|course|workloads|workspace-labs)$/.test(file.split(sep)[0] ?? '')
-    )
-      return;
+    if (!file || !/^(labs|patterns|servers|engine|course)$/.test(file.split(sep)[0] ?? '')) return;
     clearTimeout(pending);
     pending = setTimeout(() => {
       Promise.all([copySources(), writeCatalogue()]).catch((error: Error) => console.error(error.message));

@@ -11,9 +11,9 @@ const files = [
   'test/unit/recorded-verdicts.test.ts',
   'test/unit/recorded-summaries.test.ts',
   'test/unit/schema-tables.test.ts',
-  'test/unit/checkers/**/*.test.ts',
+  'test/unit/engine/checkers/**/*.test.ts',
   '--ignore',
-  'test/unit/checkers/**/*.property.test.ts',
+  'test/unit/engine/checkers/**/*.property.test.ts',
 ];
 const { status } = spawnSync(process.execPath, [mocha, ...files], {
   cwd: root,

@@ -3,8 +3,8 @@
  * differs from its label. See docs/internals/testing.md for the options.
  */
 import { parseArgs } from 'node:util';
+import { errorMessage } from '../src/common/protocol/errors.ts';
 import { labs } from '../src/labs/index.ts';
-import { errorMessage } from '../src/protocol/errors.ts';
 import { findSubmissions } from './grading/find-submissions.ts';
 import { batchOptions, gradeBatch, type Submission } from './grading/grade-batch.ts';
 import { categoryOf, formatTotals, isExpected } from './grading/results.ts';

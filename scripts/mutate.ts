@@ -5,10 +5,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { labsFolder } from '../src/common/platform/package-paths.ts';
 import type { Lab } from '../src/course/lab.ts';
 import { sourceOf } from '../src/course/verification/sample-answers.ts';
 import { labs } from '../src/labs/index.ts';
-import { labsFolder } from '../src/platform/package-paths.ts';
 import { seededSample } from '../test/support/search-cases.ts';
 import { batchOptions, gradeBatch, type Submission } from './grading/grade-batch.ts';
 import { categoryOf } from './grading/results.ts';

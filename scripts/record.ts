@@ -7,11 +7,11 @@
 import { globSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SessionContext } from '../src/cli/with-lab-session.ts';
+import { mine } from '../src/common/protocol/catalogue.ts';
+import { isFailure } from '../src/common/protocol/scene-evidence.ts';
 import type { Lab } from '../src/course/lab.ts';
 import { withAnswerFile } from '../src/course/verification/sample-answers.ts';
 import { labs as all } from '../src/labs/index.ts';
-import { mine } from '../src/protocol/catalogue.ts';
-import { isFailure } from '../src/protocol/scene-evidence.ts';
 import { retryInfrastructureFailures } from '../test/support/infrastructure-retry.ts';
 import { type Code, codesOf, isAsClaimed, keep, type Run, recordingsOf, runsOf } from '../test/support/recordings.ts';
 import { historyFolder, withLabs } from '../test/support/with-labs.ts';

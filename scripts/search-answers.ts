@@ -8,11 +8,11 @@
  */
 import { basename, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { countOutcomes, describePoint } from '../src/common/protocol/injection-results.ts';
+import { caseLabels } from '../src/common/protocol/published-faults.ts';
+import type { SearchResult } from '../src/common/protocol/search-result.ts';
 import { answersOf } from '../src/course/verification/sample-answers.ts';
 import { labs } from '../src/labs/index.ts';
-import { countOutcomes, describePoint } from '../src/protocol/injection-results.ts';
-import { caseLabels } from '../src/protocol/published-faults.ts';
-import type { SearchResult } from '../src/protocol/search-result.ts';
 import { sceneOnlyMistakes } from '../test/fixtures/scene-only-mistakes.ts';
 import { caseOfFile, type SearchCase, searchCasesOf } from '../test/support/search-cases.ts';
 import { runSearch } from '../test/support/search-runs.ts';

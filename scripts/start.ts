@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { checkLocale } from '../src/cli/arguments/locale.ts';
-import { cacheFolder } from '../src/platform/files/cache-folder.ts';
-import { text } from '../src/protocol/text.ts';
+import { cacheFolder } from '../src/common/platform/files/cache-folder.ts';
+import { text } from '../src/common/protocol/text.ts';
 import { install, mayInstall, unlockSudo } from './setup/apt.ts';
 import { installChinese } from './setup/chinese-language-pack.ts';
 import { end, endOnSignals, interrupted } from './setup/cleanup-on-exit.ts';

@@ -1,7 +1,7 @@
 /** The lab panel's render loop. It draws at most once per frame, and only after a change or during an animation. */
 import { render, type TemplateResult } from 'lit';
-import type { SourceLine, Verdict } from '../src/protocol/history.ts';
-import type { FromPanel, ToPanel } from '../src/protocol/panel-messages.ts';
+import type { SourceLine, Verdict } from '../src/common/protocol/history.ts';
+import type { FromPanel, ToPanel } from '../src/common/protocol/panel-messages.ts';
 import type { RunModel } from './model/run-model.ts';
 import { comparedRun } from './parts/run-comparison.ts';
 import { lineAt } from './source/line-at-time.ts';

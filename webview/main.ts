@@ -1,7 +1,7 @@
 /** The lab panel's entry point. It validates both incoming and outgoing messages. */
 
 import * as v from 'valibot';
-import { type FromPanel, fromPanel, toPanel } from '../src/protocol/panel-messages.ts';
+import { type FromPanel, fromPanel, toPanel } from '../src/common/protocol/panel-messages.ts';
 import { App } from './app.ts';
 import { page } from './page.ts';
 import { Folds, type StateStorage } from './state/collapsed-cards.ts';

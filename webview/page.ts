@@ -2,7 +2,7 @@
 
 import { html, nothing, type TemplateResult } from 'lit';
 import { guard } from 'lit/directives/guard.js';
-import { isAppRun } from '../src/protocol/app/lab-info.ts';
+import { isAppRun } from '../src/common/protocol/app/lab-info.ts';
 import { appPage } from './app-run/page.ts';
 import { inCard } from './parts/card.ts';
 import { emptyPage, failureNote } from './parts/empty-state.ts';

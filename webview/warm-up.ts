@@ -1,7 +1,7 @@
 /** Renders an invisible run to warm up the JIT compiler. Otherwise the first real run draws several times slower. */
 import * as v from 'valibot';
-import { toPanel } from '../src/protocol/panel-messages.ts';
-import { emptyView, type View } from '../src/protocol/panel-state.ts';
+import { toPanel } from '../src/common/protocol/panel-messages.ts';
+import { emptyView, type View } from '../src/common/protocol/panel-state.ts';
 import { App } from './app.ts';
 import { page } from './page.ts';
 import { Folds } from './state/collapsed-cards.ts';

@@ -4,19 +4,19 @@
  */
 import { Agent } from 'node:http';
 import { join } from 'node:path';
-import { readApp } from '../../src/app-file/read.ts';
-import type { CaseRun } from '../../src/app-testing/run/run-case.ts';
-import { CaseMap } from '../../src/app-testing/search/case-map.ts';
-import type { ScenarioRunner } from '../../src/app-testing/search/scenario-runner.ts';
-import { withAppSession } from '../../src/app-testing/session.ts';
-import { launchOf } from '../../src/app-testing/system/environment.ts';
-import { type HttpTarget, startRequest } from '../../src/app-testing/system/http.ts';
-import { Program } from '../../src/app-testing/system/program.ts';
-import type { AppSandbox } from '../../src/app-testing/system/sandbox.ts';
-import { freePort } from '../../src/platform/free-port.ts';
-import { retryUntilReady } from '../../src/platform/timeouts.ts';
-import { parseSettings } from '../../src/protocol/settings.ts';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import type { CaseRun } from '../../src/break-my-service/run/run-case.ts';
+import { CaseMap } from '../../src/break-my-service/search/case-map.ts';
+import type { ScenarioRunner } from '../../src/break-my-service/search/scenario-runner.ts';
+import { readApp } from '../../src/break-my-service/service-file/read.ts';
+import { withAppSession } from '../../src/break-my-service/session.ts';
+import { launchOf } from '../../src/break-my-service/system/environment.ts';
+import { type HttpTarget, startRequest } from '../../src/break-my-service/system/http.ts';
+import { Program } from '../../src/break-my-service/system/program.ts';
+import type { AppSandbox } from '../../src/break-my-service/system/sandbox.ts';
+import { freePort } from '../../src/common/platform/free-port.ts';
+import { retryUntilReady } from '../../src/common/platform/timeouts.ts';
+import { parseSettings } from '../../src/common/protocol/settings.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { root } from '../setup/project-paths.ts';
 import { digits, median, printTable, timed } from './statistics.ts';
 

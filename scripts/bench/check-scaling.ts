@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import type { Lab } from '../../src/course/lab.ts';
-import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { type CheckerCase, checkerCases, repeated } from '../../test/support/repeated-history.ts';
 import { root } from '../setup/project-paths.ts';
 

@@ -4,10 +4,11 @@
  * each lab's recordings.
  * Usage: npm run bench:checker -- [lab…]
  */
-import { analyzeHolds } from '../../src/checkers/locks/model/hold-intervals.ts';
+
+import { formatDuration } from '../../src/common/protocol/duration.ts';
+import type { HistoryEvent } from '../../src/common/protocol/history.ts';
+import { analyzeHolds } from '../../src/engine/checkers/locks/model/hold-intervals.ts';
 import { labs } from '../../src/labs/index.ts';
-import { formatDuration } from '../../src/protocol/duration.ts';
-import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { measureScaling } from './check-scaling.ts';
 import { median } from './statistics.ts';
 

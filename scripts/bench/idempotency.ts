@@ -26,7 +26,7 @@ import {
   type Session,
 } from '../../src/patterns/idempotency-key.ts';
 import { RedisIdempotencyKeys } from '../../src/patterns/idempotency-key-redis.ts';
-import { ProcessRuntime } from '../../src/runtimes/processes/process-runtime.ts';
+import { ProcessRuntime } from '../../src/servers/runtimes/processes/process-runtime.ts';
 import { TestDatabase } from '../../test/support/databases.ts';
 import { batchSize, compareThroughput, printThroughput } from './compare-throughput.ts';
 import { digits, printTable } from './statistics.ts';

@@ -8,19 +8,19 @@ import { appendFile, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { catalogueOf } from '../../src/course/catalogue.ts';
-import { ensureExercise } from '../../src/course/exercises/create-exercise.ts';
-import { LabProcess } from '../../src/host/processes/lab-process.ts';
-import { readRunResponse } from '../../src/host/processes/message-validation.ts';
-import { labs } from '../../src/labs/index.ts';
-import { labProcessEntry, labsFolder, typesFolder } from '../../src/platform/package-paths.ts';
-import { isModule } from '../../src/platform/programming-languages.ts';
-import { type LabInfo, mine } from '../../src/protocol/catalogue.ts';
+import { labProcessEntry, labsFolder, typesFolder } from '../../src/common/platform/package-paths.ts';
+import { isModule } from '../../src/common/platform/programming-languages.ts';
+import { type LabInfo, mine } from '../../src/common/protocol/catalogue.ts';
 import {
   type ExerciseLanguage,
   exerciseLanguageIds,
   exerciseLanguages,
-} from '../../src/protocol/exercise-languages.ts';
+} from '../../src/common/protocol/exercise-languages.ts';
+import { catalogueOf } from '../../src/course/catalogue.ts';
+import { ensureExercise } from '../../src/course/exercises/create-exercise.ts';
+import { LabProcess } from '../../src/extension/processes/lab-process.ts';
+import { readRunResponse } from '../../src/extension/processes/message-validation.ts';
+import { labs } from '../../src/labs/index.ts';
 import { exitWithUsage } from '../usage.ts';
 import { digits, median, printTable } from './statistics.ts';
 

@@ -18,10 +18,10 @@ import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
-import { WindowSession } from '../../src/host/labs/window-session.ts';
-import { LabProcess } from '../../src/host/processes/lab-process.ts';
-import type { HistoryEvent } from '../../src/protocol/history.ts';
-import type { ViewMessage } from '../../src/protocol/panel-state.ts';
+import type { HistoryEvent } from '../../src/common/protocol/history.ts';
+import type { ViewMessage } from '../../src/common/protocol/panel-state.ts';
+import { WindowSession } from '../../src/extension/labs/window-session.ts';
+import { LabProcess } from '../../src/extension/processes/lab-process.ts';
 import { PanelBrowser } from '../../test/support/panel-browser.ts';
 import { latencySummary, type Painted, paintLatencies } from './paint-latency.ts';
 

@@ -6,7 +6,7 @@
  * how many events are in the timeline. The script and the page use the same system clock.
  */
 import { availableParallelism, loadavg } from 'node:os';
-import type { HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
+import type { HistoryEvent, RunHeader } from '../../src/common/protocol/history.ts';
 import { PanelBrowser } from '../../test/support/panel-browser.ts';
 import { viewOf } from '../../test/support/panel-views.ts';
 import { latencySummary, type Painted, paintLatencies } from './paint-latency.ts';

@@ -5,10 +5,10 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { labsFolder } from '../../src/common/platform/package-paths.ts';
+import { mine } from '../../src/common/protocol/catalogue.ts';
+import { countOutcomes } from '../../src/common/protocol/injection-results.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { labsFolder } from '../../src/platform/package-paths.ts';
-import { mine } from '../../src/protocol/catalogue.ts';
-import { countOutcomes } from '../../src/protocol/injection-results.ts';
 import { testLabSession } from '../../test/support/lab-session.ts';
 
 const never = new AbortController().signal;

@@ -4,8 +4,8 @@
  */
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import type { SearchResult } from '../../src/common/protocol/search-result.ts';
 import type { Lab } from '../../src/course/lab.ts';
-import type { SearchResult } from '../../src/protocol/search-result.ts';
 import type { testLabSession } from '../../test/support/lab-session.ts';
 import { root } from '../setup/project-paths.ts';
 

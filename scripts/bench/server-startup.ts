@@ -4,11 +4,11 @@
  * Usage: npm run bench:start [containers|processes]…
  */
 import { execFileSync } from 'node:child_process';
+import { allKinds, commonKinds, type ServerKind } from '../../src/common/protocol/server-kinds.ts';
+import { parseSettings, type RuntimeKind, type Settings } from '../../src/common/protocol/settings.ts';
 import { labs } from '../../src/labs/index.ts';
-import { allKinds, commonKinds, type ServerKind } from '../../src/protocol/server-kinds.ts';
-import { parseSettings, type RuntimeKind, type Settings } from '../../src/protocol/settings.ts';
-import { chooseRuntime } from '../../src/runtimes/choose-runtime.ts';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { chooseRuntime } from '../../src/servers/runtimes/choose-runtime.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { standInImages } from '../../test/support/images.ts';
 import { median } from './statistics.ts';
 

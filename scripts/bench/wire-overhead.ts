@@ -1,8 +1,8 @@
 /** Measures the latency that the tracing relay and a link add to a program's commands: `npm run bench:wire`. */
 import { Redis } from 'ioredis';
 import pg from 'pg';
-import { Link } from '../../src/network/link.ts';
-import type { ClientLink } from '../../src/protocol/client-messages.ts';
+import type { ClientLink } from '../../src/common/protocol/client-messages.ts';
+import { Link } from '../../src/servers/network/link.ts';
 import { ZooKeeperSession } from '../../src/servers/zookeeper/connection.ts';
 import { processesRuntime, startOptions, uniqueId } from '../../test/contract/support/runtimes.ts';
 import { relayed } from '../../test/support/wire-relay.ts';

@@ -3,10 +3,10 @@
  * them.
  */
 
-import { section, settingKeys, startPrefix } from '../../src/host/manifest-ids.ts';
-import { byTrack, type LabInfo, trackTitles } from '../../src/protocol/catalogue.ts';
-import { allKinds, type ServerKind, serverKindInfo } from '../../src/protocol/server-kinds.ts';
-import { type Language, type Text, text } from '../../src/protocol/text.ts';
+import { byTrack, type LabInfo, trackTitles } from '../../src/common/protocol/catalogue.ts';
+import { allKinds, type ServerKind, serverKindInfo } from '../../src/common/protocol/server-kinds.ts';
+import { type Language, type Text, text } from '../../src/common/protocol/text.ts';
+import { section, settingKeys, startPrefix } from '../../src/extension/manifest-ids.ts';
 import { replaceSection } from './generated-sections.ts';
 
 /** Returns a file's content, updated to list exactly the given labs. */

@@ -25,7 +25,7 @@ interface Manifest {
 /** Builds the types-only `distributed-lab` package in `folder` from the installed dependencies. */
 export async function writeTypes(folder: string): Promise<void> {
   await rm(folder, { recursive: true, force: true });
-  const api = await readFile(join(root, 'src/learner-api/api.ts'), 'utf8');
+  const api = await readFile(join(root, 'src/common/learner-api/api.ts'), 'utf8');
   const hash = createHash('sha256').update(api);
   for (const [name, files] of Object.entries(packages)) {
     const [from, to] = [join(root, 'node_modules', name), join(folder, 'node_modules', name)];

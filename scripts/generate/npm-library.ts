@@ -1,4 +1,4 @@
-/** Compiles the modules of src/public-api/ and their dependencies to JavaScript and type declarations in lib/. */
+/** Compiles the modules of src/cli/public-api/ and their dependencies to JavaScript and type declarations in lib/. */
 import { execFile } from 'node:child_process';
 import { glob, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { root } from '../setup/project-paths.ts';
 
 const lib = join(root, 'lib');
-const polyfillModule = join(lib, 'platform', 'node', 'polyfills.js');
+const polyfillModule = join(lib, 'common', 'platform', 'node', 'polyfills.js');
 
 /**
  * Maps functions that Node 20 lacks to their replacements. The calls are rewritten because a library must not patch

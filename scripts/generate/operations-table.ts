@@ -1,8 +1,8 @@
 /** Generates the table in docs/programs.md that lists the operations a program must implement for each lab. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { type Language, text } from '../../src/common/protocol/text.ts';
 import type { Lab, Scene } from '../../src/course/lab.ts';
-import { type Language, text } from '../../src/protocol/text.ts';
 import { root } from '../setup/project-paths.ts';
 
 const head = text('| Lab | Parts and operations | Servers |', '| 实验 | 角色和操作 | 服务器 |');

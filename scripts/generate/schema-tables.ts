@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { faultKinds, faults, targetKinds } from '../../src/protocol/faults.ts';
-import * as history from '../../src/protocol/history.ts';
-import { runSummary } from '../../src/protocol/run-summary.ts';
-import type { Text } from '../../src/protocol/text.ts';
-import { judge, labFile, scene, stepOptions } from '../../src/workspace-labs/schema.ts';
+import { faultKinds, faults, targetKinds } from '../../src/common/protocol/faults.ts';
+import * as history from '../../src/common/protocol/history.ts';
+import { runSummary } from '../../src/common/protocol/run-summary.ts';
+import type { Text } from '../../src/common/protocol/text.ts';
+import { judge, labFile, scene, stepOptions } from '../../src/course/workspace-labs/schema.ts';
 import { sceneOnlyMistakes } from '../../test/fixtures/scene-only-mistakes.ts';
 import { root } from '../setup/project-paths.ts';
 import { cliReference } from './cli-reference.ts';
@@ -37,7 +37,7 @@ function typeOf(schema: Schema): string {
 }
 
 const source = ['history.ts', 'run-summary.ts']
-  .map((file) => readFileSync(join(root, 'src/protocol', file), 'utf8'))
+  .map((file) => readFileSync(join(root, 'src/common/protocol', file), 'utf8'))
   .join('');
 
 /**

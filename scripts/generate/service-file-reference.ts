@@ -1,6 +1,6 @@
 /** Generates the field tables of the service file reference from its JSON Schema. */
-import { appJsonSchema } from '../../src/app-file/schema.ts';
-import { type Language, text } from '../../src/protocol/text.ts';
+import { appJsonSchema } from '../../src/break-my-service/service-file/schema.ts';
+import { type Language, text } from '../../src/common/protocol/text.ts';
 import { code, localizedTable } from './markdown.ts';
 
 interface Node {

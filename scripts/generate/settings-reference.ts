@@ -1,7 +1,7 @@
 /** Generates the settings reference from the extension manifest and its translations. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Language, text } from '../../src/protocol/text.ts';
+import { type Language, text } from '../../src/common/protocol/text.ts';
 import { root } from '../setup/project-paths.ts';
 import { code, codeList, localizedTable } from './markdown.ts';
 

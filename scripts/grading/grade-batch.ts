@@ -1,8 +1,8 @@
 /** Grades solutions one at a time. The solutions of a lab share its servers. */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { HumanError } from '../../src/common/protocol/errors.ts';
 import type { Lab } from '../../src/course/lab.ts';
-import { HumanError } from '../../src/protocol/errors.ts';
 import type { SearchCase } from '../../test/support/search-cases.ts';
 import { withLabs } from '../../test/support/with-labs.ts';
 import { type GradeOptions, gradeSolution } from './grade-solution.ts';

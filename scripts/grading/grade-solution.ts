@@ -2,13 +2,13 @@
 import { formatLines } from '../../src/cli/output/output.ts';
 import { formatScene } from '../../src/cli/output/scene-result.ts';
 import { formatSearch } from '../../src/cli/output/search-result.ts';
+import { HumanError } from '../../src/common/protocol/errors.ts';
+import type { Verdict } from '../../src/common/protocol/history.ts';
+import { isFailure, isInconclusiveFromLoad, isUntested } from '../../src/common/protocol/scene-evidence.ts';
+import { isComplete, searchSeconds } from '../../src/common/protocol/search-result.ts';
 import { hardestFirst, type Lab } from '../../src/course/lab.ts';
 import type { SavedRun } from '../../src/course/session/run-presenter.ts';
 import { failedToStart } from '../../src/engine/diagnosis/diagnose.ts';
-import { HumanError } from '../../src/protocol/errors.ts';
-import type { Verdict } from '../../src/protocol/history.ts';
-import { isFailure, isInconclusiveFromLoad, isUntested } from '../../src/protocol/scene-evidence.ts';
-import { isComplete, searchSeconds } from '../../src/protocol/search-result.ts';
 import { isInfrastructureFailure } from '../../test/support/infrastructure-retry.ts';
 import type { SearchCase } from '../../test/support/search-cases.ts';
 import { type OpenLab, runSearch, withCode } from '../../test/support/search-runs.ts';

@@ -1,9 +1,10 @@
 /** A variant of the `lost-reply` scene. In this variant, the lease is longer than any library's response timeout. */
-import { checkLock } from '../../src/checkers/locks/granted-and-released.ts';
-import { checkSelfWait } from '../../src/checkers/locks/waiting/waiting-for-own-lock.ts';
+
+import { type Text, text } from '../../src/common/protocol/text.ts';
 import type { Scene } from '../../src/course/lab.ts';
+import { checkLock } from '../../src/engine/checkers/locks/granted-and-released.ts';
+import { checkSelfWait } from '../../src/engine/checkers/locks/waiting/waiting-for-own-lock.ts';
 import { clients } from '../../src/engine/processes/process-spec.ts';
-import { type Text, text } from '../../src/protocol/text.ts';
 
 const key = 'lock:order-42';
 /**

@@ -7,12 +7,12 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import type { Verdict } from '../../src/common/protocol/history.ts';
+import { type Library, librariesIn } from '../../src/common/protocol/library-list.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import type { SavedRun } from '../../src/course/session/run-presenter.ts';
+import { versionOf } from '../../src/engine/toolchains/library-files.ts';
 import { labs } from '../../src/labs/index.ts';
-import { versionOf } from '../../src/libraries/library-files.ts';
-import type { Verdict } from '../../src/protocol/history.ts';
-import { type Library, librariesIn } from '../../src/protocol/library-list.ts';
 import { type LibraryRuns, runLibrary, unexpectedResults } from '../../test/support/library-runs.ts';
 import { root } from '../setup/project-paths.ts';
 import { exitWithUsage } from '../usage.ts';

@@ -1,8 +1,8 @@
 /** Formats the results of third-party libraries as tables for docs/libraries.md and its Chinese translation. */
-import type { Verdict } from '../../src/protocol/history.ts';
-import { countOutcomes, describePoint, type PointResult } from '../../src/protocol/injection-results.ts';
-import { caseLabels } from '../../src/protocol/published-faults.ts';
-import { type Language, type Text, text } from '../../src/protocol/text.ts';
+import type { Verdict } from '../../src/common/protocol/history.ts';
+import { countOutcomes, describePoint, type PointResult } from '../../src/common/protocol/injection-results.ts';
+import { caseLabels } from '../../src/common/protocol/published-faults.ts';
+import { type Language, type Text, text } from '../../src/common/protocol/text.ts';
 import { replaceSection, table, updateFile } from '../generate/generated-sections.ts';
 
 /** One library's result in one scene. */

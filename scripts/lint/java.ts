@@ -1,7 +1,7 @@
 /** Lints Java with Checkstyle. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { findJdk } from '../../src/platform/executables/find-java.ts';
+import { findJdk } from '../../src/common/platform/executables/find-java.ts';
 import { root } from '../setup/project-paths.ts';
 import { type Check, runTool } from './check.ts';
 import { isFrame } from './source-files.ts';

@@ -37,7 +37,7 @@ export const mypy: Check = async (files, context) => {
   const modules = files.filter((file) => !isLabCode(file));
   // Check each program separately, because modules of different programs can have the same name.
   for (const [folder, group] of Map.groupBy(modules, (file) => importRoot(context.repository, dirname(file)))) {
-    const version = `${folder}/`.startsWith('src/driver-hooks/python/') ? ['--python-version=3.8'] : [];
+    const version = `${folder}/`.startsWith('src/servers/driver-hooks/python/') ? ['--python-version=3.8'] : [];
     const args = [...version, ...group.map((file) => join(context.repository, file))];
     problems.push(...(await checkFolder(context.repository, args)));
   }

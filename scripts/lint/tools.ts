@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fetchJars } from '../../src/platform/downloads/maven.ts';
-import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
-import { text } from '../../src/protocol/text.ts';
+import { fetchJars } from '../../src/common/platform/downloads/maven.ts';
+import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
+import { text } from '../../src/common/protocol/text.ts';
 import { interrupted } from '../setup/cleanup-on-exit.ts';
 import { makeFolder } from '../setup/npm-packages.ts';
 import { step } from '../setup/progress.ts';

@@ -2,8 +2,8 @@
 import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
-import { text } from '../../src/protocol/text.ts';
+import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
+import { text } from '../../src/common/protocol/text.ts';
 import { consulExecutable } from '../../src/servers/consul/executable.ts';
 import { install, mayInstall, missing } from './apt.ts';
 import { type Detail, step } from './progress.ts';

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
+import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
 import { asRoot } from './apt.ts';
 import { interrupted, onExit } from './cleanup-on-exit.ts';
 import { run } from './run-command.ts';

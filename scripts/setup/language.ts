@@ -1,6 +1,6 @@
 import { takeLocale } from '../../src/cli/arguments/locale.ts';
-import type { Language, Text } from '../../src/protocol/text.ts';
-import { languageOf } from '../../src/protocol/text.ts';
+import type { Language, Text } from '../../src/common/protocol/text.ts';
+import { languageOf } from '../../src/common/protocol/text.ts';
 
 const { LC_ALL, LC_MESSAGES, LANG } = process.env;
 

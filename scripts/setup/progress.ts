@@ -1,4 +1,4 @@
-import type { Text } from '../../src/protocol/text.ts';
+import type { Text } from '../../src/common/protocol/text.ts';
 import { say } from './language.ts';
 
 const frames = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏'];

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { killTree } from '../../src/platform/processes/process-tree.ts';
+import { killTree } from '../../src/common/platform/processes/process-tree.ts';
 import { interrupted, onExit } from './cleanup-on-exit.ts';
 
 export interface RunOptions {

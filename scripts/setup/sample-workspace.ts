@@ -12,8 +12,8 @@ import {
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
-import type { Language } from '../../src/protocol/text.ts';
+import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
+import type { Language } from '../../src/common/protocol/text.ts';
 import { language } from './language.ts';
 import { root } from './project-paths.ts';
 

@@ -1,6 +1,6 @@
 /** Detects the runtimes available to labs: a container engine or locally installed servers. */
-import type { DoctorFinding } from '../../src/protocol/lab-process-messages.ts';
-import { parseSettings } from '../../src/protocol/settings.ts';
+import type { DoctorFinding } from '../../src/common/protocol/lab-process-messages.ts';
+import { parseSettings } from '../../src/common/protocol/settings.ts';
 
 /** Time in milliseconds after which a container engine or registry is considered unavailable. */
 const timeout = 4000;
@@ -24,7 +24,7 @@ export interface InstalledRuntimes {
 /** Detects the available runtimes. Takes a few seconds if an engine or registry does not respond. */
 export async function installedRuntimes(): Promise<InstalledRuntimes> {
   // Import this module lazily so that a bug in the code under test cannot prevent the tests from starting.
-  const { diagnose } = await import('../../src/runtimes/doctor.ts');
+  const { diagnose } = await import('../../src/servers/runtimes/doctor.ts');
   const settings = parseSettings({});
   const [findings, containers] = await Promise.all([
     diagnose(settings),
@@ -34,8 +34,8 @@ export async function installedRuntimes(): Promise<InstalledRuntimes> {
 }
 
 async function canRunContainers(images: readonly string[]): Promise<boolean> {
-  const { findContainerEngine } = await import('../../src/runtimes/containers/docker-api.ts');
-  const { canPull, hasImage } = await import('../../src/runtimes/containers/pull-image.ts');
+  const { findContainerEngine } = await import('../../src/servers/runtimes/containers/docker-api.ts');
+  const { canPull, hasImage } = await import('../../src/servers/runtimes/containers/pull-image.ts');
   try {
     const engine = await findContainerEngine(timeout);
     const there = await Promise.all(

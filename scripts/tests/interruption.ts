@@ -1,5 +1,5 @@
 /** Cleans up the servers that interrupted tests leave running. */
-import { sweep } from '../../src/runtimes/cleanup/sweep.ts';
+import { sweep } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { interrupted, onExit } from '../setup/cleanup-on-exit.ts';
 
 /** Cleanup timeout in milliseconds. Three concurrent suites can leave about ten servers and containers behind. */

@@ -1,7 +1,7 @@
 /** Installs the suites' prerequisites automatically on Debian and Ubuntu. On other systems, reports what to install. */
 import { existsSync } from 'node:fs';
-import type { DoctorFinding } from '../../src/protocol/lab-process-messages.ts';
-import { text } from '../../src/protocol/text.ts';
+import type { DoctorFinding } from '../../src/common/protocol/lab-process-messages.ts';
+import { text } from '../../src/common/protocol/text.ts';
 import { findPgBouncer } from '../../test/contract/patterns/conditions/support/pgbouncer.ts';
 import { chromiumPath } from '../../test/support/chromium.ts';
 import { isFullSuite } from '../../test/support/full-suite.ts';

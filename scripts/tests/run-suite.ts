@@ -3,7 +3,7 @@ import { globSync, mkdtempSync, readFileSync, rmSync, unwatchFile, watchFile, wr
 import { tmpdir } from 'node:os';
 import { join, matchesGlob } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { killTree } from '../../src/platform/processes/process-tree.ts';
+import { killTree } from '../../src/common/platform/processes/process-tree.ts';
 import { onExit } from '../setup/cleanup-on-exit.ts';
 import { root } from '../setup/project-paths.ts';
 import type { Lane, Write } from './parallel.ts';

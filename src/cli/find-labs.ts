@@ -1,13 +1,13 @@
 /** Finds the built-in and workspace labs that are available to a command. */
 
+import type { LabInfo } from '../common/protocol/catalogue.ts';
+import { errorOf, HumanError } from '../common/protocol/errors.ts';
+import type { InvalidLab } from '../common/protocol/lab-process-messages.ts';
 import { catalogueOf } from '../course/catalogue.ts';
 import type { Lab } from '../course/lab.ts';
 import { idOf, unknownId } from '../course/lookup.ts';
+import { type FoundLabs, findLabs, findWorkspaceRoot, infosOf } from '../course/workspace-labs/find.ts';
 import { labs as builtInLabs } from '../labs/index.ts';
-import type { LabInfo } from '../protocol/catalogue.ts';
-import { errorOf, HumanError } from '../protocol/errors.ts';
-import type { InvalidLab } from '../protocol/lab-process-messages.ts';
-import { type FoundLabs, findLabs, findWorkspaceRoot, infosOf } from '../workspace-labs/find.ts';
 import { suggestion } from './arguments/suggestions.ts';
 
 export interface AllLabs {

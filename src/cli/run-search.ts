@@ -1,10 +1,10 @@
 /** Runs the fault search for `break` and `run --places`. */
 
+import type { SearchResult } from '../common/protocol/search-result.ts';
+import { text } from '../common/protocol/text.ts';
 import type { SearchLimits } from '../course/session/break-my-code.ts';
 import type { CodeChoice } from '../course/session/lab-session.ts';
 import { newSeed } from '../engine/search/random.ts';
-import type { SearchResult } from '../protocol/search-result.ts';
-import { text } from '../protocol/text.ts';
 import type { Arguments } from './arguments/command-definitions.ts';
 import type { Report } from './output/collect-results.ts';
 import { progress } from './output/output.ts';

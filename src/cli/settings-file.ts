@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import JSON5 from 'json5';
-import { checkNesting, fileTooDeep, maxNesting, readUserFile } from '../platform/files/size-limits.ts';
-import { decodeText } from '../platform/files/text-encoding.ts';
-import { errorMessage, HumanError } from '../protocol/errors.ts';
-import { parseSettings, type Settings } from '../protocol/settings.ts';
-import { type Text, text } from '../protocol/text.ts';
+import { checkNesting, fileTooDeep, maxNesting, readUserFile } from '../common/platform/files/size-limits.ts';
+import { decodeText } from '../common/platform/files/text-encoding.ts';
+import { errorMessage, HumanError } from '../common/protocol/errors.ts';
+import { parseSettings, type Settings } from '../common/protocol/settings.ts';
+import { type Text, text } from '../common/protocol/text.ts';
 import { nearest } from './arguments/suggestions.ts';
 import { warn } from './output/output.ts';
 

@@ -1,12 +1,13 @@
 /** Creates a lab session for one CLI command, and closes it when the command finishes or is interrupted. */
+
+import { bypassProxyForLoopback } from '../common/platform/downloads/http-proxy.ts';
+import { withResolvedPaths } from '../common/platform/files/user-path.ts';
+import type { Settings } from '../common/protocol/settings.ts';
+import { registerPasswordsIn } from '../common/redaction/process-secrets.ts';
 import { LabSession } from '../course/session/lab-session.ts';
-import { withInterpreter } from '../libraries/user-program.ts';
-import { bypassProxyForLoopback } from '../platform/downloads/http-proxy.ts';
-import { withResolvedPaths } from '../platform/files/user-path.ts';
-import type { Settings } from '../protocol/settings.ts';
-import { registerPasswordsIn } from '../redaction/process-secrets.ts';
-import { chooseRuntime } from '../runtimes/choose-runtime.ts';
-import { cleanUpWhenKilled, releaseAll, sweep } from '../runtimes/cleanup/sweep.ts';
+import { withInterpreter } from '../engine/toolchains/user-program.ts';
+import { chooseRuntime } from '../servers/runtimes/choose-runtime.ts';
+import { cleanUpWhenKilled, releaseAll, sweep } from '../servers/runtimes/cleanup/sweep.ts';
 import type { AllLabs } from './find-labs.ts';
 import { interruptible } from './signals.ts';
 

@@ -1,6 +1,6 @@
 /** Defines a built-in lab, whose files follow the naming conventions of `src/labs/<id>/`. */
 
-import { type Text, text } from '../protocol/text.ts';
+import { type Text, text } from '../common/protocol/text.ts';
 import type { Lab } from './lab.ts';
 
 interface BuiltInClient {

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
+import { labsFolder } from '../common/platform/package-paths.ts';
+import type { InterviewCard, LabInfo, SceneInfo } from '../common/protocol/catalogue.ts';
+import { type Language, text } from '../common/protocol/text.ts';
 import { namesOf } from '../engine/processes/process-spec.ts';
-import { labsFolder } from '../platform/package-paths.ts';
-import type { InterviewCard, LabInfo, SceneInfo } from '../protocol/catalogue.ts';
-import { type Language, text } from '../protocol/text.ts';
 import { oldestVersions } from '../servers/core/versions.ts';
 import { describeLanguages } from './exercises/describe-languages.ts';
 import { taskOf } from './exercises/task.ts';

@@ -1,10 +1,10 @@
 /** Runs a lab's checker on a stored history. */
 import { isDeepStrictEqual } from 'node:util';
-import { readHistory } from '../history/read.ts';
-import type { History } from '../protocol/history.ts';
-import { isSearchScene } from '../protocol/search-result.ts';
-import { mapStrings } from '../redaction/redactor.ts';
-import { mapData, wordMasker } from '../redaction/word-like-passwords.ts';
+import { readHistory } from '../common/history/read.ts';
+import type { History } from '../common/protocol/history.ts';
+import { isSearchScene } from '../common/protocol/search-result.ts';
+import { mapStrings } from '../common/redaction/redactor.ts';
+import { mapData, wordMasker } from '../common/redaction/word-like-passwords.ts';
 import type { Lab, Scene } from './lab.ts';
 import { scheduledScene } from './lab-plan.ts';
 import { findScene } from './lookup.ts';

@@ -1,15 +1,15 @@
 /** Adds a diagnosis to the verdict on the learner's code, so that every view shows the same report and the same line. */
 import { relative, sep } from 'node:path';
+import { readUserFileSync } from '../common/platform/files/size-limits.ts';
+import { decodeSource } from '../common/platform/files/text-encoding.ts';
+import { labsFolder } from '../common/platform/package-paths.ts';
+import { mine } from '../common/protocol/catalogue.ts';
+import type { Replays } from '../common/protocol/diagnosis.ts';
+import { isFailure } from '../common/protocol/scene-evidence.ts';
+import { redactEvent } from '../common/redaction/events.ts';
 import { diagnose } from '../engine/diagnosis/diagnose.ts';
 import { ownLine } from '../engine/diagnosis/evidence.ts';
 import { type ObservedRun, PassingRuns } from '../engine/diagnosis/passing-runs.ts';
-import { readUserFileSync } from '../platform/files/size-limits.ts';
-import { decodeSource } from '../platform/files/text-encoding.ts';
-import { labsFolder } from '../platform/package-paths.ts';
-import { mine } from '../protocol/catalogue.ts';
-import type { Replays } from '../protocol/diagnosis.ts';
-import { isFailure } from '../protocol/scene-evidence.ts';
-import { redactEvent } from '../redaction/events.ts';
 import type { Scene } from './lab.ts';
 import type { Code } from './lookup.ts';
 

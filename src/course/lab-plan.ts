@@ -1,13 +1,13 @@
 /** Turns a built-in or workspace lab into test plans for the engine. */
 import { resolve, sep } from 'node:path';
+import { labsFolder } from '../common/platform/package-paths.ts';
+import { mine } from '../common/protocol/catalogue.ts';
+import { libraryIn } from '../common/protocol/library-list.ts';
+import { isSearchScene, searchSceneId } from '../common/protocol/search-result.ts';
 import { runCheckers, type TestPlan } from '../engine/plan.ts';
 import type { RunRequest } from '../engine/run/run.ts';
 import type { Schedule } from '../engine/search/fault-schedule.ts';
 import { applySchedule, type SearchPlan } from '../engine/search/search-plan.ts';
-import { labsFolder } from '../platform/package-paths.ts';
-import { mine } from '../protocol/catalogue.ts';
-import { libraryIn } from '../protocol/library-list.ts';
-import { isSearchScene, searchSceneId } from '../protocol/search-result.ts';
 import { explainVerdict } from './explain-verdict.ts';
 import { isExpected, type Lab, type Scene } from './lab.ts';
 import type { LabSearch } from './lab-search.ts';

@@ -1,14 +1,14 @@
 /** The definition of a lab and its scenes. `planOf` turns a scene into a test plan for the engine. */
 
-import type { CheckResult } from '../checkers/core/check-result.ts';
+import type { Track } from '../common/protocol/catalogue.ts';
+import type { HistoryEvent, RunHeader, Verdict } from '../common/protocol/history.ts';
+import type { DataAnnotations } from '../common/protocol/lab-data-annotations.ts';
+import type { Text } from '../common/protocol/text.ts';
+import type { CheckResult } from '../engine/checkers/core/check-result.ts';
 import type { TestPlan } from '../engine/plan.ts';
 import type { Participant } from '../engine/processes/process-spec.ts';
 import type { ServerSpec } from '../engine/servers/server-spec.ts';
 import type { Stage } from '../engine/stage/stage.ts';
-import type { Track } from '../protocol/catalogue.ts';
-import type { HistoryEvent, RunHeader, Verdict } from '../protocol/history.ts';
-import type { DataAnnotations } from '../protocol/lab-data-annotations.ts';
-import type { Text } from '../protocol/text.ts';
 import type { LabSearch } from './lab-search.ts';
 import type { Summarizer } from './summarize-run.ts';
 

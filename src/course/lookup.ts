@@ -1,11 +1,11 @@
 /** Looks up labs, scenes and clients by ID, and defines the errors for unknown IDs. */
 
 import { isAbsolute, resolve } from 'node:path';
-import { labsFolder } from '../platform/package-paths.ts';
-import { mine } from '../protocol/catalogue.ts';
-import { HumanError } from '../protocol/errors.ts';
-import { libraryIn } from '../protocol/library-list.ts';
-import { text } from '../protocol/text.ts';
+import { labsFolder } from '../common/platform/package-paths.ts';
+import { mine } from '../common/protocol/catalogue.ts';
+import { HumanError } from '../common/protocol/errors.ts';
+import { libraryIn } from '../common/protocol/library-list.ts';
+import { text } from '../common/protocol/text.ts';
 import type { Lab, Scene } from './lab.ts';
 
 /** A client implementation and its source file. */

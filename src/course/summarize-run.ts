@@ -1,7 +1,7 @@
 /** Adds a lab's summary to a verdict. A summary explains the verdict and never changes it. */
 import * as v from 'valibot';
-import type { HistoryEvent, Unrecorded, Verdict } from '../protocol/history.ts';
-import { type RunSummary, runSummary } from '../protocol/run-summary.ts';
+import type { HistoryEvent, Unrecorded, Verdict } from '../common/protocol/history.ts';
+import { type RunSummary, runSummary } from '../common/protocol/run-summary.ts';
 
 /** A run that passed or failed. The client's ID is omitted, so that a summary can rely only on what happened. */
 export interface CheckedRun {

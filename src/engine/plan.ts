@@ -1,7 +1,8 @@
 /** A test plan: servers, processes, a workload, faults and checkers. Each part can be replaced without changing the others. */
-import type { CheckResult } from '../checkers/core/check-result.ts';
-import { unlessAborted } from '../platform/timeouts.ts';
-import type { HistoryEvent } from '../protocol/history.ts';
+
+import { unlessAborted } from '../common/platform/timeouts.ts';
+import type { HistoryEvent } from '../common/protocol/history.ts';
+import type { CheckResult } from './checkers/core/check-result.ts';
 import type { ProcessLayout } from './processes/process-spec.ts';
 import type { ServerSpec } from './servers/server-spec.ts';
 import type { Stage } from './stage/stage.ts';

@@ -1,10 +1,10 @@
 /** Read-only inspection of servers that the user already runs. */
 
-import { unlessAborted } from '../platform/timeouts.ts';
-import { HumanError } from '../protocol/errors.ts';
-import type { KeyPatterns } from '../protocol/inspector/controls.ts';
-import { parseServerUrl, type ServerUrl } from '../protocol/inspector/server-url.ts';
-import { text } from '../protocol/text.ts';
+import { unlessAborted } from '../common/platform/timeouts.ts';
+import { HumanError } from '../common/protocol/errors.ts';
+import type { KeyPatterns } from '../common/protocol/inspector/controls.ts';
+import { parseServerUrl, type ServerUrl } from '../common/protocol/inspector/server-url.ts';
+import { text } from '../common/protocol/text.ts';
 import { Inspector } from './inspector.ts';
 import type { Target } from './sampling/connect.ts';
 import { unverifiedServer } from './sampling/limitations.ts';

@@ -1,5 +1,5 @@
 /** Maintains the client records of a sandbox. */
-import type { ClientRecord } from '../protocol/inspector/records.ts';
+import type { ClientRecord } from '../common/protocol/inspector/records.ts';
 import type { EventLog } from './event-log.ts';
 import type { ClientIdentity } from './traffic.ts';
 

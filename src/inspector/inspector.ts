@@ -1,8 +1,14 @@
 /** Routes each server's traffic and samples to its tracker, and publishes the results as history events. */
-import type { Fault } from '../protocol/history.ts';
-import type { KeyPatterns } from '../protocol/inspector/controls.ts';
-import type { ClientRecord, InspectedKind, LockRecord, ServerRecord, Snapshot } from '../protocol/inspector/records.ts';
-import type { ChangeCause, Inspection, InspectionHeader } from '../protocol/inspector/state.ts';
+import type { Fault } from '../common/protocol/history.ts';
+import type { KeyPatterns } from '../common/protocol/inspector/controls.ts';
+import type {
+  ClientRecord,
+  InspectedKind,
+  LockRecord,
+  ServerRecord,
+  Snapshot,
+} from '../common/protocol/inspector/records.ts';
+import type { ChangeCause, Inspection, InspectionHeader } from '../common/protocol/inspector/state.ts';
 import type { Sample, SampleScope } from '../servers/core/sample-types.ts';
 import { ClientList } from './client-list.ts';
 import { type EventListener, EventLog } from './event-log.ts';

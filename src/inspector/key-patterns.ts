@@ -1,5 +1,5 @@
 /** Classifies Redis keys and ZooKeeper paths by name, using the user's patterns and the words in the name. */
-import type { KeyPatterns } from '../protocol/inspector/controls.ts';
+import type { KeyPatterns } from '../common/protocol/inspector/controls.ts';
 
 const anyText = 0;
 const anyCharacter = 1;

@@ -1,10 +1,10 @@
 /** Samples one server for an Inspector, reconnects when necessary, and keeps the server's record current. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { serialQueue } from '../platform/serial-queue.ts';
-import { unlessAborted } from '../platform/timeouts.ts';
-import { reportOf } from '../protocol/errors.ts';
-import type { InspectedKind, ServerRecord } from '../protocol/inspector/records.ts';
+import { serialQueue } from '../common/platform/serial-queue.ts';
+import { unlessAborted } from '../common/platform/timeouts.ts';
+import { reportOf } from '../common/protocol/errors.ts';
+import type { InspectedKind, ServerRecord } from '../common/protocol/inspector/records.ts';
 import type { Endpoint } from '../servers/core/admin.ts';
 import type { Limitation, SamplerOptions } from '../servers/core/sampler.ts';
 import { StatementGuard } from '../servers/core/statement-guard.ts';

@@ -2,8 +2,8 @@
  * Maintains a server's status record. The record combines status updates from the monitor with traffic gaps reported by
  * the proxy.
  */
-import type { ServerRecord } from '../protocol/inspector/records.ts';
-import { type Text, text } from '../protocol/text.ts';
+import type { ServerRecord } from '../common/protocol/inspector/records.ts';
+import { type Text, text } from '../common/protocol/text.ts';
 import type { EventLog } from './event-log.ts';
 import type { TrafficSink } from './traffic.ts';
 

@@ -1,6 +1,6 @@
 /** The interface to a running inspection, used by the CLI and the editor. */
-import type { SandboxFault } from '../protocol/inspector/controls.ts';
-import type { InspectedKind } from '../protocol/inspector/records.ts';
+import type { SandboxFault } from '../common/protocol/inspector/controls.ts';
+import type { InspectedKind } from '../common/protocol/inspector/records.ts';
 import type { Inspector } from './inspector.ts';
 
 export interface Session {

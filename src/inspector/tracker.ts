@@ -1,7 +1,7 @@
 /** A tracker derives the locks and transactions of one server from its traffic and its samples. */
-import type { KeyPatterns } from '../protocol/inspector/controls.ts';
-import type { LockRecord, WarningRecord } from '../protocol/inspector/records.ts';
-import type { ChangeCause } from '../protocol/inspector/state.ts';
+import type { KeyPatterns } from '../common/protocol/inspector/controls.ts';
+import type { LockRecord, WarningRecord } from '../common/protocol/inspector/records.ts';
+import type { ChangeCause } from '../common/protocol/inspector/state.ts';
 import type { Sample, SampleScope } from '../servers/core/sample-types.ts';
 import type { TrafficSink } from './traffic.ts';
 

@@ -1,8 +1,8 @@
 /** Types for the traffic that the sandbox proxy reports. Times are in nanoseconds on the inspection's clock. */
 
-import type { SourceLine } from '../protocol/history.ts';
-import type { InspectedKind } from '../protocol/inspector/records.ts';
-import type { StatementPosition } from '../protocol/statement-position.ts';
+import type { SourceLine } from '../common/protocol/history.ts';
+import type { InspectedKind } from '../common/protocol/inspector/records.ts';
+import type { StatementPosition } from '../common/protocol/statement-position.ts';
 
 export interface ClientIdentity {
   /** A unique, human-readable ID, shared by all connections from the same process. */

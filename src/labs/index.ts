@@ -1,8 +1,8 @@
 /** Loads the built-in labs, one from each subfolder that contains a `lab.ts`. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { labsFolder } from '../common/platform/package-paths.ts';
 import type { Lab } from '../course/lab.ts';
-import { labsFolder } from '../platform/package-paths.ts';
 
 async function labIn(folder: string): Promise<Lab> {
   // The bundler includes every file that matches this path pattern.

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { AppTest } from '../../src/protocol/app/cases.ts';
+import type { AppTest } from '../../src/common/protocol/app/cases.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 import {
   assertFindings,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { withAppSession } from '../../src/app-testing/session.ts';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { withAppSession } from '../../src/break-my-service/session.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { containersOf } from '../contract/support/system-probes.ts';
 import { fixtureOptions } from '../support/fixture-service.ts';
 import { isFullSuite } from '../support/full-suite.ts';

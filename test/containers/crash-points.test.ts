@@ -3,9 +3,9 @@
  * process.
  */
 import assert from 'node:assert/strict';
+import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import type { Stage } from '../../src/engine/stage/stage.ts';
-import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { isFullSuite } from '../support/full-suite.ts';
 import { banks, mover, openTransfers, played, sceneOf } from '../support/transfer/lab.ts';
 

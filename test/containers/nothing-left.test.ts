@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { clientEntry } from '../../src/platform/package-paths.ts';
+import { clientEntry } from '../../src/common/platform/package-paths.ts';
 import { isFullSuite } from '../support/full-suite.ts';
 import { standInImages } from '../support/images.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';

@@ -1,9 +1,9 @@
 /** Contract tests for a Redis primary and its replica, as processes and in containers. */
 import assert from 'node:assert/strict';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
-import type { ServerNode } from '../../src/runtimes/runtime.ts';
 import { redisAdmin as service } from '../../src/servers/redis/admin.ts';
 import { type Replication, replicationKey, replicationOf } from '../../src/servers/redis/replication.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
+import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';
 import { Observations } from '../contract/support/observations.ts';
 import { each } from '../contract/support/parallel.ts';
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { inspectedKinds } from '../../src/protocol/inspector/records.ts';
-import { releaseAll, sweep } from '../../src/runtimes/cleanup/sweep.ts';
+import { inspectedKinds } from '../../src/common/protocol/inspector/records.ts';
+import { releaseAll, sweep } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { containersOf } from '../contract/support/system-probes.ts';
 import { isFullSuite } from '../support/full-suite.ts';
 import { type TestSandbox, testSandbox, untilSnapshot } from '../support/sandbox.ts';

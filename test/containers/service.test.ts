@@ -1,11 +1,11 @@
 /** Contract tests that every server type must pass on every runtime. */
 import assert from 'node:assert/strict';
-import { HumanError } from '../../src/protocol/errors.ts';
-import type { ServerKind } from '../../src/protocol/server-kinds.ts';
-import { commonKinds, isCommon } from '../../src/protocol/server-kinds.ts';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
-import type { ServerNode } from '../../src/runtimes/runtime.ts';
+import { HumanError } from '../../src/common/protocol/errors.ts';
+import type { ServerKind } from '../../src/common/protocol/server-kinds.ts';
+import { commonKinds, isCommon } from '../../src/common/protocol/server-kinds.ts';
 import { adminOf } from '../../src/servers/registry.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
+import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';
 import { each } from '../contract/support/parallel.ts';
 import type { TestRuntime } from '../contract/support/runtimes.ts';
 import {

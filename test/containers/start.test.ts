@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { readlinkSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { ServerKind } from '../../src/protocol/server-kinds.ts';
-import { commonKinds } from '../../src/protocol/server-kinds.ts';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
-import type { ServerNode } from '../../src/runtimes/runtime.ts';
+import type { ServerKind } from '../../src/common/protocol/server-kinds.ts';
+import { commonKinds } from '../../src/common/protocol/server-kinds.ts';
 import { adminOf } from '../../src/servers/registry.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
+import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';
 import type { TestRuntime } from '../contract/support/runtimes.ts';
 import { containersRuntime, processesRuntime, startOptions, uniqueId } from '../contract/support/runtimes.ts';
 import { foldersOf } from '../contract/support/system-probes.ts';

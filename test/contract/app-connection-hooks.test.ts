@@ -1,10 +1,10 @@
 /** The Node and Python hooks, on connections that are too brief for a sample. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
-import { ConnectionWatch } from '../../src/app-testing/isolation/connection-watch.ts';
-import { startProgram } from '../../src/app-testing/system/start-program.ts';
+import { ConnectionWatch } from '../../src/break-my-service/isolation/connection-watch.ts';
+import { startProgram } from '../../src/break-my-service/system/start-program.ts';
 import { SourceLines } from '../../src/inspector/origins/source-lines.ts';
-import { listenOnLoopback } from '../../src/network/listen.ts';
+import { listenOnLoopback } from '../../src/servers/network/listen.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 
 const programs = {

@@ -1,8 +1,8 @@
 /** Resets of an application's data, on real servers. */
 import assert from 'node:assert/strict';
-import { withSandbox } from '../../src/app-testing/system/sandbox.ts';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { withSandbox } from '../../src/break-my-service/system/sandbox.ts';
 import { withRedis } from '../../src/servers/redis/connection.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { ZooKeeperSession } from '../../src/servers/zookeeper/connection.ts';
 import { fixtureOptions } from '../support/fixture-service.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';

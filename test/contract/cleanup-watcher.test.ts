@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, symlinkSync } from 'node:fs';
 import { readlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { signal } from '../../src/platform/processes/process-tree.ts';
+import { signal } from '../../src/common/platform/processes/process-tree.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 

@@ -1,11 +1,11 @@
 /** Tests the database handle that service code receives: sessions, transactions and broken connections. */
 import assert from 'node:assert/strict';
-import { Tracer } from '../../src/instrumentation/tracer.ts';
-import type { Database, Session } from '../../src/learner-api/api.ts';
-import { Link } from '../../src/network/link.ts';
-import type { FromClient } from '../../src/protocol/client-messages.ts';
-import type { ServerNode } from '../../src/runtimes/runtime.ts';
+import type { Database, Session } from '../../src/common/learner-api/api.ts';
+import type { FromClient } from '../../src/common/protocol/client-messages.ts';
+import { Tracer } from '../../src/servers/instrumentation/tracer.ts';
+import { Link } from '../../src/servers/network/link.ts';
 import { connectPostgresDatabase } from '../../src/servers/postgres/connector.ts';
+import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';
 import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
 import { postgres } from './support/server-operations.ts';
 

@@ -76,7 +76,7 @@ describe('downloads', function () {
     await build({
       absWorkingDir: root,
       entryPoints: ['test/support/download-driver.ts'],
-      inject: ['src/platform/node/install-polyfills.ts'],
+      inject: ['src/common/platform/node/install-polyfills.ts'],
       banner: { js: "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);" },
       bundle: true,
       splitting: true,

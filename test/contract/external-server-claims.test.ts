@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import { retryUntilReady } from '../../src/common/platform/timeouts.ts';
+import { type CommonKind, commonKinds } from '../../src/common/protocol/server-kinds.ts';
 import { labs } from '../../src/labs/index.ts';
-import { retryUntilReady } from '../../src/platform/timeouts.ts';
-import { type CommonKind, commonKinds } from '../../src/protocol/server-kinds.ts';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
 import type { Claim, Endpoint } from '../../src/servers/core/admin.ts';
 import { connectPostgres } from '../../src/servers/postgres/connection.ts';
 import { withRedis } from '../../src/servers/redis/connection.ts';
 import { adminOf } from '../../src/servers/registry.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { externalServers } from '../support/external-servers.ts';
 import { postgres, redis, serverOperations, zooKeeper } from './support/server-operations.ts';
 

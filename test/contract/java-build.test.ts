@@ -6,16 +6,16 @@ import { mkdir, mkdtemp, open, readFile, realpath, rm, stat, symlink, writeFile 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { compileJava } from '../../src/libraries/java/compile-java.ts';
-import { CompileServer, compileServer } from '../../src/libraries/java/compile-server.ts';
-import { fetchJavaLibraries } from '../../src/libraries/java-jars.ts';
-import { javaLibraries } from '../../src/libraries/pinned-libraries.ts';
-import { runIn } from '../../src/libraries/run-build-tool.ts';
-import { findJdk } from '../../src/platform/executables/find-java.ts';
-import { librariesFolder } from '../../src/platform/package-paths.ts';
-import { runCommand } from '../../src/platform/processes/run-command.ts';
-import { commandOf } from '../../src/platform/programming-languages.ts';
-import { CompileError } from '../../src/protocol/errors.ts';
+import { findJdk } from '../../src/common/platform/executables/find-java.ts';
+import { librariesFolder } from '../../src/common/platform/package-paths.ts';
+import { runCommand } from '../../src/common/platform/processes/run-command.ts';
+import { commandOf } from '../../src/common/platform/programming-languages.ts';
+import { CompileError } from '../../src/common/protocol/errors.ts';
+import { compileJava } from '../../src/engine/toolchains/java/compile-java.ts';
+import { CompileServer, compileServer } from '../../src/engine/toolchains/java/compile-server.ts';
+import { fetchJavaLibraries } from '../../src/engine/toolchains/java-jars.ts';
+import { javaLibraries } from '../../src/engine/toolchains/pinned-libraries.ts';
+import { runIn } from '../../src/engine/toolchains/run-build-tool.ts';
 import { isFullSuite } from '../support/full-suite.ts';
 import { processes, untilNone } from '../support/processes.ts';
 

@@ -79,7 +79,7 @@ describe('linters for Java, Python and Go', function () {
     assertProblems(
       'mypy',
       {
-        'src/driver-hooks/python/hook.py': ['name = "ab".removeprefix("a")'],
+        'src/servers/driver-hooks/python/hook.py': ['name = "ab".removeprefix("a")'],
         'src/labs/redis-lock/solution.py': ['from lab import serve', '', 'serve()', 'def untyped(key): ...'],
         'test/fixture.py': ['count: int = "one"'],
       },

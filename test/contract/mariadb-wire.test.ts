@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import mysql from 'mysql2/promise';
-import type { ClientLink } from '../../src/protocol/client-messages.ts';
+import type { ClientLink } from '../../src/common/protocol/client-messages.ts';
 import { rowsOf, withMariaDb } from '../../src/servers/mariadb/connection.ts';
 import { maxPayload } from '../../src/servers/mariadb/connector/packets.ts';
 import { addresses, recorded } from '../../src/servers/mariadb/connector/wire.ts';

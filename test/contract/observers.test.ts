@@ -1,11 +1,11 @@
 /** Tests the state changes and causes that each server's observer reports. */
 import assert from 'node:assert/strict';
-import type { ServerKind } from '../../src/protocol/server-kinds.ts';
-import type { ServerNode } from '../../src/runtimes/runtime.ts';
+import type { ServerKind } from '../../src/common/protocol/server-kinds.ts';
+import { orderSchema, orderStore } from '../../src/course/workloads/locks/protected-store.ts';
 import type { Observation } from '../../src/servers/core/admin.ts';
 import { readKeys } from '../../src/servers/redis/read-keys.ts';
 import { adminOf } from '../../src/servers/registry.ts';
-import { orderSchema, orderStore } from '../../src/workloads/locks/protected-store.ts';
+import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';
 import { Observations } from './support/observations.ts';
 import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
 import { postgres, redis, zooKeeper } from './support/server-operations.ts';

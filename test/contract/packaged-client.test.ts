@@ -5,7 +5,7 @@ import { mkdtemp, readdir, rm, stat, truncate, writeFile } from 'node:fs/promise
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
-import type { FromClient, ToClient } from '../../src/protocol/client-messages.ts';
+import type { FromClient, ToClient } from '../../src/common/protocol/client-messages.ts';
 
 const entry = join(root, 'dist', 'client.cjs');
 

@@ -1,9 +1,9 @@
 /** Tests the Postgres roles that a lab creates: their privileges, their table ownership and their removal on reset. */
 import assert from 'node:assert/strict';
-import { HumanError } from '../../src/protocol/errors.ts';
-import type { ServerNode } from '../../src/runtimes/runtime.ts';
+import { HumanError } from '../../src/common/protocol/errors.ts';
 import type { Endpoint } from '../../src/servers/core/admin.ts';
 import { adminOf } from '../../src/servers/registry.ts';
+import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';
 import { Observations } from './support/observations.ts';
 import { externalRuntime, processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
 import { postgres } from './support/server-operations.ts';

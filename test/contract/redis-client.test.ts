@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
-import { Tracer } from '../../src/instrumentation/tracer.ts';
-import { Link } from '../../src/network/link.ts';
-import type { FromClient } from '../../src/protocol/client-messages.ts';
-import type { ServerNode } from '../../src/runtimes/runtime.ts';
+import type { FromClient } from '../../src/common/protocol/client-messages.ts';
+import { Tracer } from '../../src/servers/instrumentation/tracer.ts';
+import { Link } from '../../src/servers/network/link.ts';
 import { connectRedis } from '../../src/servers/redis/connector.ts';
+import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';
 import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
 
 /** Resolves when a connection has closed and reconnected. */

@@ -4,14 +4,14 @@
 import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { text as read } from 'node:stream/consumers';
-import { maxBodyBytes } from '../../src/clients/json-body.ts';
-import type { Role } from '../../src/clients/roles/role.ts';
-import { createCall } from '../../src/clients/rpc/call.ts';
-import { serveCalls } from '../../src/clients/rpc/serve.ts';
-import { Tracer } from '../../src/instrumentation/tracer.ts';
-import type { Call, CallFailure } from '../../src/learner-api/api.ts';
-import { Link } from '../../src/network/link.ts';
-import type { FromClient } from '../../src/protocol/client-messages.ts';
+import type { Call, CallFailure } from '../../src/common/learner-api/api.ts';
+import type { FromClient } from '../../src/common/protocol/client-messages.ts';
+import { maxBodyBytes } from '../../src/engine/clients/json-body.ts';
+import type { Role } from '../../src/engine/clients/roles/role.ts';
+import { createCall } from '../../src/engine/clients/rpc/call.ts';
+import { serveCalls } from '../../src/engine/clients/rpc/serve.ts';
+import { Tracer } from '../../src/servers/instrumentation/tracer.ts';
+import { Link } from '../../src/servers/network/link.ts';
 
 type Event = Extract<FromClient, { type: 'event' }>['event'];
 

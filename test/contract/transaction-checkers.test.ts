@@ -4,19 +4,19 @@
  */
 import assert from 'node:assert/strict';
 import pg from 'pg';
-import { checkExactlyOnce } from '../../src/checkers/messaging/exactly-once.ts';
-import { committed } from '../../src/checkers/messaging/message-effects.ts';
-import { checkMoneyConserved } from '../../src/checkers/transactions/money-conservation.ts';
-import { checkIsolation } from '../../src/checkers/transactions/saga-isolation.ts';
-import { checkUnfinished } from '../../src/checkers/transactions/unfinished-work.ts';
+import type { HistoryEvent, ServerState } from '../../src/common/protocol/history.ts';
+import { postgresJournal } from '../../src/course/workloads/services/postgres-journal.ts';
+import { checkExactlyOnce } from '../../src/engine/checkers/messaging/exactly-once.ts';
+import { committed } from '../../src/engine/checkers/messaging/message-effects.ts';
+import { checkMoneyConserved } from '../../src/engine/checkers/transactions/money-conservation.ts';
+import { checkIsolation } from '../../src/engine/checkers/transactions/saga-isolation.ts';
+import { checkUnfinished } from '../../src/engine/checkers/transactions/unfinished-work.ts';
 import { Recorder } from '../../src/engine/recording/recorder.ts';
 import { stateEvent } from '../../src/engine/recording/state-event.ts';
 import { ValueOwners } from '../../src/engine/recording/value-owners.ts';
-import type { HistoryEvent, ServerState } from '../../src/protocol/history.ts';
-import type { ServerNode } from '../../src/runtimes/runtime.ts';
 import type { Observation } from '../../src/servers/core/admin.ts';
 import { adminOf } from '../../src/servers/registry.ts';
-import { postgresJournal } from '../../src/workloads/services/postgres-journal.ts';
+import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';
 import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
 import { redis } from './support/server-operations.ts';
 

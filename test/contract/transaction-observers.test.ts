@@ -1,10 +1,10 @@
 /** Tests how observers report the Postgres journal, prepared transactions, lock waits and Redis streams. */
 import assert from 'node:assert/strict';
 import pg from 'pg';
-import type { ServerNode } from '../../src/runtimes/runtime.ts';
+import { postgresJournal } from '../../src/course/workloads/services/postgres-journal.ts';
 import type { Observation, ObservedState } from '../../src/servers/core/admin.ts';
 import { adminOf } from '../../src/servers/registry.ts';
-import { postgresJournal } from '../../src/workloads/services/postgres-journal.ts';
+import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';
 import { Observations } from './support/observations.ts';
 import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
 import { redis } from './support/server-operations.ts';

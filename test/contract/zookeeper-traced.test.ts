@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { Tracer } from '../../src/instrumentation/tracer.ts';
-import type { ZooKeeper } from '../../src/learner-api/api.ts';
-import { type FromClient, fromClient } from '../../src/protocol/client-messages.ts';
+import type { ZooKeeper } from '../../src/common/learner-api/api.ts';
+import { type FromClient, fromClient } from '../../src/common/protocol/client-messages.ts';
+import { Tracer } from '../../src/servers/instrumentation/tracer.ts';
 import { connectZooKeeper } from '../../src/servers/zookeeper/connector.ts';
 import { Ensemble, until } from './support/zookeeper.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { labsFolder } from '../../src/platform/package-paths.ts';
+import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { begin } from '../support/editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { exerciseFolder } from '../../src/platform/files/exercise-paths.ts';
-import { labsFolder } from '../../src/platform/package-paths.ts';
+import { exerciseFolder } from '../../src/common/platform/files/exercise-paths.ts';
+import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { withTypes } from '../support/code-server.ts';
 import { begin, theServer } from '../support/editor.ts';
 import { itInFullSuite } from '../support/full-suite.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { addressFor } from '../contract/support/runtimes.ts';
 import { serverOperations } from '../contract/support/server-operations.ts';
 import { open, theServer } from '../support/editor.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { solutionCode } from '../../src/course/exercises/solution-code.ts';
-import { labsFolder } from '../../src/platform/package-paths.ts';
 import { begin, theServer } from '../support/editor.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';

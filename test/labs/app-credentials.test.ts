@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readTest } from '../../src/app-file/saved-tests.ts';
-import { withAppSession } from '../../src/app-testing/session.ts';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { readTest } from '../../src/break-my-service/service-file/saved-tests.ts';
+import { withAppSession } from '../../src/break-my-service/session.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, variable } from '../support/fixture-service.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 

@@ -1,10 +1,10 @@
 /** Break My Service beside a second, real Redis that the service file omits. */
 import assert from 'node:assert/strict';
-import { withAppSession } from '../../src/app-testing/session.ts';
-import { withSandbox } from '../../src/app-testing/system/sandbox.ts';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { withAppSession } from '../../src/break-my-service/session.ts';
+import { withSandbox } from '../../src/break-my-service/system/sandbox.ts';
 import { connectionUrl } from '../../src/servers/core/connection-url.ts';
 import { withRedis } from '../../src/servers/redis/connection.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, serviceCommand } from '../support/fixture-service.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
-import { withAppSession } from '../../src/app-testing/session.ts';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { withAppSession } from '../../src/break-my-service/session.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions } from '../support/fixture-service.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { stillRunning, treeOf } from '../support/processes.ts';

@@ -1,10 +1,10 @@
 /** Each test needs one mechanism of Break My Service. The full suite also searches the fixed version of every route. */
 import assert from 'node:assert/strict';
-import { readTest } from '../../src/app-file/saved-tests.ts';
-import { withAppSession } from '../../src/app-testing/session.ts';
-import { readHistory } from '../../src/history/read.ts';
-import { isComplete, searchSummary } from '../../src/protocol/search-result.ts';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { readTest } from '../../src/break-my-service/service-file/saved-tests.ts';
+import { withAppSession } from '../../src/break-my-service/session.ts';
+import { readHistory } from '../../src/common/history/read.ts';
+import { isComplete, searchSummary } from '../../src/common/protocol/search-result.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, notOverdrawn, serviceCommand, variable } from '../support/fixture-service.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';

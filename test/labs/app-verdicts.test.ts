@@ -1,10 +1,10 @@
 /** A pass must have tested something, and a violation is a finding even if it needs no fault. */
 import assert from 'node:assert/strict';
-import { readTest } from '../../src/app-file/saved-tests.ts';
-import { runJobs } from '../../src/app-testing/jobs.ts';
-import { readHistory } from '../../src/history/read.ts';
-import { isComplete, searchSummary } from '../../src/protocol/search-result.ts';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { runJobs } from '../../src/break-my-service/jobs.ts';
+import { readTest } from '../../src/break-my-service/service-file/saved-tests.ts';
+import { readHistory } from '../../src/common/history/read.ts';
+import { isComplete, searchSummary } from '../../src/common/protocol/search-result.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, notOverdrawn, variable } from '../support/fixture-service.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';

@@ -4,12 +4,12 @@ import { fork, spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { LabProcess } from '../../src/host/processes/lab-process.ts';
-import { readSearchResult } from '../../src/host/processes/message-validation.ts';
+import { clientEntry, labsFolder } from '../../src/common/platform/package-paths.ts';
+import { mine } from '../../src/common/protocol/catalogue.ts';
+import type { HumanError } from '../../src/common/protocol/errors.ts';
+import { LabProcess } from '../../src/extension/processes/lab-process.ts';
+import { readSearchResult } from '../../src/extension/processes/message-validation.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { clientEntry, labsFolder } from '../../src/platform/package-paths.ts';
-import { mine } from '../../src/protocol/catalogue.ts';
-import type { HumanError } from '../../src/protocol/errors.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
 

@@ -5,9 +5,9 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../src/platform/processes/owned-resources.ts';
-import { signal } from '../../src/platform/processes/process-tree.ts';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { temporaryFolder } from '../../src/common/platform/processes/owned-resources.ts';
+import { signal } from '../../src/common/platform/processes/process-tree.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { processes, type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
 

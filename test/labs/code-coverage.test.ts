@@ -1,15 +1,15 @@
 /** Measures the coverage of real client processes that use a real Redis server. */
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
+import { parseSettings } from '../../src/common/protocol/settings.ts';
+import { text } from '../../src/common/protocol/text.ts';
 import { CodeCoverage } from '../../src/engine/coverage/code-coverage.ts';
 import type { FaultInjector, TestPlan } from '../../src/engine/plan.ts';
 import type { ClientProcess } from '../../src/engine/processes/client-process.ts';
 import { ProcessPool } from '../../src/engine/processes/process-pool.ts';
 import { part } from '../../src/engine/processes/process-spec.ts';
 import { PlanRunner, type RunResult } from '../../src/engine/run/plan-runner.ts';
-import { parseSettings } from '../../src/protocol/settings.ts';
-import { text } from '../../src/protocol/text.ts';
-import { chooseRuntime } from '../../src/runtimes/choose-runtime.ts';
+import { chooseRuntime } from '../../src/servers/runtimes/choose-runtime.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 
 const bank = `export const bank = ({ redis }) => ({

@@ -7,13 +7,13 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { labsFolder } from '../../src/common/platform/package-paths.ts';
+import { mine } from '../../src/common/protocol/catalogue.ts';
 import type { Scene } from '../../src/course/lab.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { sourceOf } from '../../src/course/verification/sample-answers.ts';
+import { order as key } from '../../src/course/workloads/locks/protected-store.ts';
 import { redisFailover } from '../../src/labs/redis-failover/lab.ts';
-import { labsFolder } from '../../src/platform/package-paths.ts';
-import { mine } from '../../src/protocol/catalogue.ts';
-import { order as key } from '../../src/workloads/locks/protected-store.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { codesOf } from '../support/recordings.ts';
 

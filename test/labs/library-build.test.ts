@@ -6,10 +6,10 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { HumanError } from '../../src/common/protocol/errors.ts';
+import { type Library, libraries } from '../../src/common/protocol/library-list.ts';
+import { buildLibraryClient } from '../../src/engine/toolchains/build.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { buildLibraryClient } from '../../src/libraries/build.ts';
-import { HumanError } from '../../src/protocol/errors.ts';
-import { type Library, libraries } from '../../src/protocol/library-list.ts';
 import { testLabSession } from '../support/lab-session.ts';
 
 const never = new AbortController().signal;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { labFixturesFolder } from '../../src/common/platform/package-paths.ts';
 import { withAnswerFile } from '../../src/course/verification/sample-answers.ts';
 import { labs } from '../../src/labs/index.ts';
 import { redlock } from '../../src/labs/redlock/lab.ts';
-import { labFixturesFolder } from '../../src/platform/package-paths.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { defineLabTests } from '../support/lab-tests.ts';

@@ -4,19 +4,19 @@
  */
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import type { Verdict } from '../../src/common/protocol/history.ts';
+import type { ServerKind } from '../../src/common/protocol/server-kinds.ts';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import type { Lab, Scene } from '../../src/course/lab.ts';
 import { LabSession } from '../../src/course/session/lab-session.ts';
+import { order } from '../../src/course/workloads/locks/protected-store.ts';
 import type { Stage } from '../../src/engine/stage/stage.ts';
 import { redisFailover } from '../../src/labs/redis-failover/lab.ts';
-import { Link } from '../../src/network/link.ts';
-import type { Verdict } from '../../src/protocol/history.ts';
-import type { ServerKind } from '../../src/protocol/server-kinds.ts';
-import { ProcessRuntime } from '../../src/runtimes/processes/process-runtime.ts';
-import type { Runtime, ServerNode } from '../../src/runtimes/runtime.ts';
 import type { ServerAdmin } from '../../src/servers/core/admin.ts';
+import { Link } from '../../src/servers/network/link.ts';
 import { adminOf } from '../../src/servers/registry.ts';
-import { order } from '../../src/workloads/locks/protected-store.ts';
+import { ProcessRuntime } from '../../src/servers/runtimes/processes/process-runtime.ts';
+import type { Runtime, ServerNode } from '../../src/servers/runtimes/runtime.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 
 const never = new AbortController().signal;

@@ -21,9 +21,11 @@ describe('the built package', () => {
   });
 
   it('either documents or deprecates each checker export', () => {
-    const supported = exportedBy(read('lib/public-api/checkers.d.ts'));
+    const supported = exportedBy(read('lib/cli/public-api/checkers.d.ts'));
     const tagged = /^\/\*\* @deprecated .*\n(?:type )?(?:\w+ as )?(\w+)/gm;
-    const deprecated = [...read('lib/public-api/deprecated-checkers.d.ts').matchAll(tagged)].map(([, name]) => name);
+    const deprecated = [...read('lib/cli/public-api/deprecated-checkers.d.ts').matchAll(tagged)].map(
+      ([, name]) => name,
+    );
     assert.deepEqual([...supported, ...deprecated].sort(), listed['./checkers']?.toSorted());
     const documentation = read('docs/package.md');
     assert.deepEqual(

@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { mine } from '../../src/common/protocol/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
-import { mine } from '../../src/protocol/catalogue.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { withDebiansPython, writeStarter } from '../support/starters.ts';
 

@@ -1,14 +1,14 @@
 /** Correct code must pass even if servers and connections recover in an unusual order. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { labsFolder } from '../../src/common/platform/package-paths.ts';
+import { mine } from '../../src/common/protocol/catalogue.ts';
 import type { Lab, Scene } from '../../src/course/lab.ts';
+import { EnsembleHarness } from '../../src/course/workloads/registry/ensemble-harness.ts';
+import { newAddress } from '../../src/course/workloads/registry/partition-scenes.ts';
+import { waitForEvent } from '../../src/course/workloads/services/wait-for-events.ts';
 import { cap, registry } from '../../src/labs/cap/lab.ts';
 import { redisFailover } from '../../src/labs/redis-failover/lab.ts';
-import { labsFolder } from '../../src/platform/package-paths.ts';
-import { mine } from '../../src/protocol/catalogue.ts';
-import { EnsembleHarness } from '../../src/workloads/registry/ensemble-harness.ts';
-import { newAddress } from '../../src/workloads/registry/partition-scenes.ts';
-import { waitForEvent } from '../../src/workloads/services/wait-for-events.ts';
 import { retryInfrastructureFailures } from '../support/infrastructure-retry.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { historyFolder } from '../support/with-labs.ts';

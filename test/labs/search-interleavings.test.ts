@@ -1,10 +1,10 @@
 /** Runs only the interleaving phase of the search on a real Redis, with no faults or other workload. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { labFixturesFolder, labsFolder } from '../../src/common/platform/package-paths.ts';
+import { mine } from '../../src/common/protocol/catalogue.ts';
+import type { SearchResult } from '../../src/common/protocol/search-result.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { labFixturesFolder, labsFolder } from '../../src/platform/package-paths.ts';
-import { mine } from '../../src/protocol/catalogue.ts';
-import type { SearchResult } from '../../src/protocol/search-result.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { narrowSearch } from '../support/narrow-search.ts';

@@ -3,11 +3,11 @@
  * complete search on every sample.
  */
 import assert from 'node:assert/strict';
+import { joinSentences, type SearchResult, searchSummary } from '../../src/common/protocol/search-result.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { answersOf } from '../../src/course/verification/sample-answers.ts';
 import { labs } from '../../src/labs/index.ts';
-import { joinSentences, type SearchResult, searchSummary } from '../../src/protocol/search-result.ts';
 import { type Detection, faultAt, furtherDetections, mechanisms } from '../fixtures/search-detections.ts';
 import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';

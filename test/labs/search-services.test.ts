@@ -1,12 +1,12 @@
 /** Tests the fault search on services, with crashes between commands, restarts and link failures. */
 import assert from 'node:assert/strict';
-import type { CheckResult } from '../../src/checkers/core/check-result.ts';
+import type { HistoryEvent } from '../../src/common/protocol/history.ts';
+import { text } from '../../src/common/protocol/text.ts';
 import { scheduledScene } from '../../src/course/lab-plan.ts';
 import type { LabSearch } from '../../src/course/lab-search.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
+import type { CheckResult } from '../../src/engine/checkers/core/check-result.ts';
 import type { FaultRange } from '../../src/engine/search/fault-schedule.ts';
-import type { HistoryEvent } from '../../src/protocol/history.ts';
-import { text } from '../../src/protocol/text.ts';
 import { scriptedWorkload } from '../support/scripted-workload.ts';
 import { balance, banks, mover, openTransfers, played, sceneOf } from '../support/transfer/lab.ts';
 

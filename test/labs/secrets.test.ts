@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
-import { temporaryFolder } from '../../src/platform/processes/owned-resources.ts';
-import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
-import { ProcessRuntime } from '../../src/runtimes/processes/process-runtime.ts';
+import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
+import { temporaryFolder } from '../../src/common/platform/processes/owned-resources.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
+import { ProcessRuntime } from '../../src/servers/runtimes/processes/process-runtime.ts';
 import { startOptions, uniqueId } from '../contract/support/runtimes.ts';
 
 const root = join(import.meta.dirname, '../..');

@@ -1,13 +1,13 @@
 /** Clients that share a process are recorded separately, but a fault in the process affects all of them. */
 import assert from 'node:assert/strict';
 import { join, resolve } from 'node:path';
+import { readHistory } from '../../src/common/history/read.ts';
+import { clientEntry, labFixturesFolder, labsFolder } from '../../src/common/platform/package-paths.ts';
+import { mine } from '../../src/common/protocol/catalogue.ts';
+import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import type { Lab, Scene } from '../../src/course/lab.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
-import { readHistory } from '../../src/history/read.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { clientEntry, labFixturesFolder, labsFolder } from '../../src/platform/package-paths.ts';
-import { mine } from '../../src/protocol/catalogue.ts';
-import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { treeOf } from '../support/processes.ts';
 

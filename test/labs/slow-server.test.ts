@@ -1,8 +1,8 @@
 /** Tests what happens when a request from the lab process to a server times out, as it can on a busy machine. */
 import assert from 'node:assert/strict';
+import { NoResponseError } from '../../src/common/platform/timeouts.ts';
+import type { Verdict } from '../../src/common/protocol/history.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { NoResponseError } from '../../src/platform/timeouts.ts';
-import type { Verdict } from '../../src/protocol/history.ts';
 import type { ServerAdmin } from '../../src/servers/core/admin.ts';
 import { combineObservations } from '../../src/servers/core/cluster-role.ts';
 import { adminOf } from '../../src/servers/registry.ts';

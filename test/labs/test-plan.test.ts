@@ -6,14 +6,14 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parseSettings } from '../../src/common/protocol/settings.ts';
+import { text } from '../../src/common/protocol/text.ts';
 import type { Checker, FaultInjector, TestPlan } from '../../src/engine/plan.ts';
 import { part } from '../../src/engine/processes/process-spec.ts';
 import { PlanRunner, type RunResult } from '../../src/engine/run/plan-runner.ts';
 import { runSearch } from '../../src/engine/search/run-search.ts';
 import { type SearchPlan, scheduledPlan } from '../../src/engine/search/search-plan.ts';
-import { parseSettings } from '../../src/protocol/settings.ts';
-import { text } from '../../src/protocol/text.ts';
-import { chooseRuntime } from '../../src/runtimes/choose-runtime.ts';
+import { chooseRuntime } from '../../src/servers/runtimes/choose-runtime.ts';
 import { scriptedWorkload } from '../support/scripted-workload.ts';
 
 const source = `export const bank = ({ redis }) => ({

@@ -1,12 +1,12 @@
 /** Checks transactions between real processes, using the state observed on real servers. */
 import assert from 'node:assert/strict';
-import { allOf } from '../../src/checkers/core/combine-checks.ts';
-import type { Transactions } from '../../src/checkers/transactions/atomicity.ts';
-import { checkAtomicity } from '../../src/checkers/transactions/atomicity.ts';
-import { checkMoneyConserved } from '../../src/checkers/transactions/money-conservation.ts';
-import { checkUnfinished } from '../../src/checkers/transactions/unfinished-work.ts';
+import type { HistoryEvent, ServerState } from '../../src/common/protocol/history.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
-import type { HistoryEvent, ServerState } from '../../src/protocol/history.ts';
+import { allOf } from '../../src/engine/checkers/core/combine-checks.ts';
+import type { Transactions } from '../../src/engine/checkers/transactions/atomicity.ts';
+import { checkAtomicity } from '../../src/engine/checkers/transactions/atomicity.ts';
+import { checkMoneyConserved } from '../../src/engine/checkers/transactions/money-conservation.ts';
+import { checkUnfinished } from '../../src/engine/checkers/transactions/unfinished-work.ts';
 import { banks, mover, openTransfers, played, sceneOf } from '../support/transfer/lab.ts';
 
 const transfers: Transactions = {

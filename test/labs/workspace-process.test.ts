@@ -3,10 +3,10 @@ import { fork } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { LabProcess } from '../../src/host/processes/lab-process.ts';
-import { readWorkspaceLabs } from '../../src/host/processes/message-validation.ts';
-import { labProcessEntry } from '../../src/platform/package-paths.ts';
-import type { HumanError } from '../../src/protocol/errors.ts';
+import { labProcessEntry } from '../../src/common/platform/package-paths.ts';
+import type { HumanError } from '../../src/common/protocol/errors.ts';
+import { LabProcess } from '../../src/extension/processes/lab-process.ts';
+import { readWorkspaceLabs } from '../../src/extension/processes/message-validation.ts';
 import { fixtureWith, writeLab } from '../support/workspace-lab.ts';
 
 describe('the lab process with a workspace', function () {

@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { chmod, cp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
-import { findJdk } from '../../src/platform/executables/find-java.ts';
+import { findJdk } from '../../src/common/platform/executables/find-java.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 
 describe('the clients of a workspace lab', function () {

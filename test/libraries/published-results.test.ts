@@ -2,9 +2,9 @@
  * Checks third-party libraries against the results in docs/libraries.md, in every scene and at every injection point.
  */
 import assert from 'node:assert/strict';
+import { librariesIn } from '../../src/common/protocol/library-list.ts';
+import { versionOf } from '../../src/engine/toolchains/library-files.ts';
 import { labs } from '../../src/labs/index.ts';
-import { versionOf } from '../../src/libraries/library-files.ts';
-import { librariesIn } from '../../src/protocol/library-list.ts';
 import { runLibrary, unexpectedResults } from '../support/library-runs.ts';
 
 for (const lab of labs) {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { HistoryEvent } from '../../src/protocol/history.ts';
-import type { View } from '../../src/protocol/panel-state.ts';
-import { text } from '../../src/protocol/text.ts';
+import type { HistoryEvent } from '../../src/common/protocol/history.ts';
+import type { View } from '../../src/common/protocol/panel-state.ts';
+import { text } from '../../src/common/protocol/text.ts';
 import { en } from '../../webview/strings/en.ts';
 import { HistoryBuilder } from '../support/history-builder.ts';
 import { readyRedis, viewOf } from '../support/panel-views.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Locator } from 'playwright-core';
+import type { HistoryEvent, Invoke } from '../../src/common/protocol/history.ts';
+import type { View } from '../../src/common/protocol/panel-state.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import { saga } from '../../src/labs/saga/lab.ts';
-import type { HistoryEvent, Invoke } from '../../src/protocol/history.ts';
-import type { View } from '../../src/protocol/panel-state.ts';
 import { findingsOf } from '../support/axe.ts';
 import type { PanelUnderTest } from '../support/panel-browser.ts';
 import { viewOf } from '../support/panel-views.ts';

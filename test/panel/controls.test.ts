@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
-import type { HistoryEvent } from '../../src/protocol/history.ts';
+import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import type { PanelUnderTest } from '../support/panel-browser.ts';
 import { readyRedis, viewOf } from '../support/panel-views.ts';
 import { oneAtATime, wrongRelease } from '../support/redis-lock-histories.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
+import { parseHistory } from '../../src/common/history/read.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
-import { parseHistory } from '../../src/history/read.ts';
 import { redisFailover } from '../../src/labs/redis-failover/lab.ts';
 import type { PanelUnderTest } from '../support/panel-browser.ts';
 import { viewOf } from '../support/panel-views.ts';

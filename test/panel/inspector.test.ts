@@ -6,8 +6,8 @@ import {
   fromInspectorPanel,
   type InspectorStatus,
   type ToInspectorPanel,
-} from '../../src/protocol/inspector/panel-messages.ts';
-import { text } from '../../src/protocol/text.ts';
+} from '../../src/common/protocol/inspector/panel-messages.ts';
+import { text } from '../../src/common/protocol/text.ts';
 import { findingsOf } from '../support/axe.ts';
 import { frugal } from '../support/chromium.ts';
 import { blockedShop, InspectionFixture, shopLine } from '../support/inspection-fixture.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
-import type { History, HistoryEvent } from '../../src/protocol/history.ts';
+import type { History, HistoryEvent } from '../../src/common/protocol/history.ts';
 import type { PanelUnderTest } from '../support/panel-browser.ts';
 import { viewOf } from '../support/panel-views.ts';
 import { wrongRelease } from '../support/redis-lock-histories.ts';

@@ -1,6 +1,6 @@
 /** Tests the charts that compare measurements across clients. */
 import assert from 'node:assert/strict';
-import type { View } from '../../src/protocol/panel-state.ts';
+import type { View } from '../../src/common/protocol/panel-state.ts';
 import { viewOf } from '../support/panel-views.ts';
 import { oneAtATime } from '../support/redis-lock-histories.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { ToPanel } from '../../src/protocol/panel-messages.ts';
+import type { ToPanel } from '../../src/common/protocol/panel-messages.ts';
 import { findingsOf } from '../support/axe.ts';
 import type { PanelUnderTest } from '../support/panel-browser.ts';
 import { viewOf } from '../support/panel-views.ts';

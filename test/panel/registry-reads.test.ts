@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
+import { parseHistory } from '../../src/common/history/read.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
-import { parseHistory } from '../../src/history/read.ts';
 import { cap } from '../../src/labs/cap/lab.ts';
 import { capCompared } from '../../src/labs/cap-compared/lab.ts';
 import { summarize } from '../../src/labs/cap-compared/summary.ts';

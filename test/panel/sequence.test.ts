@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
+import { parseHistory } from '../../src/common/history/read.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import { findById } from '../../src/course/lookup.ts';
-import { parseHistory } from '../../src/history/read.ts';
 import { labs } from '../../src/labs/index.ts';
 import { findingsOf } from '../support/axe.ts';
 import { viewOf } from '../support/panel-views.ts';

@@ -3,11 +3,11 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
+import { emptyView, type LabServerStatus } from '../../src/common/protocol/panel-state.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
 import { twoPhaseCommit } from '../../src/labs/two-phase-commit/lab.ts';
-import type { LabInfo } from '../../src/protocol/catalogue.ts';
-import { emptyView, type LabServerStatus } from '../../src/protocol/panel-state.ts';
 import { isFullSuite } from '../support/full-suite.ts';
 import type { PanelUnderTest } from '../support/panel-browser.ts';
 import { viewOf } from '../support/panel-views.ts';

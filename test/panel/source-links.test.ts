@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { HistoryEvent, Verdict } from '../../src/protocol/history.ts';
+import type { HistoryEvent, Verdict } from '../../src/common/protocol/history.ts';
 import type { PanelUnderTest } from '../support/panel-browser.ts';
 import { viewOf } from '../support/panel-views.ts';
 import { wrongRelease } from '../support/redis-lock-histories.ts';

@@ -1,5 +1,5 @@
 import { describe, it } from 'mocha';
-import { wholeSystem } from '../../src/protocol/time-skips.ts';
+import { wholeSystem } from '../../src/common/protocol/time-skips.ts';
 import { viewOf } from '../support/panel-views.ts';
 import { wrongRelease } from '../support/redis-lock-histories.ts';
 import { onePanel } from './panel-fixture.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
+import { parseHistory } from '../../src/common/history/read.ts';
+import type { View } from '../../src/common/protocol/panel-state.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
-import { parseHistory } from '../../src/history/read.ts';
 import { zkLock } from '../../src/labs/zk-lock/lab.ts';
 import { zkSequentialLock } from '../../src/labs/zk-sequential-lock/lab.ts';
-import type { View } from '../../src/protocol/panel-state.ts';
 import { viewOf } from '../support/panel-views.ts';
 import { recordedView } from '../support/recorded-view.ts';
 import { herd } from '../support/thundering-herd-history.ts';

@@ -7,11 +7,11 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { gradeScenes } from '../../scripts/grading/grade-solution.ts';
+import { countOutcomes } from '../../src/common/protocol/injection-results.ts';
+import { isComplete } from '../../src/common/protocol/search-result.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { labs } from '../../src/labs/index.ts';
-import { countOutcomes } from '../../src/protocol/injection-results.ts';
-import { isComplete } from '../../src/protocol/search-result.ts';
-import { cleanUpWhenKilled } from '../../src/runtimes/cleanup/sweep.ts';
+import { cleanUpWhenKilled } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { programSamplesOf, sampleOfAnswers, searchCasesOf } from '../support/search-cases.ts';

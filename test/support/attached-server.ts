@@ -7,15 +7,15 @@ import { execFile } from 'node:child_process';
 import { chown, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { inspect, promisify } from 'node:util';
+import { freePort } from '../../src/common/platform/free-port.ts';
+import { removeFolder, temporaryFolder } from '../../src/common/platform/processes/owned-resources.ts';
+import { HumanError } from '../../src/common/protocol/errors.ts';
+import type { InspectedKind, Snapshot } from '../../src/common/protocol/inspector/records.ts';
+import { parseServerUrl } from '../../src/common/protocol/inspector/server-url.ts';
 import { type AttachOptions, type AttachSession, attach } from '../../src/inspector/attach.ts';
-import { freePort } from '../../src/platform/free-port.ts';
-import { removeFolder, temporaryFolder } from '../../src/platform/processes/owned-resources.ts';
-import { HumanError } from '../../src/protocol/errors.ts';
-import type { InspectedKind, Snapshot } from '../../src/protocol/inspector/records.ts';
-import { parseServerUrl } from '../../src/protocol/inspector/server-url.ts';
-import { ServerProcess } from '../../src/runtimes/processes/server-process.ts';
 import type { Endpoint } from '../../src/servers/core/admin.ts';
 import { servers } from '../../src/servers/registry.ts';
+import { ServerProcess } from '../../src/servers/runtimes/processes/server-process.ts';
 import { untilSnapshot } from './sandbox.ts';
 
 /** The password for the restricted accounts. It deliberately contains the characters that must be escaped in a URL. */

@@ -4,8 +4,8 @@
  * script exit.
  */
 import { spawn } from 'node:child_process';
-import { ownerEnvironment, temporaryFolder } from '../../src/platform/processes/owned-resources.ts';
-import { cleanUpWhenKilled, releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { ownerEnvironment, temporaryFolder } from '../../src/common/platform/processes/owned-resources.ts';
+import { cleanUpWhenKilled, releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 
 cleanUpWhenKilled();
 await temporaryFolder('watched');

@@ -11,7 +11,7 @@ import { provideChinese } from '../../scripts/setup/chinese-language-pack.ts';
 import { codeServerEntry } from '../../scripts/setup/code-server.ts';
 import { oldestEditorCommand } from '../../scripts/setup/oldest-editor.ts';
 import { vsixFile } from '../../scripts/setup/project-paths.ts';
-import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
+import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
 import type { Running } from './processes.ts';
 import { stillRunning, treeOf, untilNone } from './processes.ts';
 

@@ -4,8 +4,8 @@
  */
 import dns from 'node:dns';
 import { inspect } from 'node:util';
-import { bypassProxyForLoopback, setEditorProxy } from '../../src/platform/downloads/http-proxy.ts';
-import { fetchJars } from '../../src/platform/downloads/maven.ts';
+import { bypassProxyForLoopback, setEditorProxy } from '../../src/common/platform/downloads/http-proxy.ts';
+import { fetchJars } from '../../src/common/platform/downloads/maven.ts';
 
 const { lookup } = dns;
 Object.assign(dns, { lookup: (_: string, ...rest: unknown[]) => Reflect.apply(lookup, dns, ['127.0.0.1', ...rest]) });

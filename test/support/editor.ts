@@ -4,7 +4,7 @@
  */
 import type { BrowserContext } from 'playwright-core';
 import { addFailureDetails } from '../../scripts/tests/failure-details.ts';
-import { within } from '../../src/platform/timeouts.ts';
+import { within } from '../../src/common/platform/timeouts.ts';
 import type { Files } from './code-server.ts';
 import { CodeServer, chores } from './code-server.ts';
 import { launchWithProfile, Window } from './vscode.ts';

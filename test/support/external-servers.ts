@@ -1,8 +1,8 @@
 /** Stand-ins for a user's own servers, for tests of the `external` runtime. */
-import { type CommonKind, commonKinds } from '../../src/protocol/server-kinds.ts';
-import { ProcessRuntime } from '../../src/runtimes/processes/process-runtime.ts';
+import { type CommonKind, commonKinds } from '../../src/common/protocol/server-kinds.ts';
 import type { Endpoint } from '../../src/servers/core/admin.ts';
 import { adminOf } from '../../src/servers/registry.ts';
+import { ProcessRuntime } from '../../src/servers/runtimes/processes/process-runtime.ts';
 import { startOptions, uniqueId } from '../contract/support/runtimes.ts';
 
 /** Starts one server of each kind for the enclosing suite. The servers' data is deleted before each test. */

@@ -1,9 +1,9 @@
 /** Runs Break My Service on `test/fixtures/app/service.mjs`. */
 import { join } from 'node:path';
-import { parseApp } from '../../src/app-file/read.ts';
-import type { AppConfig } from '../../src/app-file/schema.ts';
-import type { AppOptions } from '../../src/app-testing/system/sandbox.ts';
-import { parseSettings } from '../../src/protocol/settings.ts';
+import { parseApp } from '../../src/break-my-service/service-file/read.ts';
+import type { AppConfig } from '../../src/break-my-service/service-file/schema.ts';
+import type { AppOptions } from '../../src/break-my-service/system/sandbox.ts';
+import { parseSettings } from '../../src/common/protocol/settings.ts';
 
 const folder = join(import.meta.dirname, '../fixtures/app');
 export const serviceCommand: string[] = [process.execPath, join(folder, 'service.mjs')];

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
-import type { CheckResult } from '../../src/checkers/core/check-result.ts';
+import type { CheckResult } from '../../src/engine/checkers/core/check-result.ts';
 
 /** Whether golden files are being regenerated instead of checked. */
 export const writing: boolean = process.env['DISTRIBUTED_LAB_GOLDEN'] === 'write';

@@ -1,7 +1,14 @@
 /** Builds histories in the recorder's format without running a lab. Times are in milliseconds. */
 
-import type { FaultKind } from '../../src/protocol/faults.ts';
-import type { Completion, History, HistoryEvent, RunHeader, Unrecorded, Verdict } from '../../src/protocol/history.ts';
+import type { FaultKind } from '../../src/common/protocol/faults.ts';
+import type {
+  Completion,
+  History,
+  HistoryEvent,
+  RunHeader,
+  Unrecorded,
+  Verdict,
+} from '../../src/common/protocol/history.ts';
 
 export const lockKey = 'lock:order-42';
 

@@ -1,7 +1,7 @@
 /** Queues many sessions for one row of a real server. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { retryUntilReady } from '../../src/platform/timeouts.ts';
+import { retryUntilReady } from '../../src/common/platform/timeouts.ts';
 import { connectionUrl } from '../../src/servers/core/connection-url.ts';
 import { connectMariaDb, socketOf } from '../../src/servers/mariadb/connection.ts';
 import { samplerName } from '../../src/servers/postgres/sampler-query.ts';

@@ -2,7 +2,7 @@
  * The retry policy for scripts and tests. A run is retried after an infrastructure failure, but never because its
  * verdict was unexpected.
  */
-import type { Verdict } from '../../src/protocol/history.ts';
+import type { Verdict } from '../../src/common/protocol/history.ts';
 
 type Outcome = Pick<Verdict, 'outcome' | 'reason'>;
 

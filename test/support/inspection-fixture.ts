@@ -1,6 +1,6 @@
 /** Scripted inspections for tests of the panel and the shared page. */
-import { EventLog } from '../../src/inspector/event-log.ts';
-import type { HistoryEvent } from '../../src/protocol/history.ts';
+
+import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import {
   type ClientRecord,
   type InspectedKind,
@@ -9,9 +9,10 @@ import {
   type ServerRecord,
   type TransactionRecord,
   type WarningRecord,
-} from '../../src/protocol/inspector/records.ts';
-import type { ChangeCause, Inspection, InspectionHeader } from '../../src/protocol/inspector/state.ts';
-import { text } from '../../src/protocol/text.ts';
+} from '../../src/common/protocol/inspector/records.ts';
+import type { ChangeCause, Inspection, InspectionHeader } from '../../src/common/protocol/inspector/state.ts';
+import { text } from '../../src/common/protocol/text.ts';
+import { EventLog } from '../../src/inspector/event-log.ts';
 
 export const shopLine = { file: '/projects/shop/src/stock.ts', line: 33 };
 let sessions = 0;

@@ -1,9 +1,9 @@
 /** Downloads the Java drivers that the tests of the Java agent use. */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { fetchJars, type Jars } from '../../src/platform/downloads/maven.ts';
-import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
-import { librariesFolder } from '../../src/platform/package-paths.ts';
+import { fetchJars, type Jars } from '../../src/common/platform/downloads/maven.ts';
+import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
+import { librariesFolder } from '../../src/common/platform/package-paths.ts';
 
 const pinned = (file: string): Jars => JSON.parse(readFileSync(join(librariesFolder, file), 'utf8')) as Jars;
 

@@ -1,10 +1,11 @@
 /** Creates lab sessions for tests, using the stand-in images. */
+
+import type { ViewMessage } from '../../src/common/protocol/panel-state.ts';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import { LabSession, type LabSessionOptions } from '../../src/course/session/lab-session.ts';
-import type { ViewMessage } from '../../src/protocol/panel-state.ts';
-import { chooseRuntime } from '../../src/runtimes/choose-runtime.ts';
 import { adminOf } from '../../src/servers/registry.ts';
+import { chooseRuntime } from '../../src/servers/runtimes/choose-runtime.ts';
 import { standInImages } from './images.ts';
 
 export async function testLabSession(

@@ -5,12 +5,12 @@
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { extraScenesOf } from '../../scripts/libraries/long-lease-scene.ts';
+import { countOutcomes } from '../../src/common/protocol/injection-results.ts';
+import type { Library } from '../../src/common/protocol/library-list.ts';
+import { type SearchResult, searchSummary } from '../../src/common/protocol/search-result.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { SavedRun } from '../../src/course/session/run-presenter.ts';
-import { buildLibraryClient } from '../../src/libraries/build.ts';
-import { countOutcomes } from '../../src/protocol/injection-results.ts';
-import type { Library } from '../../src/protocol/library-list.ts';
-import { type SearchResult, searchSummary } from '../../src/protocol/search-result.ts';
+import { buildLibraryClient } from '../../src/engine/toolchains/build.ts';
 import { publishedResults } from '../fixtures/library-results.ts';
 import { retryInfrastructureFailures } from './infrastructure-retry.ts';
 import { periodicProgress } from './search-runs.ts';

@@ -1,9 +1,9 @@
 /** Test helpers that wait for the Inspector to report a lock or a warning. */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
+import type { LockRecord } from '../../src/common/protocol/inspector/records.ts';
+import { changeOf } from '../../src/common/protocol/inspector/state.ts';
 import type { Session } from '../../src/inspector/session.ts';
-import type { LockRecord } from '../../src/protocol/inspector/records.ts';
-import { changeOf } from '../../src/protocol/inspector/state.ts';
 import { untilSnapshot } from './sandbox.ts';
 
 type Processes = readonly { readonly pid?: number | undefined }[];

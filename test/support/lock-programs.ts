@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { buildLibraryClient } from '../../src/libraries/build.ts';
-import { commandOf } from '../../src/platform/programming-languages.ts';
-import { libraries } from '../../src/protocol/library-list.ts';
+import { commandOf } from '../../src/common/platform/programming-languages.ts';
+import { libraries } from '../../src/common/protocol/library-list.ts';
+import { buildLibraryClient } from '../../src/engine/toolchains/build.ts';
 
 export interface LockProgram {
   readonly pid: number | undefined;

@@ -2,10 +2,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
-import { buildCached } from '../../src/libraries/build.ts';
-import { type Build, builders, clientJdk } from '../../src/libraries/builders.ts';
-import { findPythonWithPip } from '../../src/libraries/find-python.ts';
-import { fetchJars, type Jars } from '../../src/platform/downloads/maven.ts';
+import { fetchJars, type Jars } from '../../src/common/platform/downloads/maven.ts';
+import { buildCached } from '../../src/engine/toolchains/build.ts';
+import { type Build, builders, clientJdk } from '../../src/engine/toolchains/builders.ts';
+import { findPythonWithPip } from '../../src/engine/toolchains/find-python.ts';
 
 const fixtures = join(root, 'test', 'fixtures', 'mysql-drivers');
 

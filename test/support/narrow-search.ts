@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
+import type { PublishedCaseName } from '../../src/common/protocol/published-faults.ts';
+import { publishedNames } from '../../src/common/protocol/published-faults.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { FaultCasePlan } from '../../src/engine/search/fault-case-plan.ts';
 import type { InjectionPoint } from '../../src/engine/search/injection-points.ts';
 import type { Scenario } from '../../src/engine/search/scenario.ts';
-import type { PublishedCaseName } from '../../src/protocol/published-faults.ts';
-import { publishedNames } from '../../src/protocol/published-faults.ts';
 
 /** A fault case, or another systematic phase of a search. */
 export type SearchPart = PublishedCaseName | 'scripts' | 'race' | 'partitions' | 'scenarios';

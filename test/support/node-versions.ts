@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeFolder, npm } from '../../scripts/setup/npm-packages.ts';
-import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
+import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
 import { isFullSuite } from './full-suite.ts';
 
 /**

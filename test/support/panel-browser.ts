@@ -8,10 +8,10 @@ import type { AddressInfo } from 'node:net';
 import { basename } from 'node:path';
 import { build } from 'esbuild';
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
-import { panelHtml } from '../../src/host/panel/webview-html.ts';
-import type { FromPanel, ToPanel } from '../../src/protocol/panel-messages.ts';
-import { emptyView, type View, type ViewMessage } from '../../src/protocol/panel-state.ts';
-import type { Language } from '../../src/protocol/text.ts';
+import type { FromPanel, ToPanel } from '../../src/common/protocol/panel-messages.ts';
+import { emptyView, type View, type ViewMessage } from '../../src/common/protocol/panel-state.ts';
+import type { Language } from '../../src/common/protocol/text.ts';
+import { panelHtml } from '../../src/extension/panel/webview-html.ts';
 import { chromiumFlags, chromiumPath } from './chromium.ts';
 import themes from './themes.json' with { type: 'json' };
 

@@ -1,8 +1,8 @@
 /** Panel view fixtures modeled on the `redis-lock` lab. */
-import type { LabInfo } from '../../src/protocol/catalogue.ts';
-import type { History } from '../../src/protocol/history.ts';
-import type { LabState, View } from '../../src/protocol/panel-state.ts';
-import { text } from '../../src/protocol/text.ts';
+import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
+import type { History } from '../../src/common/protocol/history.ts';
+import type { LabState, View } from '../../src/common/protocol/panel-state.ts';
+import { text } from '../../src/common/protocol/text.ts';
 
 export const redisLockInfo: LabInfo = {
   searched: true,

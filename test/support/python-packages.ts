@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeFolder } from '../../scripts/setup/npm-packages.ts';
 import { run } from '../../scripts/setup/run-command.ts';
-import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
+import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
 
 /** Installs the requirements into a cache folder, once for each version of `python3`, and returns it for PYTHONPATH. */
 export async function pythonPackages(requirements: string): Promise<string> {

@@ -3,8 +3,8 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
-import { labFixturesFolder } from '../../src/platform/package-paths.ts';
-import type { History, HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
+import { labFixturesFolder } from '../../src/common/platform/package-paths.ts';
+import type { History, HistoryEvent, RunHeader } from '../../src/common/protocol/history.ts';
 
 /** Returns the names of all recorded runs of built-in clients, such as 'saga/naive/late-refusal'. */
 export function recordedNames(): string[] {

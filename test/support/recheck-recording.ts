@@ -1,7 +1,7 @@
+import type { History, Verdict } from '../../src/common/protocol/history.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import { findScene } from '../../src/course/lookup.ts';
 import { withSummary } from '../../src/course/summarize-run.ts';
-import type { History, Verdict } from '../../src/protocol/history.ts';
 import { recorded } from './read-recording.ts';
 
 /** Loads a recorded run and recomputes its verdict, because the stored verdict may have outdated wording. */

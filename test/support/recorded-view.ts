@@ -1,7 +1,7 @@
+import type { View } from '../../src/common/protocol/panel-state.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import { findById } from '../../src/course/lookup.ts';
 import { labs } from '../../src/labs/index.ts';
-import type { View } from '../../src/protocol/panel-state.ts';
 import { viewOf } from './panel-views.ts';
 import { rechecked } from './recheck-recording.ts';
 

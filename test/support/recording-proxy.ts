@@ -1,11 +1,11 @@
 /** A sandbox proxy that records the observed traffic so that tests can inspect it. */
 import { EventEmitter, once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import type { InspectedKind } from '../../src/common/protocol/inspector/records.ts';
 import { ClientFaults } from '../../src/inspector/proxy/client-faults.ts';
 import { type ProxyOptions, SandboxProxy } from '../../src/inspector/proxy/proxy.ts';
 import type { Command, Connection, Reply, TrafficSink } from '../../src/inspector/traffic.ts';
-import type { Address } from '../../src/network/link.ts';
-import type { InspectedKind } from '../../src/protocol/inspector/records.ts';
+import type { Address } from '../../src/servers/network/link.ts';
 
 export class RecordingSink extends EventEmitter implements TrafficSink {
   readonly connections: Connection[] = [];

@@ -8,12 +8,12 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { brotliCompress, brotliDecompressSync } from 'node:zlib';
-import type { CheckResult } from '../../src/checkers/core/check-result.ts';
+import { parseHistory } from '../../src/common/history/read.ts';
+import { labFixturesFolder, labsFolder } from '../../src/common/platform/package-paths.ts';
+import type { HistoryEvent, Verdict } from '../../src/common/protocol/history.ts';
 import { hardestFirst, isInExercise, type Lab, type Scene } from '../../src/course/lab.ts';
 import { answersOf, sourceOf } from '../../src/course/verification/sample-answers.ts';
-import { parseHistory } from '../../src/history/read.ts';
-import { labFixturesFolder, labsFolder } from '../../src/platform/package-paths.ts';
-import type { HistoryEvent, Verdict } from '../../src/protocol/history.ts';
+import type { CheckResult } from '../../src/engine/checkers/core/check-result.ts';
 
 /** A client implementation to record runs for. */
 export interface Code {
@@ -108,14 +108,14 @@ function digestOf(lab: Lab, { file }: Code, { processes }: Scene): string {
 }
 
 /**
- * Returns `file` and its transitive imports from src/labs, src/workloads and src/patterns. Checkers and fault search
+ * Returns `file` and its transitive imports from src/labs, src/course/workloads and src/patterns. Checkers and fault search
  * definitions are excluded, because they do not affect a run.
  */
 function withImports(lab: Lab, file: string, found = new Set<string>()): ReadonlySet<string> {
   found.add(file);
   for (const [, path = ''] of codeIn(lab, file).matchAll(/\b(?:import|export) (?!type )[^;']*from '(\.[^']+)'/g)) {
     const next = join(dirname(file), path);
-    const isOwned = /[/\\]src[/\\](labs|patterns|workloads)[/\\]/.test(next);
+    const isOwned = /[/\\]src[/\\](labs|patterns|course[/\\]workloads)[/\\]/.test(next);
     if (isOwned && !found.has(next) && !/\/(check-result|lab-search)\.ts'/.test(codeIn(lab, next)))
       withImports(lab, next, found);
   }

@@ -1,6 +1,6 @@
 /** Synthetic histories of the `redis-lock` lab for panel tests. */
-import type { History } from '../../src/protocol/history.ts';
-import { text } from '../../src/protocol/text.ts';
+import type { History } from '../../src/common/protocol/history.ts';
+import { text } from '../../src/common/protocol/text.ts';
 import { HistoryBuilder } from './history-builder.ts';
 
 const ttl = 1500;

@@ -1,8 +1,8 @@
 /** A synthetic history of the `redlock` lab for panel tests, in which one of five masters loses its vote. */
-import type { LabInfo } from '../../src/protocol/catalogue.ts';
-import type { History } from '../../src/protocol/history.ts';
-import type { View } from '../../src/protocol/panel-state.ts';
-import { text } from '../../src/protocol/text.ts';
+import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
+import type { History } from '../../src/common/protocol/history.ts';
+import type { View } from '../../src/common/protocol/panel-state.ts';
+import { text } from '../../src/common/protocol/text.ts';
 import { HistoryBuilder, lockKey } from './history-builder.ts';
 import { redisLockInfo, viewOf } from './panel-views.ts';
 

@@ -1,8 +1,8 @@
 /** Builds long histories from recorded runs, for measuring how the checkers scale. */
 
+import type { History, HistoryEvent } from '../../src/common/protocol/history.ts';
 import type { Lab, Scene } from '../../src/course/lab.ts';
 import { scheduledScene } from '../../src/course/lab-plan.ts';
-import type { History, HistoryEvent } from '../../src/protocol/history.ts';
 import { recorded, recordedNames } from './read-recording.ts';
 
 export interface CheckerCase {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import type { InspectedKind } from '../../src/protocol/inspector/records.ts';
+import type { InspectedKind } from '../../src/common/protocol/inspector/records.ts';
 import { ZooKeeperSession } from '../../src/servers/zookeeper/connection.ts';
 import { type TestSandbox, untilSnapshot } from './sandbox.ts';
 

@@ -1,8 +1,9 @@
 /** Test helpers that start a sandbox and wait for the Inspector to reach a given state. */
+
+import type { InspectedKind, Snapshot } from '../../src/common/protocol/inspector/records.ts';
+import { parseSettings } from '../../src/common/protocol/settings.ts';
 import { type StartedSandbox, startSandbox } from '../../src/inspector/sandbox/sandbox.ts';
 import type { Session } from '../../src/inspector/session.ts';
-import type { InspectedKind, Snapshot } from '../../src/protocol/inspector/records.ts';
-import { parseSettings } from '../../src/protocol/settings.ts';
 import { standInImages } from './images.ts';
 
 export interface TestSandboxOptions {

@@ -1,7 +1,7 @@
 /** A fake lab process for testing the host's side of the protocol. The requested lab ID selects its behavior. */
-import type { LabProcessMessage, Request } from '../../src/protocol/lab-process-messages.ts';
-import { emptyView } from '../../src/protocol/panel-state.ts';
-import { text } from '../../src/protocol/text.ts';
+import type { LabProcessMessage, Request } from '../../src/common/protocol/lab-process-messages.ts';
+import { emptyView } from '../../src/common/protocol/panel-state.ts';
+import { text } from '../../src/common/protocol/text.ts';
 
 const send = (message: LabProcessMessage): void => void process.send?.(message);
 const waiting = new Set<number>();

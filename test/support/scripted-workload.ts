@@ -1,6 +1,6 @@
+import { text } from '../../src/common/protocol/text.ts';
 import type { Workload } from '../../src/engine/search/workload/workload.ts';
 import type { Stage } from '../../src/engine/stage/stage.ts';
-import { text } from '../../src/protocol/text.ts';
 
 /** Returns a workload whose first request runs a handwritten script. Later requests do nothing. */
 export function scriptedWorkload(run: (stage: Stage) => Promise<void>): Workload<number> {

@@ -2,9 +2,9 @@
 import { hash } from 'node:crypto';
 import { globSync } from 'node:fs';
 import { basename, dirname, join, parse } from 'node:path';
+import { labFixturesFolder, labsFolder } from '../../src/common/platform/package-paths.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import { type Answer, answersOf, searchedAnswersOf } from '../../src/course/verification/sample-answers.ts';
-import { labFixturesFolder, labsFolder } from '../../src/platform/package-paths.ts';
 
 export interface SearchCase extends Pick<Answer, 'id' | 'kind'> {
   /** The absolute path of the code to test. If omitted, `id` identifies one of the lab's built-in clients. */

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { projectLayouts } from '../../src/common/platform/files/exercise-projects.ts';
+import { labsFolder } from '../../src/common/platform/package-paths.ts';
+import type { Language } from '../../src/common/protocol/text.ts';
 import { starterProject } from '../../src/course/exercises/starter-code.ts';
-import { projectLayouts } from '../../src/platform/files/exercise-projects.ts';
-import { labsFolder } from '../../src/platform/package-paths.ts';
-import type { Language } from '../../src/protocol/text.ts';
 
 /**
  * Writes the project for an exercise source, such as `exercise.go`, into a new subfolder of `parent`.

@@ -1,8 +1,8 @@
 /** Loads recorded runs as the panel receives them, with the current verdict text and summary. */
 
 import { globSync } from 'node:fs';
+import type { History, Verdict } from '../../src/common/protocol/history.ts';
 import type { Lab } from '../../src/course/lab.ts';
-import type { History, Verdict } from '../../src/protocol/history.ts';
 import { rechecked } from './recheck-recording.ts';
 import { recordingsOf } from './recordings.ts';
 

@@ -1,5 +1,5 @@
 /** A synthetic thundering herd: 20 clients watch A's node, A's release wakes them all, and B acquires the lock. */
-import type { History, HistoryEvent, Unrecorded } from '../../src/protocol/history.ts';
+import type { History, HistoryEvent, Unrecorded } from '../../src/common/protocol/history.ts';
 
 const key = '/order-42';
 const ms = 1e6;

@@ -1,8 +1,9 @@
 /** Drives a lock tracker with scripted traffic and a manual clock. */
+
+import type { KeyPatterns } from '../../src/common/protocol/inspector/controls.ts';
+import type { LockRecord } from '../../src/common/protocol/inspector/records.ts';
 import type { Finding, Tracker, TrackerContext } from '../../src/inspector/tracker.ts';
 import type { Command, Connection } from '../../src/inspector/traffic.ts';
-import type { KeyPatterns } from '../../src/protocol/inspector/controls.ts';
-import type { LockRecord } from '../../src/protocol/inspector/records.ts';
 import type { Sample } from '../../src/servers/core/sample-types.ts';
 
 export class TrackerHarness {

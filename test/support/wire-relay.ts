@@ -1,9 +1,9 @@
 /** Captures the history events that a program's server traffic produces. */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { loadWireProtocol } from '../../src/clients/load-connector.ts';
-import { Tracer } from '../../src/instrumentation/tracer.ts';
-import { openTracingRelay } from '../../src/instrumentation/wire/tracing-relay.ts';
-import type { ClientLink } from '../../src/protocol/client-messages.ts';
+import type { ClientLink } from '../../src/common/protocol/client-messages.ts';
+import { loadWireProtocol } from '../../src/engine/clients/load-connector.ts';
+import { Tracer } from '../../src/servers/instrumentation/tracer.ts';
+import { openTracingRelay } from '../../src/servers/instrumentation/wire/tracing-relay.ts';
 
 /**
  * Runs `use` as one operation and returns a line per event, such as 'invoke redis.get ["k"]'. Rethrows any error from

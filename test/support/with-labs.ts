@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
 import { type SessionContext, withLabSession } from '../../src/cli/with-lab-session.ts';
+import { parseSettings } from '../../src/common/protocol/settings.ts';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import { labs as builtIn } from '../../src/labs/index.ts';
-import { parseSettings } from '../../src/protocol/settings.ts';
 import { standInImages } from './images.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** The workspace lab fixture, and helpers that derive other labs from it. */
 import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { LabFile } from '../../src/workspace-labs/schema.ts';
+import type { LabFile } from '../../src/course/workspace-labs/schema.ts';
 
 /** A workspace with one lab, 'order-lock', which defines the `redis-lock` scenes in JSON. */
 export const fixtureWorkspace = join(import.meta.dirname, '../fixtures/workspace-lab');

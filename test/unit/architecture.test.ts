@@ -3,77 +3,113 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
-import { faultKinds } from '../../src/protocol/faults.ts';
-import { publishedCaseNames } from '../../src/protocol/published-faults.ts';
+import { faultKinds } from '../../src/common/protocol/faults.ts';
+import { publishedCaseNames } from '../../src/common/protocol/published-faults.ts';
 import { findCycles, findFiles, type Import, importsOf } from '../support/import-graph.ts';
 
-const base = ['protocol', 'redaction', 'platform'];
-const labRunner = [...base, 'runtimes', 'engine', 'course', 'labs', 'workspace-labs', 'libraries'];
+/** The modules that also run in the browser. */
+const portable = ['common/protocol', 'common/sql', 'common/run-model'];
+const base = [...portable, 'common/redaction', 'common/platform'];
+const tracing = ['servers/network', 'servers/instrumentation'];
+const running = ['servers', 'servers/network', 'servers/runtimes', 'servers/driver-hooks'];
+const labParts = [...portable, 'common/platform', 'engine/checkers', 'engine', 'course'];
+const labRunner = [
+  ...base,
+  'servers/runtimes',
+  'engine',
+  'engine/toolchains',
+  'course',
+  'course/workspace-labs',
+  'labs',
+];
+const serviceFile = 'break-my-service/service-file';
 
-/** Maps webview/ and each folder in src/ to the src/ folders that it may import from. */
+/**
+ * Maps each module to the folders that it may import from. A module is a folder without the subfolders that are modules
+ * themselves, so access to `engine` does not include `engine/checkers`.
+ */
 const mayImport: Record<string, readonly string[]> = {
-  protocol: [],
+  'common/sql': [],
+  'common/protocol': ['common/sql'],
+  'common/run-model': ['common/sql', 'common/protocol'],
+  'common/learner-api': [],
+  'common/redaction': portable,
+  'common/platform': [...portable, 'common/redaction'],
+  'common/history': base,
   patterns: [],
-  'learner-api': [],
-  network: [],
-  'driver-hooks': base,
-  redaction: ['protocol'],
-  checkers: ['protocol'],
-  platform: ['protocol', 'redaction'],
-  history: base,
-  libraries: base,
-  instrumentation: [...base, 'learner-api', 'network'],
-  servers: [...base, 'learner-api', 'network', 'instrumentation'],
-  clients: [...base, 'learner-api', 'network', 'instrumentation', 'servers', 'driver-hooks'],
-  runtimes: [...base, 'network', 'servers'],
-  engine: [...base, 'network', 'servers', 'runtimes', 'checkers/core', 'driver-hooks'],
-  inspector: [...base, 'network', 'servers', 'runtimes', 'instrumentation', 'driver-hooks', 'engine/servers'],
-  'app-file': [...base, 'history'],
-  'app-testing': [
+  'servers/network': [],
+  'servers/driver-hooks': base,
+  'servers/instrumentation': [...base, 'common/learner-api', 'servers/network'],
+  servers: [...base, ...tracing, 'common/learner-api'],
+  'servers/runtimes': [...base, 'servers/network', 'servers'],
+  'engine/checkers': portable,
+  'engine/toolchains': base,
+  'engine/clients': [...base, ...tracing, 'common/learner-api', 'servers', 'servers/driver-hooks'],
+  engine: [...base, ...running, 'engine/checkers/core'],
+  inspector: [...base, ...running, ...tracing, 'engine/servers'],
+  'inspector/process': [...base, 'servers/runtimes', 'inspector'],
+  [serviceFile]: [...base, 'common/history'],
+  'break-my-service': [
     ...base,
-    'app-file',
-    'checkers/core',
-    'driver-hooks',
+    ...running,
+    ...tracing,
+    serviceFile,
+    'common/history',
     'engine',
-    'history',
+    'engine/checkers/core',
     'inspector',
-    'instrumentation',
-    'network',
-    'runtimes',
-    'servers',
   ],
-  course: [...base, 'servers', 'runtimes', 'checkers/core', 'history', 'engine', 'libraries'],
-  workloads: ['protocol', 'platform', 'checkers', 'engine', 'course'],
-  labs: ['protocol', 'platform', 'checkers', 'engine', 'course', 'workloads', 'patterns'],
-  'workspace-labs': [...base, 'checkers', 'history', 'engine', 'course', 'workloads'],
-  sharing: [...base, 'history', 'course/documents'],
-  'public-api': ['checkers', 'history', 'patterns'],
-  'inspector-process': [...base, 'runtimes', 'inspector'],
-  'app-process': [...base, 'runtimes', 'app-file', 'app-testing'],
-  'lab-process': labRunner,
-  cli: [...labRunner, 'checkers/core', 'history', 'inspector', 'sharing', 'driver-hooks', 'app-file', 'app-testing'],
-  host: [...base, 'app-file', 'history', 'sharing', 'course/documents', 'course/exercises'],
-  'extension.ts': ['protocol', 'host'],
-  webview: ['protocol'],
+  'break-my-service/process': [...base, 'servers/runtimes', serviceFile, 'break-my-service'],
+  course: [
+    ...base,
+    'common/history',
+    'servers',
+    'servers/runtimes',
+    'engine',
+    'engine/checkers/core',
+    'engine/toolchains',
+  ],
+  'course/workloads': labParts,
+  'course/workspace-labs': [...base, ...labParts, 'common/history', 'course/workloads'],
+  'course/sharing': [...base, 'common/history', 'course/documents'],
+  'course/process': labRunner,
+  labs: [...labParts, 'course/workloads', 'patterns'],
+  'cli/public-api': ['engine/checkers', 'common/history', 'common/run-model', 'patterns'],
+  cli: [
+    ...labRunner,
+    'common/history',
+    'servers/driver-hooks',
+    'engine/checkers/core',
+    'course/sharing',
+    'inspector',
+    serviceFile,
+    'break-my-service',
+  ],
+  extension: [...base, serviceFile, 'common/history', 'course/sharing', 'course/documents', 'course/exercises'],
+  webview: portable,
 };
 
-/** Packages that only certain folders may import. */
+/** Packages that only certain modules may import. */
 const packageUsers: Record<string, readonly string[]> = {
-  vscode: ['host', 'extension.ts'],
+  vscode: ['extension'],
   lit: ['webview'],
-  testcontainers: ['runtimes'],
-  ioredis: ['servers', 'learner-api'],
+  testcontainers: ['servers/runtimes'],
+  ioredis: ['servers', 'common/learner-api'],
   pg: ['servers'],
   mysql2: ['servers'],
   'node-zookeeper-client': ['servers'],
-  amaro: ['clients'],
+  amaro: ['engine/clients'],
 };
 
 const files = findFiles('{src,webview}/**/*.ts').filter((file) => !file.endsWith('.d.ts'));
 const imports = files.flatMap(importsOf);
 const localImports = imports.filter(({ isPackage }) => !isPackage);
 
-const folderOf = (file: string): string => file.replace(/^src\//, '').split('/')[0] ?? '';
+function moduleOf(path: string): string {
+  const [folder = '', subfolder] = path.replace(/^src\//, '').split('/');
+  return `${folder}/${subfolder}` in mayImport ? `${folder}/${subfolder}` : folder;
+}
+
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 const codeOf = (file: string): string => read(file).replace(/\/\*[\s\S]*?\*\/|\/\/.*/g, '');
 const assertNone = (found: readonly string[]): void => assert.deepEqual(found, []);
@@ -89,45 +125,47 @@ function cyclesBetween(groupOf: (file: string) => string): string[] {
 describe('architecture', () => {
   it('finds package, type-only and computed imports', () => {
     const targets = (file: string) => importsOf(file).map(({ target }) => target);
-    assert.ok(targets('src/protocol/history.ts').includes('valibot'));
-    assert.ok(targets('src/engine/plan.ts').includes('src/protocol/history.ts'));
+    assert.ok(targets('src/common/protocol/history.ts').includes('valibot'));
+    assert.ok(targets('src/engine/plan.ts').includes('src/common/protocol/history.ts'));
     assert.ok(targets('src/labs/index.ts').includes('src/labs/saga/lab.ts'));
   });
 
   it('has a rule for every folder, and no other loose file in src/', () => {
-    assert.deepEqual(new Set(files.map(folderOf)), new Set(Object.keys(mayImport)));
+    assert.deepEqual(new Set(files.map(moduleOf)), new Set(Object.keys(mayImport)));
   });
 
   it('allows only the listed imports between folders', () => {
     forbidImports(({ file, target, isPackage }) => {
-      if (isPackage || folderOf(file) === folderOf(target)) return false;
-      return !mayImport[folderOf(file)]?.some((folder) => target.startsWith(`src/${folder}/`));
+      if (isPackage || moduleOf(file) === moduleOf(target)) return false;
+      return !mayImport[moduleOf(file)]?.some(
+        (folder) => moduleOf(folder) === moduleOf(target) && target.startsWith(`src/${folder}/`),
+      );
     });
   });
 
   it('has no import cycle between files', () => {
     assertNone(findCycles([...localImports, ...findFiles('{scripts,test/support}/**/*.ts').flatMap(importsOf)]));
-    const backEdge = { file: 'src/protocol/text.ts', target: 'src/engine/plan.ts' };
+    const backEdge = { file: 'src/common/protocol/text.ts', target: 'src/engine/plan.ts' };
     assert.notDeepEqual(findCycles([...localImports, backEdge]), []);
   });
 
-  it('has no import cycle between top-level folders, or between the layers of the engine', () => {
-    assertNone(cyclesBetween(folderOf));
+  it('has no import cycle between modules, or between the layers of the engine', () => {
+    assertNone(cyclesBetween(moduleOf));
     assertNone(cyclesBetween((file) => /^src\/engine\/[^/]+/.exec(file)?.[0] ?? file));
   });
 
   it('keeps the course out of the engine', () => {
-    const courseProtocol = /^src\/protocol\/(catalogue|panel-|interview-|client-choices|lab-)/;
-    forbidImports(({ file, target }) => folderOf(file) === 'engine' && courseProtocol.test(target));
+    const courseProtocol = /^src\/common\/protocol\/(catalogue|panel-|interview-|client-choices|lab-)/;
+    forbidImports(({ file, target }) => moduleOf(file) === 'engine' && courseProtocol.test(target));
     const specific = /redis|zookeeper|postgres|labsFolder/i;
-    assertNone(files.filter((file) => folderOf(file) === 'engine' && specific.test(codeOf(file))));
+    assertNone(files.filter((file) => moduleOf(file) === 'engine' && specific.test(codeOf(file))));
   });
 
   it('keeps the engine out of the extension host', () => {
-    const reached = new Set(['src/extension.ts']);
+    const reached = new Set(['src/extension/main.ts']);
     for (const file of reached) for (const found of localImports) if (found.file === file) reached.add(found.target);
     assert.ok(reached.has('src/course/exercises/progress.ts'));
-    assertNone([...reached].filter((file) => ['engine', 'servers', 'runtimes'].includes(folderOf(file))));
+    assertNone([...reached].filter((file) => ['engine', 'servers', 'servers/runtimes'].includes(moduleOf(file))));
   });
 
   it('has only labs in src/labs/, and no tests or fixtures in src/', () => {
@@ -142,19 +180,21 @@ describe('architecture', () => {
     const names = publishedCaseNames.filter((name) => name.includes('-') && !faultKinds.some((kind) => kind === name));
     const pattern = new RegExp(`'(${names.join('|')})'`);
     const users = files.filter((file) => !file.endsWith('/lab.ts') && pattern.test(codeOf(file)));
-    assert.deepEqual(users, ['src/protocol/published-faults.ts']);
+    assert.deepEqual(users, ['src/common/protocol/published-faults.ts']);
   });
 
   it('restricts drivers and frameworks to their folders', () => {
     forbidImports(
-      ({ file, target, isPackage }) => isPackage && packageUsers[folderOf(target)]?.includes(folderOf(file)) === false,
+      ({ file, target, isPackage }) => isPackage && packageUsers[moduleOf(target)]?.includes(moduleOf(file)) === false,
     );
   });
 
-  it('allows only valibot in the protocol, and only Node modules in patterns', () => {
-    forbidImports(({ file, target, isPackage }) => isPackage && folderOf(file) === 'protocol' && target !== 'valibot');
+  it('allows only valibot in portable modules, and only Node modules in patterns', () => {
     forbidImports(
-      ({ file, target, isPackage }) => isPackage && folderOf(file) === 'patterns' && !/^node:/.test(target),
+      ({ file, target, isPackage }) => isPackage && portable.includes(moduleOf(file)) && target !== 'valibot',
+    );
+    forbidImports(
+      ({ file, target, isPackage }) => isPackage && moduleOf(file) === 'patterns' && !/^node:/.test(target),
     );
   });
 

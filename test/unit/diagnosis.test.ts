@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import { describeReplays } from '../../src/common/protocol/diagnosis.ts';
+import { reportOf } from '../../src/common/protocol/errors.ts';
+import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import { SourceIndex } from '../../src/engine/diagnosis/source-index.ts';
 import { clientError } from '../../src/engine/processes/client-errors.ts';
 import { adviceFor } from '../../src/engine/processes/error-advice.ts';
 import { watchLoading } from '../../src/engine/processes/hang-detection.ts';
-import { describeReplays } from '../../src/protocol/diagnosis.ts';
-import { reportOf } from '../../src/protocol/errors.ts';
-import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { diagnosisOf, recordedFailure } from '../support/search-failures.ts';
 
 describe('the diagnosis of a failure', () => {

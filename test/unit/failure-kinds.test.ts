@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
-import { failureKinds, kindOf } from '../../src/protocol/failure-kinds.ts';
+import { failureKinds, kindOf } from '../../src/common/protocol/failure-kinds.ts';
 
 function matchesIn(files: string[], pattern: RegExp): string[] {
   return globSync(files, { cwd: root }).flatMap((file) =>
@@ -12,7 +12,7 @@ function matchesIn(files: string[], pattern: RegExp): string[] {
 
 describe('the kinds of failure', () => {
   it('cover every violation that a checker names or a recording contains', () => {
-    const sources = ['src/{checkers,workloads,labs,engine,workspace-labs,app-testing}/**/*.ts'];
+    const sources = ['src/{course/workloads,course/workspace-labs,labs,engine,break-my-service}/**/*.ts'];
     const expressions = [
       ...matchesIn(sources, /outcome: 'violated'(?: as const)?,\s+name: ([^,]+)/g),
       ...matchesIn(sources, /\b(?:violation|violated|broken|excess)\(\s*(?:events,\s*)?([^,()]+),/g),
@@ -24,7 +24,7 @@ describe('the kinds of failure', () => {
     const recorded = matchesIn(['test/fixtures/labs/*/recorded/verdicts.txt'], /· violated · (\S+)/g);
     assert.ok(named.length > 40 && recorded.length > 40);
     const missing = [...new Set([...named, ...recorded])].filter((name) => !kindOf({ name }));
-    assert.deepEqual(missing, [], 'Add these names to src/protocol/failure-kinds.ts.');
+    assert.deepEqual(missing, [], 'Add these names to src/common/protocol/failure-kinds.ts.');
   });
 
   it('list each name once', () => {

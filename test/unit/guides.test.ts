@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { labs } from '../../src/labs/index.ts';
-import { labsFolder } from '../../src/platform/package-paths.ts';
 
 const [punctuation, space] = [/[\p{P}\p{S}]/u, /\s/];
 

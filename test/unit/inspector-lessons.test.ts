@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { remedies } from '../../src/app-testing/report/remedies.ts';
+import { remedies } from '../../src/break-my-service/report/remedies.ts';
+import { lessons } from '../../src/common/protocol/inspector/warning-lessons.ts';
 import { guideFile, parseGuide } from '../../src/course/guides/parse-guide.ts';
-import { lessons } from '../../src/protocol/inspector/warning-lessons.ts';
 
 describe('lessons linked from Inspector warnings and service findings', () => {
   it('name scenes and headings that exist in both guides', async () => {

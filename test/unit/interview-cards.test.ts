@@ -1,9 +1,9 @@
 /** Tests the labs' interview cards and the page that is generated from them. */
 import assert from 'node:assert/strict';
+import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
+import { questionsPage } from '../../src/common/protocol/interview-questions.ts';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
-import type { LabInfo } from '../../src/protocol/catalogue.ts';
-import { questionsPage } from '../../src/protocol/interview-questions.ts';
 
 describe('interview cards', () => {
   let catalogue: readonly LabInfo[];

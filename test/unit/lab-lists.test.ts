@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { guideOf, listings } from '../../scripts/generate/lab-listings.ts';
+import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
+import { text } from '../../src/common/protocol/text.ts';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
-import type { LabInfo } from '../../src/protocol/catalogue.ts';
-import { text } from '../../src/protocol/text.ts';
 import { redisLockInfo } from '../support/panel-views.ts';
 
 const another: LabInfo = { ...redisLockInfo, id: 'fair', title: text('Read-write lock in a queue', '排队的读写锁') };

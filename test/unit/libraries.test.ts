@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { helpLines } from '../../src/cli/arguments/help.ts';
-import { versionOf } from '../../src/libraries/library-files.ts';
-import { libraries } from '../../src/protocol/library-list.ts';
+import { libraries } from '../../src/common/protocol/library-list.ts';
+import { versionOf } from '../../src/engine/toolchains/library-files.ts';
 
 describe('libraries', () => {
   it('are pinned', () => {

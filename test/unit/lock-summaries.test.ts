@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { checkExclusion } from '../../src/checkers/locks/exclusion/mutual-exclusion.ts';
-import { checkLock } from '../../src/checkers/locks/granted-and-released.ts';
+import type { RunSummary } from '../../src/common/protocol/run-summary.ts';
+import { lockSummarizer } from '../../src/course/workloads/locks/summary/lock-summarizer.ts';
+import { checkExclusion } from '../../src/engine/checkers/locks/exclusion/mutual-exclusion.ts';
+import { checkLock } from '../../src/engine/checkers/locks/granted-and-released.ts';
 import { labs } from '../../src/labs/index.ts';
-import type { RunSummary } from '../../src/protocol/run-summary.ts';
-import { lockSummarizer } from '../../src/workloads/locks/summary/lock-summarizer.ts';
 import { HistoryBuilder, lockKey } from '../support/history-builder.ts';
 import { summarizedRuns } from '../support/summarized-runs.ts';
 

@@ -1,8 +1,8 @@
 /** Checks the summary of every recorded run against its history and its verdict. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import type { RunSummary } from '../../src/common/protocol/run-summary.ts';
 import { labs } from '../../src/labs/index.ts';
-import type { RunSummary } from '../../src/protocol/run-summary.ts';
 import { golden, keepGolden, sameAsGolden } from '../support/golden.ts';
 import { recordingsOf } from '../support/recordings.ts';
 import { type SummarizedRun, summarizedRuns } from '../support/summarized-runs.ts';

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Verdict } from '../../src/common/protocol/history.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import { searchedAnswersOf, sourceOf } from '../../src/course/verification/sample-answers.ts';
 import { labs } from '../../src/labs/index.ts';
-import type { Verdict } from '../../src/protocol/history.ts';
 import { golden, keepGolden, sameAsGolden, wordsOf } from '../support/golden.ts';
 import { codesOf, isAsClaimed, type Run, recordingsOf, runsOf } from '../support/recordings.ts';
 

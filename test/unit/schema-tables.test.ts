@@ -6,7 +6,7 @@ import { moduleSection } from '../../scripts/generate/pattern-reference.ts';
 import { schemaTables } from '../../scripts/generate/schema-tables.ts';
 import { type Command, commands } from '../../src/cli/arguments/command-definitions.ts';
 import { globalOptions } from '../../src/cli/arguments/shared-options.ts';
-import { settingKeys } from '../../src/host/manifest-ids.ts';
+import { settingKeys } from '../../src/extension/manifest-ids.ts';
 import { keepGolden, sameAsGolden } from '../support/golden.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { language } from '../../src/cli/arguments/language-and-usage-error.ts';
 import { formatSearch } from '../../src/cli/output/search-result.ts';
-import { isFullyTested, type PointResult } from '../../src/protocol/injection-results.ts';
-import type { PublishedCaseName } from '../../src/protocol/published-faults.ts';
-import { type SearchResult, searchSummary, solvesExercise } from '../../src/protocol/search-result.ts';
-import { text } from '../../src/protocol/text.ts';
+import { isFullyTested, type PointResult } from '../../src/common/protocol/injection-results.ts';
+import type { PublishedCaseName } from '../../src/common/protocol/published-faults.ts';
+import { type SearchResult, searchSummary, solvesExercise } from '../../src/common/protocol/search-result.ts';
+import { text } from '../../src/common/protocol/text.ts';
 
 type Outcome = PointResult['trials'][number]['outcome'];
 

@@ -1,8 +1,8 @@
 /** Compares the service labs' summaries with their raw histories, without using the checkers' analyses. */
 import assert from 'node:assert/strict';
+import type { HistoryEvent, ServerState } from '../../src/common/protocol/history.ts';
+import type { RunSummary } from '../../src/common/protocol/run-summary.ts';
 import { labs } from '../../src/labs/index.ts';
-import type { HistoryEvent, ServerState } from '../../src/protocol/history.ts';
-import type { RunSummary } from '../../src/protocol/run-summary.ts';
 import { type SummarizedRun, summarizedRuns } from '../support/summarized-runs.ts';
 
 interface Run extends SummarizedRun, RunSummary {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { CrashPoints } from '../../src/instrumentation/crash-points.ts';
-import { effectOf, leavesTransactionOpen, verbOf } from '../../src/protocol/command-classification.ts';
-import { matchesPhrase, statementPhrase } from '../../src/protocol/sql-statements.ts';
+import { effectOf, leavesTransactionOpen, verbOf } from '../../src/common/protocol/command-classification.ts';
+import { matchesPhrase, statementPhrase } from '../../src/common/protocol/sql-statements.ts';
+import { CrashPoints } from '../../src/servers/instrumentation/crash-points.ts';
 
 function pauses(words: string, args: readonly string[], operation = 'postgres.query'): boolean {
   const points = new CrashPoints(() => {});

@@ -1,8 +1,8 @@
 /** Edits recorded histories so that a claim becomes false, and checks that the summary no longer makes the claim. */
 import assert from 'node:assert/strict';
+import type { HistoryEvent, Verdict } from '../../src/common/protocol/history.ts';
 import { findScene } from '../../src/course/lookup.ts';
 import { labs } from '../../src/labs/index.ts';
-import type { HistoryEvent, Verdict } from '../../src/protocol/history.ts';
 import { rechecked } from '../support/recheck-recording.ts';
 
 type Edit = (event: HistoryEvent, all: readonly HistoryEvent[]) => object | object[];

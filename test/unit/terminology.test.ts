@@ -28,7 +28,7 @@ const files = globSync([
   '{sample,media/walkthrough}/*.md',
   'package.nls*.json',
   'l10n/*.json',
-  'src/{app-file,app-testing,cli,host,runtimes,workspace-labs,engine,course,protocol}/**/*.ts',
+  'src/{break-my-service,cli,extension,servers/runtimes,engine,course,common/protocol}/**/*.ts',
   'src/labs/*/{guide,guide.zh-cn}.md',
   'src/labs/*/{lab,exercise}.ts',
   'scripts/*.ts',

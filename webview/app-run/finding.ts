@@ -1,7 +1,7 @@
 /** The evidence for a finding in the user's service, and the link to the lab that teaches the fix. */
 import { html, nothing, type TemplateResult } from 'lit';
-import type { AppFinding, OffendingRows } from '../../src/protocol/app/evidence.ts';
-import { lessonLabel } from '../../src/protocol/app/panel-report.ts';
+import type { AppFinding, OffendingRows } from '../../src/common/protocol/app/evidence.ts';
+import { lessonLabel } from '../../src/common/protocol/app/panel-report.ts';
 import { link } from '../parts/links.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { strings } from './strings.ts';

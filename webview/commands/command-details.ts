@@ -1,5 +1,5 @@
 /** Formats everything that the history records about a command, without abbreviating it. */
-import { isStatement } from '../../src/protocol/command-classification.ts';
+import { isStatement } from '../../src/common/protocol/command-classification.ts';
 import { commandName, replyState, sourceLineText } from '../model/format.ts';
 import { recordedValue } from '../model/money.ts';
 import type { Operation } from '../model/run-types.ts';

@@ -2,7 +2,7 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import { guard } from 'lit/directives/guard.js';
 import { ref } from 'lit/directives/ref.js';
-import type { Text } from '../../src/protocol/text.ts';
+import type { Text } from '../../src/common/protocol/text.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Operation } from '../model/run-types.ts';
 import { type Frame, say } from '../state/frame.ts';

@@ -1,6 +1,6 @@
 /** The content of one row in the command list. */
 import { html, nothing, type TemplateResult } from 'lit';
-import type { Text } from '../../src/protocol/text.ts';
+import type { Text } from '../../src/common/protocol/text.ts';
 import { formatTime, sourceLineText } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Operation } from '../model/run-types.ts';

@@ -1,7 +1,7 @@
 /** Tooltip content for the timeline element under the pointer or selected with the keyboard. */
 
-import { formatDuration } from '../../src/protocol/duration.ts';
-import type { SourceLine } from '../../src/protocol/history.ts';
+import { formatDuration } from '../../src/common/protocol/duration.ts';
+import type { SourceLine } from '../../src/common/protocol/history.ts';
 import { commandText, formatTime, replyText, rowText, shorten, sourceLineText } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan, Operation } from '../model/run-types.ts';

@@ -1,8 +1,8 @@
 /** Stores the Inspector's state and redraws the view at a limited rate. No timer runs while the view is idle. */
 import { render } from 'lit';
-import type { InspectorStatus, ReceivedMessage } from '../../src/protocol/inspector/panel-messages.ts';
-import type { Inspection } from '../../src/protocol/inspector/state.ts';
-import type { Language } from '../../src/protocol/text.ts';
+import type { InspectorStatus, ReceivedMessage } from '../../src/common/protocol/inspector/panel-messages.ts';
+import type { Inspection } from '../../src/common/protocol/inspector/state.ts';
+import type { Language } from '../../src/common/protocol/text.ts';
 import type { SessionView, View } from './context.ts';
 import { Playback } from './model/playback.ts';
 import { Recording } from './model/recording.ts';

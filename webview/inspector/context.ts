@@ -1,6 +1,6 @@
 /** The context passed to the Inspector's templates. */
-import type { FromInspectorPanel, InspectorStatus } from '../../src/protocol/inspector/panel-messages.ts';
-import type { Language, Text } from '../../src/protocol/text.ts';
+import type { FromInspectorPanel, InspectorStatus } from '../../src/common/protocol/inspector/panel-messages.ts';
+import type { Language, Text } from '../../src/common/protocol/text.ts';
 import type { Playback } from './model/playback.ts';
 import type { Moment } from './model/recording.ts';
 import type { Row } from './model/stable-rows.ts';

@@ -1,6 +1,6 @@
 /** The entry point of the Inspector webview. Messages that do not match the protocol are ignored. */
 import * as v from 'valibot';
-import { type FromInspectorPanel, toInspectorPanel } from '../../src/protocol/inspector/panel-messages.ts';
+import { type FromInspectorPanel, toInspectorPanel } from '../../src/common/protocol/inspector/panel-messages.ts';
 import { registerToolkit } from '../toolkit.ts';
 import { InspectorApp } from './app.ts';
 import { panelPage } from './panel-page.ts';

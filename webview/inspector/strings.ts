@@ -1,6 +1,6 @@
 /** UI strings specific to the Inspector panel and its shared page. */
-import type { FaultKind } from '../../src/protocol/faults.ts';
-import { type Text, text } from '../../src/protocol/text.ts';
+import type { FaultKind } from '../../src/common/protocol/faults.ts';
+import { type Text, text } from '../../src/common/protocol/text.ts';
 import { counted } from '../strings/counted.ts';
 
 export const strings = {

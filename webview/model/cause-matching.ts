@@ -1,5 +1,5 @@
 /** Types and helpers for matching a server's changes to the commands that caused them. */
-import type { ServerState } from '../../src/protocol/history.ts';
+import type { ServerState } from '../../src/common/protocol/history.ts';
 import type { Operation } from './run-types.ts';
 
 /** A change that an observer reported. */

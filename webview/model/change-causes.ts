@@ -2,7 +2,7 @@
  * Tracks which command caused each of a server's changes, for both the timeline and the sequence diagram. A command and
  * its effect can be reported in either order, so changes are matched on demand, and again if new events affect them.
  */
-import type { ServerState } from '../../src/protocol/history.ts';
+import type { ServerState } from '../../src/common/protocol/history.ts';
 import type { Cause, ObservedChange } from './cause-matching.ts';
 import { isStreamSummary } from './json-rows.ts';
 import type { KeyWrites } from './key-writes.ts';

@@ -2,7 +2,7 @@
  * Dates the changes on a broker, a registry or Redis in a run with services. Observers report them late, so each change
  * moves back to the first response that proves it: the response to its cause, or to a read that returned it.
  */
-import type { ServerState } from '../../src/protocol/history.ts';
+import type { ServerState } from '../../src/common/protocol/history.ts';
 import { confirmedAt } from './cause-matching.ts';
 import type { ChangeCauses } from './change-causes.ts';
 import { addressOf, argumentsOf, entryIdsIn, fieldOf, isStreamEntry, parseRow } from './json-rows.ts';

@@ -2,7 +2,7 @@
  * Builds a database's lanes from both its commands and its observed state. The observer polls, so it reports changes
  * late and can miss a prepared transaction entirely. Each change is dated by the earliest evidence that it happened.
  */
-import type { ServerState } from '../../src/protocol/history.ts';
+import type { ServerState } from '../../src/common/protocol/history.ts';
 import { confirmedAt } from './cause-matching.ts';
 import type { ChangeCauses } from './change-causes.ts';
 import { applyState, type DatedState } from './key-spans.ts';

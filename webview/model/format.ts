@@ -1,9 +1,9 @@
 /**
  * Language-independent formatting of operations, values and source lines. For durations, see `protocol/duration.ts`.
  */
-import { isStatement, verbOf } from '../../src/protocol/command-classification.ts';
-import type { SourceLine } from '../../src/protocol/history.ts';
-import { dialectOf } from '../../src/protocol/sql-statements.ts';
+import { isStatement, verbOf } from '../../src/common/protocol/command-classification.ts';
+import type { SourceLine } from '../../src/common/protocol/history.ts';
+import { dialectOf } from '../../src/common/protocol/sql-statements.ts';
 import { parseRow } from './json-rows.ts';
 import type { Operation } from './run-types.ts';
 

@@ -1,5 +1,5 @@
 /** Builds a key's spans from its successive states. */
-import type { ServerState } from '../../src/protocol/history.ts';
+import type { ServerState } from '../../src/common/protocol/history.ts';
 import { addLease } from './leases.ts';
 import type { Change, KeyLane, Operation, Span } from './run-types.ts';
 

@@ -1,5 +1,5 @@
 /** Tracks when leases expire, taking renewals and time skips into account. All times are in nanoseconds. */
-import type { ServerState } from '../../src/protocol/history.ts';
+import type { ServerState } from '../../src/common/protocol/history.ts';
 import type { ClientLane, FaultSpan, Hold, ServiceLane, Span } from './run-types.ts';
 
 /** A lease has changed if its reported remaining time differs from the expected time by more than this amount. */

@@ -1,5 +1,5 @@
 /** Determines what a lock client's `release` and `write` calls did on the servers. */
-import { isDatabase } from '../../src/protocol/server-kinds.ts';
+import { isDatabase } from '../../src/common/protocol/server-kinds.ts';
 import { memoizeByRun } from './memoize.ts';
 import type { RunModel } from './run-model.ts';
 import type { Operation } from './run-types.ts';

@@ -2,8 +2,8 @@
  * Formats amounts of money in rows and messages. Labs store amounts in cents, so 7500 is displayed as '75.00'. Amounts
  * in SQL statements are left unchanged.
  */
-import type { HistoryEvent } from '../../src/protocol/history.ts';
-import { formatMoney } from '../../src/protocol/money.ts';
+import type { HistoryEvent } from '../../src/common/protocol/history.ts';
+import { formatMoney } from '../../src/common/protocol/money.ts';
 import { parseRow, tableOf } from './json-rows.ts';
 
 const originals = new WeakMap<object, unknown>();

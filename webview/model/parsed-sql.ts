@@ -1,12 +1,12 @@
 /** Parses the SQL commands in a history. */
-import { isStatement } from '../../src/protocol/command-classification.ts';
+import { isStatement } from '../../src/common/protocol/command-classification.ts';
 import {
   dialectOf,
   type Statement,
   statementsOf,
   type TableWrite,
   writesIn,
-} from '../../src/protocol/sql-statements.ts';
+} from '../../src/common/protocol/sql-statements.ts';
 import { argumentsOf, fieldOf } from './json-rows.ts';
 import type { Operation } from './run-types.ts';
 

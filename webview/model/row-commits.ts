@@ -1,6 +1,6 @@
 /** Finds the SQL command that committed a change to a database. */
-import type { ServerState } from '../../src/protocol/history.ts';
-import type { TableWrite } from '../../src/protocol/sql-statements.ts';
+import type { ServerState } from '../../src/common/protocol/history.ts';
+import type { TableWrite } from '../../src/common/protocol/sql-statements.ts';
 import {
   type Cause,
   cheapest,

@@ -1,5 +1,5 @@
 /** Finds the point at which two runs of a scene diverge. */
-import type { HistoryEvent } from '../../src/protocol/history.ts';
+import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import { replyState } from './format.ts';
 import { lockEffect } from './lock-effects.ts';
 import type { RunModel } from './run-model.ts';

@@ -3,8 +3,8 @@
  * history files, and does not depend on the DOM.
  */
 
-import { isAppRun } from '../../src/protocol/app/lab-info.ts';
-import { faults } from '../../src/protocol/faults.ts';
+import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
+import { faults } from '../../src/common/protocol/faults.ts';
 import type {
   Completion,
   Fault,
@@ -14,9 +14,9 @@ import type {
   RunHeader,
   ServerState,
   Verdict,
-} from '../../src/protocol/history.ts';
-import type { DataAnnotations } from '../../src/protocol/lab-data-annotations.ts';
-import { isDatabase } from '../../src/protocol/server-kinds.ts';
+} from '../../src/common/protocol/history.ts';
+import type { DataAnnotations } from '../../src/common/protocol/lab-data-annotations.ts';
+import { isDatabase } from '../../src/common/protocol/server-kinds.ts';
 import { ChangeAttribution } from './change-attribution.ts';
 import { ChangeCauses } from './change-causes.ts';
 import { ChangeDating } from './change-dating.ts';

@@ -1,7 +1,7 @@
 /** Types for the data that the run model provides to the timeline. */
 
-import type { FaultKind } from '../../src/protocol/faults.ts';
-import type { CommandBoundary, Completion, Fault, SourceLine } from '../../src/protocol/history.ts';
+import type { FaultKind } from '../../src/common/protocol/faults.ts';
+import type { CommandBoundary, Completion, Fault, SourceLine } from '../../src/common/protocol/history.ts';
 
 /** A client operation, from invocation to completion. All times are nanoseconds on the run's clock. */
 export interface Operation {

@@ -2,7 +2,7 @@
  * Groups the statements sent to one database into transactions. A history does not identify connections, so statements
  * with the same parent operation are assumed to share one.
  */
-import { dialectOf } from '../../src/protocol/sql-statements.ts';
+import { dialectOf } from '../../src/common/protocol/sql-statements.ts';
 import { gidOf, type ParsedSql, sqlOf } from './parsed-sql.ts';
 import type { Operation } from './run-types.ts';
 

@@ -1,5 +1,5 @@
 /** Recognizes commands that a driver rejected, without sending them, because it had lost its connection. */
-import { type Text, text } from '../../src/protocol/text.ts';
+import { type Text, text } from '../../src/common/protocol/text.ts';
 import type { Operation } from './run-types.ts';
 
 export const notSentText: Text = text('not sent: no connection', '未发送：连接已断开');

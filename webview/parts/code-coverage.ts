@@ -1,6 +1,11 @@
 /** The code coverage of the last fault search, with links to the lines that it did not test. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { type CoverageGap, coverageGaps, describeCoverage, gapLabels } from '../../src/protocol/code-coverage.ts';
+import {
+  type CoverageGap,
+  coverageGaps,
+  describeCoverage,
+  gapLabels,
+} from '../../src/common/protocol/code-coverage.ts';
 import { fileName } from '../model/format.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { link } from './links.ts';

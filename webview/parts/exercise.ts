@@ -1,18 +1,18 @@
 /** The exercise card, with the task, progress and hints. It is shown while the learner's code is selected. */
 import { html, nothing, type TemplateResult } from 'lit';
-import type { LabInfo } from '../../src/protocol/catalogue.ts';
-import { mine } from '../../src/protocol/catalogue.ts';
-import { hintsFor } from '../../src/protocol/exercise-hints.ts';
+import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/catalogue.ts';
+import { hintsFor } from '../../src/common/protocol/exercise-hints.ts';
 import {
   asShownResult,
   fileOfRevision,
   type ShownResult,
   shownResults,
   staleLabel,
-} from '../../src/protocol/exercise-results.ts';
-import type { FromPanel } from '../../src/protocol/panel-messages.ts';
-import { isSearchScene, searchSceneId } from '../../src/protocol/search-result.ts';
-import type { Text } from '../../src/protocol/text.ts';
+} from '../../src/common/protocol/exercise-results.ts';
+import type { FromPanel } from '../../src/common/protocol/panel-messages.ts';
+import { isSearchScene, searchSceneId } from '../../src/common/protocol/search-result.ts';
+import type { Text } from '../../src/common/protocol/text.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { fullTask, resultStrings } from '../strings/exercise.ts';
 import { codeCoverage } from './code-coverage.ts';

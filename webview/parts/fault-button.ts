@@ -1,6 +1,6 @@
 /** Buttons that inject or heal faults during a live run. */
 import { html, nothing, type TemplateResult } from 'lit';
-import type { FaultKind } from '../../src/protocol/faults.ts';
+import type { FaultKind } from '../../src/common/protocol/faults.ts';
 import { initials } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan, ServiceLane } from '../model/run-types.ts';

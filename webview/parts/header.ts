@@ -1,14 +1,14 @@
 /** The panel's header, with the lab's title, scene results and servers. */
 
 import { html, type TemplateResult } from 'lit';
-import { isAppRun } from '../../src/protocol/app/lab-info.ts';
-import type { LabInfo, SceneInfo } from '../../src/protocol/catalogue.ts';
-import { codeChoices } from '../../src/protocol/client-choices.ts';
-import { formatDuration } from '../../src/protocol/duration.ts';
-import { type ShownResult, shownResults, staleLabel } from '../../src/protocol/exercise-results.ts';
-import type { LabServerStatus, View } from '../../src/protocol/panel-state.ts';
-import { shownOutcome } from '../../src/protocol/scene-evidence.ts';
-import { serverName } from '../../src/protocol/server-kinds.ts';
+import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
+import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
+import { codeChoices } from '../../src/common/protocol/client-choices.ts';
+import { formatDuration } from '../../src/common/protocol/duration.ts';
+import { type ShownResult, shownResults, staleLabel } from '../../src/common/protocol/exercise-results.ts';
+import type { LabServerStatus, View } from '../../src/common/protocol/panel-state.ts';
+import { shownOutcome } from '../../src/common/protocol/scene-evidence.ts';
+import { serverName } from '../../src/common/protocol/server-kinds.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { clientTitle, type Frame, say } from '../state/frame.ts';
 import type { Strings } from '../strings/strings.ts';

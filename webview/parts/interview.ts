@@ -1,8 +1,8 @@
 /** The interview card: a question, the user's answer, the model answer and follow-up questions. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { keyed } from 'lit/directives/keyed.js';
-import type { InterviewCard } from '../../src/protocol/catalogue.ts';
-import { type Interview, type InterviewRequest, maxDraftLength } from '../../src/protocol/panel-messages.ts';
+import type { InterviewCard } from '../../src/common/protocol/catalogue.ts';
+import { type Interview, type InterviewRequest, maxDraftLength } from '../../src/common/protocol/panel-messages.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { interviewStrings as strings } from '../strings/exercise.ts';
 import { icons } from './icons.ts';

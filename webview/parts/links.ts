@@ -1,6 +1,6 @@
 /** Links that run an action instead of navigating. */
 import { html, nothing, type TemplateResult } from 'lit';
-import type { SourceLine } from '../../src/protocol/history.ts';
+import type { SourceLine } from '../../src/common/protocol/history.ts';
 import { sourceLineText } from '../model/format.ts';
 import type { Frame } from '../state/frame.ts';
 

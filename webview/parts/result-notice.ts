@@ -1,14 +1,14 @@
 /** Notices for a verdict that does not reflect the state of the learner's current code. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { mine } from '../../src/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/catalogue.ts';
 import {
   failureRemains,
   isCurrentFailure,
   isStale,
   otherFileOf,
   resultOfRun,
-} from '../../src/protocol/exercise-results.ts';
-import { faultCaseSceneId, searchSceneId } from '../../src/protocol/search-result.ts';
+} from '../../src/common/protocol/exercise-results.ts';
+import { faultCaseSceneId, searchSceneId } from '../../src/common/protocol/search-result.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { resultStrings as strings } from '../strings/exercise.ts';
 import { link } from './links.ts';

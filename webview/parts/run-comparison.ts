@@ -1,6 +1,6 @@
 /** The Compare tab, which shows two runs of a scene together and points out their first difference. */
 import { html, nothing, type TemplateResult } from 'lit';
-import type { HistoryEvent } from '../../src/protocol/history.ts';
+import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import { differenceLabel, differenceText } from '../descriptions/difference-text.ts';
 import { formatTime } from '../model/format.ts';
 import { firstDifference } from '../model/run-difference.ts';

@@ -1,6 +1,6 @@
 /** The placeholder shown before a run: an empty diagram and a status message. */
 import { html, nothing, type TemplateResult } from 'lit';
-import type { LabInfo, SceneInfo } from '../../src/protocol/catalogue.ts';
+import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
 import { RunModel } from '../model/run-model.ts';
 import { emptySequence } from '../sequence/diagram.ts';
 import type { Frame } from '../state/frame.ts';

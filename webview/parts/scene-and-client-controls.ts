@@ -1,7 +1,7 @@
 /** The selected scene's description and controls. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { type LabInfo, mine, type SceneInfo } from '../../src/protocol/catalogue.ts';
-import { codeChoices } from '../../src/protocol/client-choices.ts';
+import { type LabInfo, mine, type SceneInfo } from '../../src/common/protocol/catalogue.ts';
+import { codeChoices } from '../../src/common/protocol/client-choices.ts';
 import { questionIn } from '../descriptions/scene-question.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { icons } from './icons.ts';

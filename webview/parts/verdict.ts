@@ -1,12 +1,12 @@
 /** The verdict card, which shows what happened, the source line responsible, and whether the outcome was expected. */
 
 import { html, nothing, type TemplateResult } from 'lit';
-import { isAppRun } from '../../src/protocol/app/lab-info.ts';
-import { mine } from '../../src/protocol/catalogue.ts';
-import { diagnosisRows } from '../../src/protocol/diagnosis.ts';
-import type { Verdict } from '../../src/protocol/history.ts';
-import { libraryIn } from '../../src/protocol/library-list.ts';
-import { isUntested } from '../../src/protocol/scene-evidence.ts';
+import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
+import { mine } from '../../src/common/protocol/catalogue.ts';
+import { diagnosisRows } from '../../src/common/protocol/diagnosis.ts';
+import type { Verdict } from '../../src/common/protocol/history.ts';
+import { libraryIn } from '../../src/common/protocol/library-list.ts';
+import { isUntested } from '../../src/common/protocol/scene-evidence.ts';
 import { findingEvidence, lessonLink } from '../app-run/finding.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { storyOf } from '../story/story.ts';

@@ -1,5 +1,5 @@
 /** Computes the columns of a sequence diagram and the position of each label. The sizes match sequence.css. */
-import type { Language } from '../../src/protocol/text.ts';
+import type { Language } from '../../src/common/protocol/text.ts';
 import { type LabelBox, placeLabels } from './label-placement.ts';
 import type { Participant, SequenceRow } from './model/sequence-types.ts';
 import { statusLabels, strings } from './strings.ts';

@@ -4,8 +4,8 @@
  */
 import { html, nothing, type TemplateResult } from 'lit';
 import { ref } from 'lit/directives/ref.js';
-import type { SourceLine } from '../../src/protocol/history.ts';
-import type { SharedFile } from '../../src/protocol/shared-run.ts';
+import type { SourceLine } from '../../src/common/protocol/history.ts';
+import type { SharedFile } from '../../src/common/protocol/shared-run.ts';
 import { fileName } from '../model/format.ts';
 import { memoizeByRun } from '../model/memoize.ts';
 import type { RunModel } from '../model/run-model.ts';

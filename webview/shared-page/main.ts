@@ -1,9 +1,9 @@
 /** The entry point of a shared run's page. It renders the run and its code from data embedded in the page. */
-import type { HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
-import type { FromPanel } from '../../src/protocol/panel-messages.ts';
-import { emptyView, type View } from '../../src/protocol/panel-state.ts';
-import { type SharedRun, sharedIds } from '../../src/protocol/shared-run.ts';
-import { languageOf } from '../../src/protocol/text.ts';
+import type { HistoryEvent, RunHeader } from '../../src/common/protocol/history.ts';
+import type { FromPanel } from '../../src/common/protocol/panel-messages.ts';
+import { emptyView, type View } from '../../src/common/protocol/panel-state.ts';
+import { type SharedRun, sharedIds } from '../../src/common/protocol/shared-run.ts';
+import { languageOf } from '../../src/common/protocol/text.ts';
 import { App } from '../app.ts';
 import { Folds } from '../state/collapsed-cards.ts';
 import { registerToolkit } from '../toolkit.ts';

@@ -1,8 +1,8 @@
 /** The layout of a shared run's page, with the timeline beside or above the code. */
 
 import { html, type TemplateResult } from 'lit';
-import { isAppRun } from '../../src/protocol/app/lab-info.ts';
-import type { Language } from '../../src/protocol/text.ts';
+import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
+import type { Language } from '../../src/common/protocol/text.ts';
 import { statusLine } from '../parts/header.ts';
 import { prose } from '../parts/scene-and-client-controls.ts';
 import { tooltip } from '../parts/tooltip.ts';

@@ -1,5 +1,5 @@
 /** Maps a playhead position to the source line that produced the event there. */
-import type { HistoryEvent, ServerState, SourceLine } from '../../src/protocol/history.ts';
+import type { HistoryEvent, ServerState, SourceLine } from '../../src/common/protocol/history.ts';
 import { commandsOf } from '../commands/commands-of-run.ts';
 import { memoizeByRun } from '../model/memoize.ts';
 import type { RunModel } from '../model/run-model.ts';

@@ -1,10 +1,15 @@
 /** The input for one render of the panel. It is rebuilt for each frame and does not change during rendering. */
 
-import { codeChoices } from '../../src/protocol/client-choices.ts';
-import type { SourceLine } from '../../src/protocol/history.ts';
-import type { ExerciseProgress, FromPanel, Interview, SearchCoverage } from '../../src/protocol/panel-messages.ts';
-import type { View } from '../../src/protocol/panel-state.ts';
-import type { Language, Text } from '../../src/protocol/text.ts';
+import { codeChoices } from '../../src/common/protocol/client-choices.ts';
+import type { SourceLine } from '../../src/common/protocol/history.ts';
+import type {
+  ExerciseProgress,
+  FromPanel,
+  Interview,
+  SearchCoverage,
+} from '../../src/common/protocol/panel-messages.ts';
+import type { View } from '../../src/common/protocol/panel-state.ts';
+import type { Language, Text } from '../../src/common/protocol/text.ts';
 import { fileName } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Strings } from '../strings/strings.ts';

@@ -1,5 +1,5 @@
 /** The playhead. It follows the end of a live run. After the run, the user can move it or replay the run. */
-import type { HistoryEvent } from '../../src/protocol/history.ts';
+import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { lastIndex } from '../model/sorted-lists.ts';
 

@@ -2,7 +2,7 @@
  * Scrolls to the element that the host asked for. A page that has just loaded receives its content in several messages,
  * so the element is followed as it moves, until the user interacts with the page or another run is selected.
  */
-import type { ScrollTarget, ToPanel } from '../../src/protocol/panel-messages.ts';
+import type { ScrollTarget, ToPanel } from '../../src/common/protocol/panel-messages.ts';
 
 const selectors: Readonly<Record<ScrollTarget, string>> = {
   hint: '.hints li:last-child details',

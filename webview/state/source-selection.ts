@@ -1,6 +1,6 @@
 /** Tracks the source line of the selected event, and reports it to the editor. */
-import type { SourceLine } from '../../src/protocol/history.ts';
-import type { FromPanel } from '../../src/protocol/panel-messages.ts';
+import type { SourceLine } from '../../src/common/protocol/history.ts';
+import type { FromPanel } from '../../src/common/protocol/panel-messages.ts';
 
 export class SourceSelection {
   line: SourceLine | undefined;

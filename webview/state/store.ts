@@ -2,10 +2,16 @@
  * Stores the panel's state. The store mirrors the lab process's view by applying numbered batches of changes. It also
  * keeps a model of each run.
  */
-import type { HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
-import type { ExerciseProgress, Interview, SearchCoverage, ToPanel } from '../../src/protocol/panel-messages.ts';
-import { applyChange, type Change, emptyView, type View, type ViewMessage } from '../../src/protocol/panel-state.ts';
-import type { Language } from '../../src/protocol/text.ts';
+import type { HistoryEvent, RunHeader } from '../../src/common/protocol/history.ts';
+import type { ExerciseProgress, Interview, SearchCoverage, ToPanel } from '../../src/common/protocol/panel-messages.ts';
+import {
+  applyChange,
+  type Change,
+  emptyView,
+  type View,
+  type ViewMessage,
+} from '../../src/common/protocol/panel-state.ts';
+import type { Language } from '../../src/common/protocol/text.ts';
 import { withMoney } from '../model/money.ts';
 import { RunModel } from '../model/run-model.ts';
 

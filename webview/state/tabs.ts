@@ -1,5 +1,5 @@
 /** The views of a run that the user can switch between. */
-import type { LabInfo } from '../../src/protocol/catalogue.ts';
+import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
 
 export const tabs = ['sequence', 'timeline', 'commands', 'compare'] as const;
 export type Tab = (typeof tabs)[number];

@@ -1,7 +1,7 @@
 /** Builds the steps that describe faults injected into processes, links and servers. */
 
-import { faultBehavior } from '../../src/protocol/faults.ts';
-import { serverName } from '../../src/protocol/server-kinds.ts';
+import { faultBehavior } from '../../src/common/protocol/faults.ts';
+import { serverName } from '../../src/common/protocol/server-kinds.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan } from '../model/run-types.ts';
 import { lockStrings } from './lock-strings.ts';

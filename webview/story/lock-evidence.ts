@@ -1,7 +1,7 @@
 /** Gives a step to each event that a lock run's summary cites. */
-import type { HistoryEvent, ServerState } from '../../src/protocol/history.ts';
-import { isDatabase, serverName } from '../../src/protocol/server-kinds.ts';
-import type { Text } from '../../src/protocol/text.ts';
+import type { HistoryEvent, ServerState } from '../../src/common/protocol/history.ts';
+import { isDatabase, serverName } from '../../src/common/protocol/server-kinds.ts';
+import type { Text } from '../../src/common/protocol/text.ts';
 import { commandName } from '../model/format.ts';
 import { setsWatch } from '../model/lock-effects.ts';
 import type { RunModel } from '../model/run-model.ts';

@@ -1,5 +1,5 @@
 /** Text for the steps that describe a lock run's decisive event. */
-import { type Text, text } from '../../src/protocol/text.ts';
+import { type Text, text } from '../../src/common/protocol/text.ts';
 
 export const lockStrings = {
   deletesNothing: (who: string): Text => text(`${who}’s release deletes nothing`, `${who} 的释放什么也没删`),

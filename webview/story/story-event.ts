@@ -1,7 +1,7 @@
 /**
  * Defines the events that can appear in a run's list of steps. Each event has participants, a description and a weight.
  */
-import type { SourceLine } from '../../src/protocol/history.ts';
+import type { SourceLine } from '../../src/common/protocol/history.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Operation } from '../model/run-types.ts';
 import type { StoryStrings } from '../strings/strings.ts';

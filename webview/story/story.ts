@@ -3,9 +3,9 @@
  * evidence cited by the verdict and the events leading up to the failure. For a passing run, the steps show the faults
  * and their consequences. A run with fewer than two suitable events has no steps.
  */
-import { verbOf } from '../../src/protocol/command-classification.ts';
-import type { SourceLine, Verdict } from '../../src/protocol/history.ts';
-import { serverName } from '../../src/protocol/server-kinds.ts';
+import { verbOf } from '../../src/common/protocol/command-classification.ts';
+import type { SourceLine, Verdict } from '../../src/common/protocol/history.ts';
+import { serverName } from '../../src/common/protocol/server-kinds.ts';
 import { taskText } from '../model/format.ts';
 import { memoizeByRun } from '../model/memoize.ts';
 import type { RunModel } from '../model/run-model.ts';

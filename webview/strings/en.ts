@@ -1,6 +1,6 @@
 /** The panel's English text. Its shape defines the type that translations must match. */
-import { faultLabels } from '../../src/protocol/faults.ts';
-import type { CommandBoundary } from '../../src/protocol/history.ts';
+import { faultLabels } from '../../src/common/protocol/faults.ts';
+import type { CommandBoundary } from '../../src/common/protocol/history.ts';
 import { counted } from './counted.ts';
 import { storyEn } from './story-en.ts';
 import { findingsIn } from './violation-badges.ts';

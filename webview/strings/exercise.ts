@@ -1,5 +1,5 @@
 /** Text for the exercise card, its results and the interview card. */
-import { type Text, text } from '../../src/protocol/text.ts';
+import { type Text, text } from '../../src/common/protocol/text.ts';
 
 export const fullTask = text('Full task and rules', '完整的任务和规则');
 

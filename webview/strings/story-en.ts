@@ -2,7 +2,7 @@
  * English text for a run's steps. Each step must be a single clause, must name a process or server, and must be shorter
  * than 110 characters. Never use an operation name as a verb, because the code under test can choose any name.
  */
-import type { Text } from '../../src/protocol/text.ts';
+import type { Text } from '../../src/common/protocol/text.ts';
 
 export const storyEn = {
   /** The accessible name of the list of steps. */

@@ -1,6 +1,6 @@
 /** The panel's UI strings in English and Chinese. All other displayed text comes from labs and runs. */
-import type { CommandBoundary, Fault } from '../../src/protocol/history.ts';
-import type { Language } from '../../src/protocol/text.ts';
+import type { CommandBoundary, Fault } from '../../src/common/protocol/history.ts';
+import type { Language } from '../../src/common/protocol/text.ts';
 import { truncate } from '../model/format.ts';
 import { en } from './en.ts';
 import { zhCn } from './zh-cn.ts';

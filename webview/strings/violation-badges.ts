@@ -1,5 +1,5 @@
 /** Short labels for the timeline's violation badge, keyed by verdict name. See `docs/history.md`. */
-import { type Language, type Text, text } from '../../src/protocol/text.ts';
+import { type Language, type Text, text } from '../../src/common/protocol/text.ts';
 
 const findings: Readonly<Record<string, Text>> = {
   'approval-reversed': text('approval reversed', '确认被撤销'),

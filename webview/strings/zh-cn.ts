@@ -1,5 +1,5 @@
 /** The panel's Simplified Chinese text. */
-import { faultLabels } from '../../src/protocol/faults.ts';
+import { faultLabels } from '../../src/common/protocol/faults.ts';
 import type { en } from './en.ts';
 import { storyZhCn } from './story-zh-cn.ts';
 import { findingsIn } from './violation-badges.ts';

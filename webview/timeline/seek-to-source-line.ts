@@ -1,5 +1,5 @@
 /** Maps a source line to its operations on the timeline. */
-import type { SourceLine } from '../../src/protocol/history.ts';
+import type { SourceLine } from '../../src/common/protocol/history.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { blamedOps } from './drawing-context.ts';
 

@@ -3,8 +3,8 @@
  * only if a verdict includes measurements.
  */
 import { html, nothing, svg, type TemplateResult } from 'lit';
-import { codeChoices } from '../../src/protocol/client-choices.ts';
-import { formatDuration } from '../../src/protocol/duration.ts';
+import { codeChoices } from '../../src/common/protocol/client-choices.ts';
+import { formatDuration } from '../../src/common/protocol/duration.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Card } from '../parts/card.ts';
 import { type Frame, say } from '../state/frame.ts';

@@ -1,5 +1,5 @@
 /** Measures how the cost of a sample grows with the number of sessions that wait for one row. */
-import { inspectionReport } from '../../../src/protocol/inspector/json-report.ts';
+import { inspectionReport } from '../../../src/common/protocol/inspector/json-report.ts';
 import { inspectOnce } from '../../../test/support/attached-server.ts';
 import { startHotRow } from '../../../test/support/hot-row.ts';
 import { digits, median, printTable } from '../statistics.ts';

@@ -4,7 +4,7 @@
  */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
-import type { InspectedKind } from '../../../src/protocol/inspector/records.ts';
+import type { InspectedKind } from '../../../src/common/protocol/inspector/records.ts';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import { withPostgres } from '../../../src/servers/postgres/connection.ts';
 import { withRedis } from '../../../src/servers/redis/connection.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { freePort } from '../../../src/platform/free-port.ts';
+import { freePort } from '../../../src/common/platform/free-port.ts';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import { median } from '../statistics.ts';
 import type { Listening } from './throughput-relay.ts';

@@ -9,7 +9,7 @@ import RedlockFour from 'redlock-4';
 import RedlockFive from 'redlock-5';
 import { createRedlock, IoredisAdapter } from 'redlock-universal';
 import { acquireRedlock } from '../../../src/patterns/redlock.ts';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
+import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { digits, median, printTable } from '../statistics.ts';
 import { type Acquire, compareAndDelete, connect, key, ttl } from './contenders.ts';
 

@@ -1,10 +1,10 @@
 /** Runs the servers for the lock benchmarks as local processes. */
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ProcessRuntime } from '../../../src/runtimes/processes/process-runtime.ts';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import type { ServerExecutable } from '../../../src/servers/core/executable.ts';
 import { servers } from '../../../src/servers/registry.ts';
+import { ProcessRuntime } from '../../../src/servers/runtimes/processes/process-runtime.ts';
+import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { connect } from './contenders.ts';
 
 const options = { signal: new AbortController().signal, progress: () => {}, log: () => {} };

@@ -3,7 +3,7 @@
  * waiters.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ZooKeeper } from '../../../src/learner-api/api.ts';
+import type { ZooKeeper } from '../../../src/common/learner-api/api.ts';
 import { acquireZooKeeperLock, type LockClient } from '../../../src/patterns/zookeeper-lock.ts';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import type { Library } from '../../../src/servers/zookeeper/connector/driver.ts';

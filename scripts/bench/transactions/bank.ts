@@ -1,8 +1,8 @@
 /** Two services, north and south, each with its own Postgres server, plus a third server for the coordinator. */
 import { Redis } from 'ioredis';
 import pg from 'pg';
-import { ProcessRuntime } from '../../../src/runtimes/processes/process-runtime.ts';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
+import { ProcessRuntime } from '../../../src/servers/runtimes/processes/process-runtime.ts';
+import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { type Session, TestDatabase } from '../../../test/support/databases.ts';
 
 const accounts = 1000;

@@ -1,5 +1,5 @@
 /** The options of `dlab break --app`. */
-import { text } from '../../protocol/text.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { Options } from './shared-options.ts';
 
 const requires = ['app'];

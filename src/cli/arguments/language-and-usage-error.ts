@@ -1,6 +1,6 @@
 /** Selects the output language and creates usage errors. */
-import { HumanError } from '../../protocol/errors.ts';
-import { type Language, languageOf, type Text } from '../../protocol/text.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { type Language, languageOf, type Text } from '../../common/protocol/text.ts';
 import { isLocale, takeLocale } from './locale.ts';
 
 const { locale } = takeLocale(process.argv.slice(2));

@@ -1,7 +1,7 @@
 /** Validates a command line against the definitions in command-definitions.ts. */
 import { parseArgs } from 'node:util';
-import { userPath } from '../../platform/files/user-path.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { userPath } from '../../common/platform/files/user-path.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import { type Arguments, type Command, type CommandName, commandNames, commands } from './command-definitions.ts';
 import { helpHint, synopsis } from './help.ts';
 import { usageError } from './language-and-usage-error.ts';

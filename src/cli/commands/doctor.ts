@@ -1,6 +1,6 @@
-import { withResolvedPaths } from '../../platform/files/user-path.ts';
-import { text } from '../../protocol/text.ts';
-import { diagnose } from '../../runtimes/doctor.ts';
+import { withResolvedPaths } from '../../common/platform/files/user-path.ts';
+import { text } from '../../common/protocol/text.ts';
+import { diagnose } from '../../servers/runtimes/doctor.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import { allLabs } from '../find-labs.ts';

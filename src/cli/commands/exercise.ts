@@ -1,9 +1,9 @@
 import { relative } from 'node:path';
+import { labsFolder, typesFolder } from '../../common/platform/package-paths.ts';
+import { isExerciseLanguage } from '../../common/protocol/exercise-languages.ts';
+import { text } from '../../common/protocol/text.ts';
 import { ensureExercise } from '../../course/exercises/create-exercise.ts';
 import { ensureSingleFile } from '../../course/exercises/single-file.ts';
-import { labsFolder, typesFolder } from '../../platform/package-paths.ts';
-import { isExerciseLanguage } from '../../protocol/exercise-languages.ts';
-import { text } from '../../protocol/text.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import { allLabs, knownLab } from '../find-labs.ts';

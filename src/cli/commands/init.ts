@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
-import { scaffoldApp } from '../../app-file/scaffold.ts';
-import { defaultAppFile } from '../../app-file/schema.ts';
-import { text } from '../../protocol/text.ts';
+import { scaffoldApp } from '../../break-my-service/service-file/scaffold.ts';
+import { defaultAppFile } from '../../break-my-service/service-file/schema.ts';
+import { text } from '../../common/protocol/text.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import { printResult } from '../output/output.ts';
 

@@ -1,6 +1,6 @@
+import { parseServerUrl } from '../../common/protocol/inspector/server-url.ts';
+import { text } from '../../common/protocol/text.ts';
 import { attach } from '../../inspector/attach.ts';
-import { parseServerUrl } from '../../protocol/inspector/server-url.ts';
-import { text } from '../../protocol/text.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { invoke } from '../inspector/invocation.ts';
 import { displayFor, savePage, settingsFor } from '../inspector/options.ts';

@@ -1,5 +1,5 @@
+import { text } from '../../common/protocol/text.ts';
 import { idOf } from '../../course/lookup.ts';
-import { text } from '../../protocol/text.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import { allLabs } from '../find-labs.ts';
 import { printResult } from '../output/output.ts';

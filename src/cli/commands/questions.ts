@@ -1,4 +1,4 @@
-import { cardText, questionsPage } from '../../protocol/interview-questions.ts';
+import { cardText, questionsPage } from '../../common/protocol/interview-questions.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import { allLabs, knownLab } from '../find-labs.ts';

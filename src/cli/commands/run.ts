@@ -1,13 +1,13 @@
 import { resolve } from 'node:path';
+import { readHistory } from '../../common/history/read.ts';
+import { type LabInfo, mine } from '../../common/protocol/catalogue.ts';
+import type { Verdict } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
 import { maskableWords } from '../../course/check-stored-run.ts';
 import { isInExercise, type Lab, type Scene } from '../../course/lab.ts';
 import { findScene, idOf, noSearch } from '../../course/lookup.ts';
 import type { CodeChoice } from '../../course/session/lab-session.ts';
 import type { SavedRun } from '../../course/session/run-presenter.ts';
-import { readHistory } from '../../history/read.ts';
-import { type LabInfo, mine } from '../../protocol/catalogue.ts';
-import type { Verdict } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language, usageError } from '../arguments/language-and-usage-error.ts';
 import { allLabs, knownLab, unknownName } from '../find-labs.ts';

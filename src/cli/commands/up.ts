@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { startsJava } from '../../driver-hooks/java-launchers.ts';
+import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
+import { text } from '../../common/protocol/text.ts';
 import { type StartedSandbox, startSandbox } from '../../inspector/sandbox/sandbox.ts';
-import { type InspectedKind, inspectedKinds } from '../../protocol/inspector/records.ts';
-import { text } from '../../protocol/text.ts';
-import { cleanUpWhenKilled, releaseAll } from '../../runtimes/cleanup/sweep.ts';
+import { startsJava } from '../../servers/driver-hooks/java-launchers.ts';
+import { cleanUpWhenKilled, releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language, usageError } from '../arguments/language-and-usage-error.ts';
 import { suggestion } from '../arguments/suggestions.ts';

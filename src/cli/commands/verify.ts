@@ -1,9 +1,9 @@
+import { isUntested, loadCaveat } from '../../common/protocol/scene-evidence.ts';
+import { type SearchResult, searchSummary } from '../../common/protocol/search-result.ts';
+import { text } from '../../common/protocol/text.ts';
 import { idOf } from '../../course/lookup.ts';
 import type { Claim } from '../../course/verification/claim.ts';
 import { verifyLab } from '../../course/verification/verify-lab.ts';
-import { isUntested, loadCaveat } from '../../protocol/scene-evidence.ts';
-import { type SearchResult, searchSummary } from '../../protocol/search-result.ts';
-import { text } from '../../protocol/text.ts';
 import { type Arguments, verifySeed } from '../arguments/command-definitions.ts';
 import { language, usageError } from '../arguments/language-and-usage-error.ts';
 import { allLabs, knownLab, unknownName } from '../find-labs.ts';

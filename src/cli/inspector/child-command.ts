@@ -3,11 +3,11 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
-import { forgetProcess, recordProcess } from '../../platform/processes/owned-resources.ts';
-import { identify, isAlive, type ProcessIdentity } from '../../platform/processes/process-identity.ts';
-import { descendants, signal } from '../../platform/processes/process-tree.ts';
-import { HumanError } from '../../protocol/errors.ts';
-import { text } from '../../protocol/text.ts';
+import { forgetProcess, recordProcess } from '../../common/platform/processes/owned-resources.ts';
+import { identify, isAlive, type ProcessIdentity } from '../../common/platform/processes/process-identity.ts';
+import { descendants, signal } from '../../common/platform/processes/process-tree.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { text } from '../../common/protocol/text.ts';
 import { exitCodeOf } from '../signals.ts';
 import type { Invocation } from './invocation.ts';
 

@@ -1,7 +1,7 @@
 /** The three forms of output: JSON lines, an append-only log, and a terminal display that is redrawn in place. */
-import { formatDuration } from '../../protocol/duration.ts';
-import { inspectionReport, type ReportInput, type ReportLine } from '../../protocol/inspector/json-report.ts';
-import { type Language, text } from '../../protocol/text.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import { inspectionReport, type ReportInput, type ReportLine } from '../../common/protocol/inspector/json-report.ts';
+import { type Language, text } from '../../common/protocol/text.ts';
 import { formatJson } from '../output/output.ts';
 import { widthOf, wrap } from '../wrap-text.ts';
 import { maxReleasesShown, type SectionName, Sections, sectionNames } from './text-report.ts';

@@ -1,13 +1,13 @@
 /** The options that `dlab up` and `dlab inspect` share. */
 import { access, constants, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
+import { pageFolder } from '../../common/platform/package-paths.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import type { Settings } from '../../common/protocol/settings.ts';
+import { text } from '../../common/protocol/text.ts';
+import { inspectionPage } from '../../course/sharing/inspection-page.ts';
+import { writePage } from '../../course/sharing/offline-page.ts';
 import type { Inspector } from '../../inspector/inspector.ts';
-import { pageFolder } from '../../platform/package-paths.ts';
-import { HumanError } from '../../protocol/errors.ts';
-import type { Settings } from '../../protocol/settings.ts';
-import { text } from '../../protocol/text.ts';
-import { inspectionPage } from '../../sharing/inspection-page.ts';
-import { writePage } from '../../sharing/offline-page.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import { formatMessage } from '../output/output.ts';

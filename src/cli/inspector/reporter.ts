@@ -2,8 +2,9 @@
  * Decides when to print the Inspector's state. Updates are merged when they arrive faster than they can be formatted or
  * read.
  */
+
+import type { HistoryEvent } from '../../common/protocol/history.ts';
 import type { Inspector } from '../../inspector/inspector.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
 import { Changes } from './changes.ts';
 import type { Display, LineFields } from './displays.ts';
 import type { TextOutput } from './output-stream.ts';

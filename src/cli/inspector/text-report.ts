@@ -1,8 +1,8 @@
 /** The Inspector's state as lines of text. */
 import { sep } from 'node:path';
-import { formatDuration } from '../../protocol/duration.ts';
-import type { SourceLine } from '../../protocol/history.ts';
-import type { Release, ReportInput } from '../../protocol/inspector/json-report.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { SourceLine } from '../../common/protocol/history.ts';
+import type { Release, ReportInput } from '../../common/protocol/inspector/json-report.ts';
 import {
   changeCauses,
   emptyText,
@@ -14,18 +14,18 @@ import {
   serverStates,
   transactionText,
   warningTitles,
-} from '../../protocol/inspector/labels.ts';
+} from '../../common/protocol/inspector/labels.ts';
 import type {
   Holder,
   LockRecord,
   ServerRecord,
   TransactionRecord,
   WarningRecord,
-} from '../../protocol/inspector/records.ts';
-import { serverOf, type WaitNode, waitTrees } from '../../protocol/inspector/wait-graph.ts';
-import { lessons } from '../../protocol/inspector/warning-lessons.ts';
-import { serverName } from '../../protocol/server-kinds.ts';
-import { type Language, type Text, text } from '../../protocol/text.ts';
+} from '../../common/protocol/inspector/records.ts';
+import { serverOf, type WaitNode, waitTrees } from '../../common/protocol/inspector/wait-graph.ts';
+import { lessons } from '../../common/protocol/inspector/warning-lessons.ts';
+import { serverName } from '../../common/protocol/server-kinds.ts';
+import { type Language, type Text, text } from '../../common/protocol/text.ts';
 import { formatLine } from '../output/output.ts';
 
 export const sectionNames = [

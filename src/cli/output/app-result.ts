@@ -1,14 +1,14 @@
 /** Formats the results of Break My Service. */
 import { basename } from 'node:path';
-import { rowLines } from '../../protocol/app/evidence.ts';
-import type { AppReplayResult, AppSearchResult, AppWarning } from '../../protocol/app/results.ts';
-import type { LabInfo } from '../../protocol/catalogue.ts';
-import type { SourceLine, Verdict } from '../../protocol/history.ts';
-import { countOutcomes } from '../../protocol/injection-results.ts';
-import type { Lesson } from '../../protocol/lesson.ts';
-import { loadCaveat } from '../../protocol/scene-evidence.ts';
-import { isComplete, searchSummary } from '../../protocol/search-result.ts';
-import { text } from '../../protocol/text.ts';
+import { rowLines } from '../../common/protocol/app/evidence.ts';
+import type { AppReplayResult, AppSearchResult, AppWarning } from '../../common/protocol/app/results.ts';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
+import { countOutcomes } from '../../common/protocol/injection-results.ts';
+import type { Lesson } from '../../common/protocol/lesson.ts';
+import { loadCaveat } from '../../common/protocol/scene-evidence.ts';
+import { isComplete, searchSummary } from '../../common/protocol/search-result.ts';
+import { text } from '../../common/protocol/text.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import type { Result } from './collect-results.ts';
 import { indented, type Line, verbatim } from './output.ts';

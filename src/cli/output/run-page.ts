@@ -1,9 +1,9 @@
 /** Writes the page that `--html` requests. */
 import { mkdir } from 'node:fs/promises';
 import { dirname, resolve, sep } from 'node:path';
-import { labsFolder, pageFolder } from '../../platform/package-paths.ts';
-import type { History } from '../../protocol/history.ts';
-import { type ShareOptions, sharePage } from '../../sharing/run-page.ts';
+import { labsFolder, pageFolder } from '../../common/platform/package-paths.ts';
+import type { History } from '../../common/protocol/history.ts';
+import { type ShareOptions, sharePage } from '../../course/sharing/run-page.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 
 /** The page includes source files only from the current folder and the folder of the learner's file. */

@@ -1,8 +1,9 @@
 /** Formats the result of a scene. */
+
+import type { Verdict } from '../../common/protocol/history.ts';
+import { isInconclusiveFromLoad, isUntested, loadCaveat } from '../../common/protocol/scene-evidence.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { SavedRun } from '../../course/session/run-presenter.ts';
-import type { Verdict } from '../../protocol/history.ts';
-import { isInconclusiveFromLoad, isUntested, loadCaveat } from '../../protocol/scene-evidence.ts';
-import { text } from '../../protocol/text.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import type { Result } from './collect-results.ts';
 import { indented, verbatim } from './output.ts';

@@ -1,10 +1,10 @@
 /** Formats the result of a fault search. */
-import { coverageToShow } from '../../protocol/code-coverage.ts';
-import { describePoint, describePrecondition, type PointResult } from '../../protocol/injection-results.ts';
-import { caseLabels } from '../../protocol/published-faults.ts';
-import { loadCaveat } from '../../protocol/scene-evidence.ts';
-import { isComplete, type SearchResult, searchSummary } from '../../protocol/search-result.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { coverageToShow } from '../../common/protocol/code-coverage.ts';
+import { describePoint, describePrecondition, type PointResult } from '../../common/protocol/injection-results.ts';
+import { caseLabels } from '../../common/protocol/published-faults.ts';
+import { loadCaveat } from '../../common/protocol/scene-evidence.ts';
+import { isComplete, type SearchResult, searchSummary } from '../../common/protocol/search-result.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import { coverageLines } from './code-coverage.ts';
 import type { Result } from './collect-results.ts';

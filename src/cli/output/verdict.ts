@@ -1,7 +1,8 @@
 /** The parts of a verdict that `run`, `break` and `check` print. */
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { diagnosisLines } from '../../protocol/diagnosis.ts';
-import type { Verdict } from '../../protocol/history.ts';
+
+import { diagnosisLines } from '../../common/protocol/diagnosis.ts';
+import type { Verdict } from '../../common/protocol/history.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import type { TestCase } from './junit-xml.ts';
 

@@ -3,14 +3,19 @@
 import { constants, existsSync, readFileSync } from 'node:fs';
 import { copyFile, mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, extname, join, resolve } from 'node:path';
-import { exerciseFile, exerciseFolder, languageFile, projectFolder } from '../../platform/files/exercise-paths.ts';
-import { projectLayouts } from '../../platform/files/exercise-projects.ts';
-import { extensionOf } from '../../platform/programming-languages.ts';
-import type { LabInfo } from '../../protocol/catalogue.ts';
-import { errorMessage, HumanError } from '../../protocol/errors.ts';
-import { type ExerciseLanguage, exerciseLanguages } from '../../protocol/exercise-languages.ts';
-import type { Language } from '../../protocol/text.ts';
-import { text } from '../../protocol/text.ts';
+import {
+  exerciseFile,
+  exerciseFolder,
+  languageFile,
+  projectFolder,
+} from '../../common/platform/files/exercise-paths.ts';
+import { projectLayouts } from '../../common/platform/files/exercise-projects.ts';
+import { extensionOf } from '../../common/platform/programming-languages.ts';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
+import { type ExerciseLanguage, exerciseLanguages } from '../../common/protocol/exercise-languages.ts';
+import type { Language } from '../../common/protocol/text.ts';
+import { text } from '../../common/protocol/text.ts';
 import { commentsIn } from './comment-language.ts';
 import { refreshTypes } from './install-types.ts';
 import { starterProject } from './starter-code.ts';

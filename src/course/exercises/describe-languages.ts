@@ -1,12 +1,12 @@
 /** Finds a lab's starter code and solutions in languages other than TypeScript. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { readUserFile } from '../../platform/files/size-limits.ts';
-import { decodeSource } from '../../platform/files/text-encoding.ts';
-import { labsFolder } from '../../platform/package-paths.ts';
-import type { ExerciseVariant } from '../../protocol/catalogue.ts';
-import { exerciseLanguages, projectLanguages } from '../../protocol/exercise-languages.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { readUserFile } from '../../common/platform/files/size-limits.ts';
+import { decodeSource } from '../../common/platform/files/text-encoding.ts';
+import { labsFolder } from '../../common/platform/package-paths.ts';
+import type { ExerciseVariant } from '../../common/protocol/catalogue.ts';
+import { exerciseLanguages, projectLanguages } from '../../common/protocol/exercise-languages.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import { hintCode } from './solution-code.ts';
 
 /**

@@ -16,7 +16,7 @@
  * Learners can commit this file and edit it by hand. Unknown fields are preserved.
  */
 import * as v from 'valibot';
-import { exerciseResult } from '../../protocol/panel-messages.ts';
+import { exerciseResult } from '../../common/protocol/panel-messages.ts';
 
 export const byHand = 'marked by hand';
 

@@ -1,10 +1,10 @@
 /** Generates the files that make an exercise an ordinary project for its language's tools. */
 import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { javaLibrariesUsedBy, mavenCoordinates, pinnedFile } from '../../libraries/pinned-libraries.ts';
-import { oldestJava } from '../../platform/executables/find-java.ts';
-import { environmentFolder } from '../../platform/files/exercise-projects.ts';
-import type { ProjectLanguage } from '../../protocol/exercise-languages.ts';
+import { oldestJava } from '../../common/platform/executables/find-java.ts';
+import { environmentFolder } from '../../common/platform/files/exercise-projects.ts';
+import type { ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
+import { javaLibrariesUsedBy, mavenCoordinates, pinnedFile } from '../../engine/toolchains/pinned-libraries.ts';
 
 /**
  * Returns the files other than the learner's file and the support file, by name.

@@ -1,9 +1,14 @@
 /** Records and looks up the results of each revision of the learner's code. */
-import { fileOfRevision } from '../../protocol/exercise-results.ts';
-import type { Verdict } from '../../protocol/history.ts';
-import type { ExerciseProgress, ExerciseResult } from '../../protocol/panel-messages.ts';
-import { isFailure, isUntested } from '../../protocol/scene-evidence.ts';
-import { isSearchScene, type SearchResult, searchSceneId, solvesExercise } from '../../protocol/search-result.ts';
+import { fileOfRevision } from '../../common/protocol/exercise-results.ts';
+import type { Verdict } from '../../common/protocol/history.ts';
+import type { ExerciseProgress, ExerciseResult } from '../../common/protocol/panel-messages.ts';
+import { isFailure, isUntested } from '../../common/protocol/scene-evidence.ts';
+import {
+  isSearchScene,
+  type SearchResult,
+  searchSceneId,
+  solvesExercise,
+} from '../../common/protocol/search-result.ts';
 import { byHand, type LabProgress, withPass, withSearchPass, withUntested } from './progress.ts';
 
 type Outcome = ExerciseResult['outcome'];

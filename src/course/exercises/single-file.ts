@@ -2,12 +2,12 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { extname, join, resolve } from 'node:path';
-import { exerciseFolder } from '../../platform/files/exercise-paths.ts';
-import { projectLayouts, projectOf } from '../../platform/files/exercise-projects.ts';
-import { withChecksum } from '../../platform/files/single-file-starter.ts';
-import type { LabInfo } from '../../protocol/catalogue.ts';
-import type { ProjectLanguage } from '../../protocol/exercise-languages.ts';
-import { type Language, text } from '../../protocol/text.ts';
+import { exerciseFolder } from '../../common/platform/files/exercise-paths.ts';
+import { projectLayouts, projectOf } from '../../common/platform/files/exercise-projects.ts';
+import { withChecksum } from '../../common/platform/files/single-file-starter.ts';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import type { ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
+import { type Language, text } from '../../common/protocol/text.ts';
 import type { ExerciseSources } from './create-exercise.ts';
 import { type StarterProject, starterProject } from './starter-code.ts';
 import { syntaxes } from './starter-syntax.ts';

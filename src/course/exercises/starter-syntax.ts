@@ -1,5 +1,5 @@
 /** Turns code fragments into complete Go, Java and Python files. */
-import type { ProjectLanguage } from '../../protocol/exercise-languages.ts';
+import type { ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
 
 export interface Fragment {
   /** Sorted import lines. */

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { readUserFile } from '../../platform/files/size-limits.ts';
-import { decodeText } from '../../platform/files/text-encoding.ts';
-import { HumanError } from '../../protocol/errors.ts';
-import type { Language } from '../../protocol/text.ts';
-import { text } from '../../protocol/text.ts';
+import { readUserFile } from '../../common/platform/files/size-limits.ts';
+import { decodeText } from '../../common/platform/files/text-encoding.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import type { Language } from '../../common/protocol/text.ts';
+import { text } from '../../common/protocol/text.ts';
 
 export interface Guide {
   readonly title: string;

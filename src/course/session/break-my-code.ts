@@ -3,16 +3,16 @@
  * history.
  */
 import { rm } from 'node:fs/promises';
+import type { SceneInfo } from '../../common/protocol/catalogue.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { isFailure } from '../../common/protocol/scene-evidence.ts';
+import { failureSceneInfo, type SearchResult, searchSceneId } from '../../common/protocol/search-result.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { ObservedRun } from '../../engine/diagnosis/passing-runs.ts';
 import { namesOf } from '../../engine/processes/process-spec.ts';
 import type { PlanRunner } from '../../engine/run/plan-runner.ts';
 import type { InjectionCoverage } from '../../engine/search/injection-coverage.ts';
 import { coverageFor, type RunSearchOptions, runSearch, type SearchReport } from '../../engine/search/run-search.ts';
-import type { SceneInfo } from '../../protocol/catalogue.ts';
-import { HumanError } from '../../protocol/errors.ts';
-import { isFailure } from '../../protocol/scene-evidence.ts';
-import { failureSceneInfo, type SearchResult, searchSceneId } from '../../protocol/search-result.ts';
-import { text } from '../../protocol/text.ts';
 import { explainVerdict } from '../explain-verdict.ts';
 import type { Lab, Scene } from '../lab.ts';
 import { runRequestOf, scheduledScene, searchPlanOf } from '../lab-plan.ts';

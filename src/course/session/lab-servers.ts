@@ -4,14 +4,14 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { parseSettings, type Settings } from '../../common/protocol/settings.ts';
+import { text } from '../../common/protocol/text.ts';
 import { PlanRunner } from '../../engine/run/plan-runner.ts';
 import { resetServer } from '../../engine/servers/reset-server.ts';
 import type { ServerSet, ServerSetOptions } from '../../engine/servers/server-set.ts';
-import { HumanError } from '../../protocol/errors.ts';
-import { parseSettings, type Settings } from '../../protocol/settings.ts';
-import { text } from '../../protocol/text.ts';
-import type { Progress, Runtime } from '../../runtimes/runtime.ts';
 import { connectionUrl } from '../../servers/core/connection-url.ts';
+import type { Progress, Runtime } from '../../servers/runtimes/runtime.ts';
 import type { Lab } from '../lab.ts';
 import { notReady } from '../lookup.ts';
 

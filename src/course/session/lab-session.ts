@@ -2,21 +2,21 @@
  * A lab session, as used by the editor and the CLI. It manages the open lab, its runs and searches, and the view state.
  */
 
+import { extensionOf, languages } from '../../common/platform/programming-languages.ts';
+import type { LabInfo, SceneInfo } from '../../common/protocol/catalogue.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import type { FaultKind } from '../../common/protocol/faults.ts';
+import type { View, ViewMessage } from '../../common/protocol/panel-state.ts';
+import type { PublishedCaseName } from '../../common/protocol/published-faults.ts';
+import type { SearchResult } from '../../common/protocol/search-result.ts';
+import { faultCaseSceneInfo } from '../../common/protocol/search-result.ts';
+import { parseSettings } from '../../common/protocol/settings.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import { namesOf } from '../../engine/processes/process-spec.ts';
 import type { RunRequest } from '../../engine/run/run.ts';
 import { describeSchedule } from '../../engine/search/descriptions.ts';
 import type { InjectionCoverage } from '../../engine/search/injection-coverage.ts';
-import { extensionOf, languages } from '../../platform/programming-languages.ts';
-import type { LabInfo, SceneInfo } from '../../protocol/catalogue.ts';
-import { HumanError } from '../../protocol/errors.ts';
-import type { FaultKind } from '../../protocol/faults.ts';
-import type { View, ViewMessage } from '../../protocol/panel-state.ts';
-import type { PublishedCaseName } from '../../protocol/published-faults.ts';
-import type { SearchResult } from '../../protocol/search-result.ts';
-import { faultCaseSceneInfo } from '../../protocol/search-result.ts';
-import { parseSettings } from '../../protocol/settings.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import type { Progress } from '../../runtimes/runtime.ts';
+import type { Progress } from '../../servers/runtimes/runtime.ts';
 import type { Lab, Scene } from '../lab.ts';
 import { runRequestOf, scheduledScene } from '../lab-plan.ts';
 import { type Code, codeOf, findById, findScene, noLab, noSearch, unknownId } from '../lookup.ts';

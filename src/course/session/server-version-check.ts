@@ -1,11 +1,11 @@
 /** Checks that the running servers are recent enough for a lab. */
 
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import type { ServerKind } from '../../common/protocol/server-kinds.ts';
+import type { RuntimeKind } from '../../common/protocol/settings.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import type { ServerSet } from '../../engine/servers/server-set.ts';
-import type { LabInfo } from '../../protocol/catalogue.ts';
-import { HumanError } from '../../protocol/errors.ts';
-import type { ServerKind } from '../../protocol/server-kinds.ts';
-import type { RuntimeKind } from '../../protocol/settings.ts';
-import { type Text, text } from '../../protocol/text.ts';
 import { isOlder } from '../../servers/core/versions.ts';
 import { servers } from '../../servers/registry.ts';
 

@@ -1,6 +1,6 @@
 /** Publishes the view state. A full snapshot is sent on request, and later changes are sent in numbered batches. */
 
-import type { HistoryEvent, RunHeader } from '../../protocol/history.ts';
+import type { HistoryEvent, RunHeader } from '../../common/protocol/history.ts';
 import {
   applyChange,
   type Change,
@@ -9,7 +9,7 @@ import {
   type RunSelection,
   type View,
   type ViewMessage,
-} from '../../protocol/panel-state.ts';
+} from '../../common/protocol/panel-state.ts';
 
 /**
  * Minimum interval between batches in milliseconds. This is two frames at 60 Hz, because each batch is rendered on

@@ -6,11 +6,11 @@
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join, parse, resolve } from 'node:path';
 import { applyPatch } from 'diff';
-import { readUserFileSync } from '../../platform/files/size-limits.ts';
-import { decodeText } from '../../platform/files/text-encoding.ts';
-import { labFixturesFolder, labsFolder } from '../../platform/package-paths.ts';
-import { HumanError } from '../../protocol/errors.ts';
-import { text } from '../../protocol/text.ts';
+import { readUserFileSync } from '../../common/platform/files/size-limits.ts';
+import { decodeText } from '../../common/platform/files/text-encoding.ts';
+import { labFixturesFolder, labsFolder } from '../../common/platform/package-paths.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { Lab } from '../lab.ts';
 
 export interface Answer {

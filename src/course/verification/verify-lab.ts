@@ -1,12 +1,12 @@
 /** Verifies a lab by checking each of its claims against real servers. */
 
 import { resolve } from 'node:path';
-import { labsFolder } from '../../platform/package-paths.ts';
-import { type LabInfo, mine } from '../../protocol/catalogue.ts';
-import type { Verdict } from '../../protocol/history.ts';
-import { isFailure, isInconclusiveFromLoad, isUntested } from '../../protocol/scene-evidence.ts';
-import type { Text } from '../../protocol/text.ts';
-import { text } from '../../protocol/text.ts';
+import { labsFolder } from '../../common/platform/package-paths.ts';
+import { type LabInfo, mine } from '../../common/protocol/catalogue.ts';
+import type { Verdict } from '../../common/protocol/history.ts';
+import { isFailure, isInconclusiveFromLoad, isUntested } from '../../common/protocol/scene-evidence.ts';
+import type { Text } from '../../common/protocol/text.ts';
+import { text } from '../../common/protocol/text.ts';
 import { hardestFirst, isInExercise, type Lab, type Scene } from '../lab.ts';
 import type { SearchLimits } from '../session/break-my-code.ts';
 import type { LabSession } from '../session/lab-session.ts';

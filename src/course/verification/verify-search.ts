@@ -1,8 +1,13 @@
 /** Verifies a lab's fault search: correct code must pass, and the sample solutions in `answers/searched` must fail. */
 import { resolve } from 'node:path';
-import { labsFolder } from '../../platform/package-paths.ts';
-import { mine } from '../../protocol/catalogue.ts';
-import { hasInconclusiveRuns, isComplete, type SearchResult, searchSummary } from '../../protocol/search-result.ts';
+import { labsFolder } from '../../common/platform/package-paths.ts';
+import { mine } from '../../common/protocol/catalogue.ts';
+import {
+  hasInconclusiveRuns,
+  isComplete,
+  type SearchResult,
+  searchSummary,
+} from '../../common/protocol/search-result.ts';
 import type { Lab } from '../lab.ts';
 import type { CodeChoice } from '../session/lab-session.ts';
 import { type Claim, refuteIfPatchFails } from './claim.ts';

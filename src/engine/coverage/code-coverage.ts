@@ -1,7 +1,7 @@
 /** Combines the coverage of all the runs in a search. */
 import { isDeepStrictEqual } from 'node:util';
-import type { CoverageReport } from '../../protocol/code-coverage.ts';
-import type { SearchResult } from '../../protocol/search-result.ts';
+import type { CoverageReport } from '../../common/protocol/code-coverage.ts';
+import type { SearchResult } from '../../common/protocol/search-result.ts';
 import type { Branch, InstrumentedProgram } from './instrumented-program.ts';
 import type { RunCoverage } from './run-coverage.ts';
 

@@ -4,7 +4,7 @@
  */
 import { parse } from '@babel/parser';
 import type { BlockStatement, Node } from '@babel/types';
-import { probeFunction } from '../../protocol/coverage-probes.ts';
+import { probeFunction } from '../../common/protocol/coverage-probes.ts';
 
 /**
  * Every statement is a branch of its own, because a fault can make the previous statement throw or never return.

@@ -1,12 +1,12 @@
 /** Instruments the code under test and its local imports. The result is reused until one of the files changes. */
 import { realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { readUserFileSync } from '../../platform/files/size-limits.ts';
-import { decodeSource } from '../../platform/files/text-encoding.ts';
-import { clientSourceFile } from '../../platform/node/stack-trace.ts';
-import { isModule } from '../../platform/programming-languages.ts';
-import type { InstrumentedSources } from '../../protocol/coverage-probes.ts';
-import type { SourceLine } from '../../protocol/history.ts';
+import { readUserFileSync } from '../../common/platform/files/size-limits.ts';
+import { decodeSource } from '../../common/platform/files/text-encoding.ts';
+import { clientSourceFile } from '../../common/platform/node/stack-trace.ts';
+import { isModule } from '../../common/platform/programming-languages.ts';
+import type { InstrumentedSources } from '../../common/protocol/coverage-probes.ts';
+import type { SourceLine } from '../../common/protocol/history.ts';
 import type { Probe } from './instrument.ts';
 
 /** A branch and its source line. `file` has the same form as in a history. */

@@ -1,9 +1,10 @@
 /** Describes the faults that a history records. */
-import { formatTimes } from '../../checkers/core/message-formatting.ts';
-import { formatDuration } from '../../protocol/duration.ts';
-import { faultBehavior } from '../../protocol/faults.ts';
-import { serverName } from '../../protocol/server-kinds.ts';
-import { type Text, text } from '../../protocol/text.ts';
+
+import { formatDuration } from '../../common/protocol/duration.ts';
+import { faultBehavior } from '../../common/protocol/faults.ts';
+import { serverName } from '../../common/protocol/server-kinds.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { formatTimes } from '../checkers/core/message-formatting.ts';
 import type { Evidence, FaultSpan } from './evidence.ts';
 import { phrase, quote, sentences } from './phrases.ts';
 import { nameOf } from './trace.ts';

@@ -1,7 +1,7 @@
 /** Explains a failing run in terms of the code under test: the fault, the code's reaction and the line to change. */
-import type { VerdictDiagnosis } from '../../protocol/diagnosis.ts';
-import type { SourceLine } from '../../protocol/history.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import type { VerdictDiagnosis } from '../../common/protocol/diagnosis.ts';
+import type { SourceLine } from '../../common/protocol/history.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import { describeFaults } from './describe-faults.ts';
 import { errorReaction } from './error-reaction.ts';
 import {

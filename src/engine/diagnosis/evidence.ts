@@ -1,7 +1,7 @@
 /** Collects the facts about a failing run that concern the code under test. */
 import { isAbsolute } from 'node:path';
-import type { Fault, HistoryEvent, SourceLine } from '../../protocol/history.ts';
-import type { Text } from '../../protocol/text.ts';
+import type { Fault, HistoryEvent, SourceLine } from '../../common/protocol/history.ts';
+import type { Text } from '../../common/protocol/text.ts';
 import type { ObservedRun } from './passing-runs.ts';
 import { SourceIndex } from './source-index.ts';
 import { type Command, type Step, type Task, tasksOf } from './trace.ts';

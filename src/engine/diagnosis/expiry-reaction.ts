@@ -2,9 +2,9 @@
  * Finds a key that expired in a time skip, and the line that set its TTL. TTLs are read from the commands, because a
  * history records the state of only the keys that the lab watches.
  */
-import { formatDuration } from '../../protocol/duration.ts';
-import type { SourceLine } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { SourceLine } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { Evidence, Finding } from './evidence.ts';
 import { commandText, exchangeText, phrase, quote, sentences, taskText } from './phrases.ts';
 import type { Command } from './trace.ts';

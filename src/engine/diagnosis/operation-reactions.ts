@@ -1,6 +1,6 @@
 /** Describes an operation that never finished, handled a duplicate request, or was cited by the checker. */
-import { formatDuration } from '../../protocol/duration.ts';
-import { text } from '../../protocol/text.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import { text } from '../../common/protocol/text.ts';
 import { type Evidence, type Finding, isMentioned, mistakeAt } from './evidence.ts';
 import {
   activityText,

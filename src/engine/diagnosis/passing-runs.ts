@@ -1,5 +1,5 @@
 /** Summarizes a search's passing runs in bounded memory, so that a failing run can be compared with them. */
-import type { HistoryEvent, Unrecorded, Verdict } from '../../protocol/history.ts';
+import type { HistoryEvent, Unrecorded, Verdict } from '../../common/protocol/history.ts';
 import type { RunCoverage } from '../coverage/run-coverage.ts';
 import { isBackground, type Step, type Task, tasksOf } from './trace.ts';
 

@@ -1,6 +1,7 @@
 /** The building blocks of a diagnosis in both languages. */
-import { formatCount, joinSentences } from '../../checkers/core/message-formatting.ts';
-import { type Text, text } from '../../protocol/text.ts';
+
+import { type Text, text } from '../../common/protocol/text.ts';
+import { formatCount, joinSentences } from '../checkers/core/message-formatting.ts';
 import { isConnectionError } from '../processes/error-advice.ts';
 import { type Command, isBoundary, isQuery, returnsRows, rowCountOf, type Step, type Task } from './trace.ts';
 

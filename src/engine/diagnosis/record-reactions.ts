@@ -1,5 +1,5 @@
 /** Finds out why a row that guards against duplicate or late requests did not stop one. */
-import { text } from '../../protocol/text.ts';
+import { text } from '../../common/protocol/text.ts';
 import { type Evidence, type Finding, isMentioned, mistakeAt } from './evidence.ts';
 import { commandText, exchangeText, phrase, quote, taskText } from './phrases.ts';
 import { type Command, endOf, isBoundary, isChange, isSameData, isSameRequest, parametersOf } from './trace.ts';

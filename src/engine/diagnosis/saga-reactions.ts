@@ -1,7 +1,8 @@
 /** Finds the mistakes that make a saga coordinator compensate a step that should have stayed in effect. */
-import { resultField } from '../../checkers/core/contract.ts';
-import { isStatement } from '../../protocol/command-classification.ts';
-import { text } from '../../protocol/text.ts';
+
+import { isStatement } from '../../common/protocol/command-classification.ts';
+import { text } from '../../common/protocol/text.ts';
+import { resultField } from '../checkers/core/contract.ts';
 import { type Evidence, type Finding, mentionedIds, mistakeAt } from './evidence.ts';
 import { commandText, phrase, quote, sentences, taskText } from './phrases.ts';
 import { type Command, hasFailed, isBoundary, isChange, isQuery } from './trace.ts';

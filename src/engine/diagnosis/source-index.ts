@@ -2,8 +2,8 @@
  * Finds functions and commands in a source file by their text. Commands are located this way only if the program reports
  * no source lines, for example because its driver has no hook.
  */
-import { isStatement } from '../../protocol/command-classification.ts';
-import type { SourceLine } from '../../protocol/history.ts';
+import { isStatement } from '../../common/protocol/command-classification.ts';
+import type { SourceLine } from '../../common/protocol/history.ts';
 import type { Step } from './trace.ts';
 
 /** A function and its range of zero-based lines, inclusive. */

@@ -1,6 +1,6 @@
 /** Traces a failure back to the earlier operation that produced the state it relied on. */
-import { isZnodeCommand } from '../../protocol/command-classification.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { isZnodeCommand } from '../../common/protocol/command-classification.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import type { Evidence, Finding } from './evidence.ts';
 import { commandText, exchangeText, phrase, responseText, resultText, sentences, taskText } from './phrases.ts';
 import {

@@ -1,5 +1,5 @@
 /** Describes what the code did around a crash, a pause or a race. */
-import type { Text } from '../../protocol/text.ts';
+import type { Text } from '../../common/protocol/text.ts';
 import { isTrigger } from './describe-faults.ts';
 import { type Evidence, type Finding, isMentioned, isUnrelated, wasKilled } from './evidence.ts';
 import {

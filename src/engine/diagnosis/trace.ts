@@ -1,8 +1,9 @@
 /** Groups a history into the operations that processes handled and the commands that each operation sent. */
-import { commandPhrase } from '../../checkers/core/message-formatting.ts';
-import { childrenOf, type Operation, operationsOf, wasRefused } from '../../checkers/core/operations.ts';
-import { effectOf, isStatement } from '../../protocol/command-classification.ts';
-import type { Completion, HistoryEvent, Invoke, SourceLine } from '../../protocol/history.ts';
+
+import { effectOf, isStatement } from '../../common/protocol/command-classification.ts';
+import type { Completion, HistoryEvent, Invoke, SourceLine } from '../../common/protocol/history.ts';
+import { commandPhrase } from '../checkers/core/message-formatting.ts';
+import { childrenOf, type Operation, operationsOf, wasRefused } from '../checkers/core/operations.ts';
 
 /** A command without the data of a particular run. */
 export interface Step {

@@ -1,6 +1,7 @@
 /** Finds operations that committed or reported success although their work was not done. */
-import { lastStates } from '../../checkers/core/row-changes.ts';
-import { text } from '../../protocol/text.ts';
+
+import { text } from '../../common/protocol/text.ts';
+import { lastStates } from '../checkers/core/row-changes.ts';
 import { type Evidence, type Finding, isMentioned, mentionedIds, mistakeAt } from './evidence.ts';
 import { commandText, exchangeText, phrase, quote, resultText, taskText } from './phrases.ts';
 import { type Command, endOf, isBoundary, isChange, isSameData, isSameRequest, rowIdsOf, subjectOf } from './trace.ts';

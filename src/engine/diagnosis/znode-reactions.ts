@@ -1,7 +1,7 @@
 /** Finds mistakes in how a lock client handles ephemeral znodes. */
-import { isZnodeCommand } from '../../protocol/command-classification.ts';
-import type { ServerState } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
+import { isZnodeCommand } from '../../common/protocol/command-classification.ts';
+import type { ServerState } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
 import { type Evidence, type Finding, mistakeAt } from './evidence.ts';
 import { commandText, phrase, taskText } from './phrases.ts';
 import { hasFailed } from './trace.ts';

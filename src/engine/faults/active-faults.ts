@@ -1,11 +1,12 @@
 /** Tracks a run's active faults, records them in the history and heals them when the run ends. */
-import type { Link } from '../../network/link.ts';
-import { HumanError } from '../../protocol/errors.ts';
-import { type FaultKind, faults } from '../../protocol/faults.ts';
-import type { Fault } from '../../protocol/history.ts';
-import type { Rejection } from '../../protocol/server-errors.ts';
-import { text } from '../../protocol/text.ts';
+
+import { HumanError } from '../../common/protocol/errors.ts';
+import { type FaultKind, faults } from '../../common/protocol/faults.ts';
+import type { Fault } from '../../common/protocol/history.ts';
+import type { Rejection } from '../../common/protocol/server-errors.ts';
+import { text } from '../../common/protocol/text.ts';
 import { ErrorInjector } from '../../servers/core/error-injector.ts';
+import type { Link } from '../../servers/network/link.ts';
 import type { Recorder } from '../recording/recorder.ts';
 import { type Effect, effectOf, type FaultTargets } from './effects.ts';
 

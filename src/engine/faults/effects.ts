@@ -1,8 +1,8 @@
 /**
- * Injects and heals the faults defined in `src/protocol/faults.ts`. The type checker ensures that every fault has an
+ * Injects and heals the faults defined in `src/common/protocol/faults.ts`. The type checker ensures that every fault has an
  * implementation.
  */
-import type { Link } from '../../network/link.ts';
+
 import {
   appliesTo,
   clockSkewMinutes,
@@ -10,8 +10,9 @@ import {
   type FaultOn,
   linkDelay,
   type TargetKind,
-} from '../../protocol/faults.ts';
-import type { ServerNode } from '../../runtimes/runtime.ts';
+} from '../../common/protocol/faults.ts';
+import type { Link } from '../../servers/network/link.ts';
+import type { ServerNode } from '../../servers/runtimes/runtime.ts';
 import type { ClientProcess } from '../processes/client-process.ts';
 import type { Observers } from '../recording/observers.ts';
 

@@ -1,7 +1,7 @@
 /** Tracks the current leader of each replicated group and routes clients to it, like a virtual IP address. */
 
-import type { Link } from '../../network/link.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
+import type { Link } from '../../servers/network/link.ts';
 import type { RunServers } from '../servers/server-spec.ts';
 import type { Effect, FaultTargets } from './effects.ts';
 

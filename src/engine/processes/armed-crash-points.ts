@@ -1,6 +1,6 @@
 /** Tracks crash points that have been armed but not yet reached. */
-import type { Boundary, FromClient } from '../../protocol/client-messages.ts';
-import type { CommandBoundary } from '../../protocol/history.ts';
+import type { Boundary, FromClient } from '../../common/protocol/client-messages.ts';
+import type { CommandBoundary } from '../../common/protocol/history.ts';
 import type { ClientProcess } from './client-process.ts';
 
 interface ArmedPoint {

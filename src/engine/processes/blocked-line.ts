@@ -1,8 +1,8 @@
 /** Finds where a main thread is blocked. Node's inspector runs on its own thread, so it can interrupt the code. */
 import { SourceMap } from 'node:module';
 import * as v from 'valibot';
-import { clientSourceFile } from '../../platform/node/stack-trace.ts';
-import type { SourceLine } from '../../protocol/history.ts';
+import { clientSourceFile } from '../../common/platform/node/stack-trace.ts';
+import type { SourceLine } from '../../common/protocol/history.ts';
 
 /** Timeout for the inspector's response, in milliseconds. */
 const limit = 9000;

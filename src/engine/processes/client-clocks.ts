@@ -1,6 +1,6 @@
 /** Keeps the clocks of a run's client processes in step, and collects how their code uses time. */
-import { within } from '../../platform/timeouts.ts';
-import type { TimeReport, TimeUse } from '../../protocol/time-skips.ts';
+import { within } from '../../common/platform/timeouts.ts';
+import type { TimeReport, TimeUse } from '../../common/protocol/time-skips.ts';
 import type { ClientProcess } from './client-process.ts';
 
 /** Extra time for a process to respond, in milliseconds. It may have been frozen or killed since it was asked. */

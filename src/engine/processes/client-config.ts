@@ -4,10 +4,10 @@
  */
 
 import { dirname } from 'node:path';
-import type { Link } from '../../network/link.ts';
-import { clientEntry } from '../../platform/package-paths.ts';
-import type { ClientLink, ToClient } from '../../protocol/client-messages.ts';
-import type { InstrumentedSources } from '../../protocol/coverage-probes.ts';
+import { clientEntry } from '../../common/platform/package-paths.ts';
+import type { ClientLink, ToClient } from '../../common/protocol/client-messages.ts';
+import type { InstrumentedSources } from '../../common/protocol/coverage-probes.ts';
+import type { Link } from '../../servers/network/link.ts';
 import type { Logins } from '../servers/logins.ts';
 import type { RunServers } from '../servers/server-spec.ts';
 import { namesOf, type ProcessLayout, type ProcessSpec } from './process-spec.ts';

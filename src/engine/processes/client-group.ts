@@ -1,12 +1,12 @@
 /** Starts and stops a run's client processes as a group, and forwards their messages to the recorder. */
 
 import { randomBytes } from 'node:crypto';
-import type { Address } from '../../network/link.ts';
-import { isModule } from '../../platform/programming-languages.ts';
-import type { FromClient } from '../../protocol/client-messages.ts';
-import { HumanError } from '../../protocol/errors.ts';
-import type { SourceLine } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
+import { isModule } from '../../common/platform/programming-languages.ts';
+import type { FromClient } from '../../common/protocol/client-messages.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import type { SourceLine } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
+import type { Address } from '../../servers/network/link.ts';
 import { PendingOperations } from '../recording/pending-operations.ts';
 import type { Recorder } from '../recording/recorder.ts';
 import { ValueOwners } from '../recording/value-owners.ts';

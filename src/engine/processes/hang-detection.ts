@@ -1,5 +1,5 @@
 /** Distinguishes a hung client from one that is waiting for CPU time on a busy machine. */
-import type { SourceLine } from '../../protocol/history.ts';
+import type { SourceLine } from '../../common/protocol/history.ts';
 import type { ClientProcess } from './client-process.ts';
 import { cpuWaitTime } from './process-monitor.ts';
 

@@ -2,7 +2,7 @@
  * Finds child processes that are still running after their client has exited. An inherited environment variable
  * identifies these processes.
  */
-import { killMarked } from '../../platform/processes/marked-processes.ts';
+import { killMarked } from '../../common/platform/processes/marked-processes.ts';
 
 /** The environment variable that marks a client and all of its descendants. */
 export const markVariable = 'DISTRIBUTED_LAB_RUN';

@@ -5,7 +5,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
-import { HealthCheck, memoryOf, sampleInterval } from '../../platform/processes/health-check.ts';
+import { HealthCheck, memoryOf, sampleInterval } from '../../common/platform/processes/health-check.ts';
 
 /** A command prefix that makes the kernel kill a process when its parent exits. Source: prctl(2), PR_SET_PDEATHSIG. */
 export const dieWithParent = ['setpriv', '--pdeathsig', 'KILL'] as const;

@@ -1,5 +1,5 @@
 /** The processes of a test plan: what each one runs and what it can connect to. */
-import type { ClientEntry } from '../../protocol/client-messages.ts';
+import type { ClientEntry } from '../../common/protocol/client-messages.ts';
 
 /** A process declaration that is not yet bound to the code under test. */
 export interface Participant {

@@ -1,8 +1,8 @@
 /** Determines whether a learner's file can be reloaded in the same process without carrying over any state. */
 
-import { readUserFile } from '../../platform/files/size-limits.ts';
-import { decodeSource } from '../../platform/files/text-encoding.ts';
-import { isModule } from '../../platform/programming-languages.ts';
+import { readUserFile } from '../../common/platform/files/size-limits.ts';
+import { decodeSource } from '../../common/platform/files/text-encoding.ts';
+import { isModule } from '../../common/platform/programming-languages.ts';
 
 /** Built-in Node modules that keep no state between uses. */
 const stateless = /^(node:)?(assert(\/strict)?|crypto|events|os|perf_hooks|timers(\/promises)?|util)$/;

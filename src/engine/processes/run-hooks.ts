@@ -1,8 +1,9 @@
 /** Prepares the driver hooks for a run's programs, and owns the folder in which the programs report source lines. */
-import { installProgramHooks } from '../../driver-hooks/program-hooks.ts';
-import { removeFolder, temporaryFolder } from '../../platform/processes/owned-resources.ts';
-import { commandOf, isModule } from '../../platform/programming-languages.ts';
-import type { ProgramHooks } from '../../protocol/client-messages.ts';
+
+import { removeFolder, temporaryFolder } from '../../common/platform/processes/owned-resources.ts';
+import { commandOf, isModule } from '../../common/platform/programming-languages.ts';
+import type { ProgramHooks } from '../../common/protocol/client-messages.ts';
+import { installProgramHooks } from '../../servers/driver-hooks/program-hooks.ts';
 import type { ProcessOptions } from './process-allocator.ts';
 import type { ProcessSpec } from './process-spec.ts';
 

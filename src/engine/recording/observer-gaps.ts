@@ -1,7 +1,7 @@
 /** Determines whether a history can still be checked after an observer was disconnected. */
-import { HumanError } from '../../protocol/errors.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { ServerSpec } from '../servers/server-spec.ts';
 
 /** A period when changes on a server were not recorded. Times are in nanoseconds since the run began. */

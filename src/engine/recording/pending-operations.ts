@@ -1,5 +1,5 @@
 /** Tracks operations and commands until they complete, and validates client reports before recording them. */
-import type { FromClient } from '../../protocol/client-messages.ts';
+import type { FromClient } from '../../common/protocol/client-messages.ts';
 import type { Recorder } from './recorder.ts';
 import type { ValueOwners } from './value-owners.ts';
 

@@ -1,6 +1,6 @@
 /** Collects events from all of a run's processes into one history, and lets callers wait for events. */
-import type { HistoryEvent, Unrecorded } from '../../protocol/history.ts';
-import { redactEvent } from '../../redaction/events.ts';
+import type { HistoryEvent, Unrecorded } from '../../common/protocol/history.ts';
+import { redactEvent } from '../../common/redaction/events.ts';
 import { waitTimeoutError } from './wait-timeout.ts';
 
 /**

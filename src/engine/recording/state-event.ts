@@ -1,5 +1,5 @@
 /** Converts an observed server state to a history event. */
-import type { ServerState, Unrecorded } from '../../protocol/history.ts';
+import type { ServerState, Unrecorded } from '../../common/protocol/history.ts';
 import type { ObservedState } from '../../servers/core/admin.ts';
 import type { ValueOwners } from './value-owners.ts';
 

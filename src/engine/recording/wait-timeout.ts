@@ -1,6 +1,6 @@
 /** The error for a scene that times out while waiting for an event. */
-import { HumanError } from '../../protocol/errors.ts';
-import { text } from '../../protocol/text.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { text } from '../../common/protocol/text.ts';
 
 /** @param limit The timeout in milliseconds. */
 export function waitTimeoutError(what: string, limit: number): HumanError {

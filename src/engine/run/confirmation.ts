@@ -1,9 +1,10 @@
 /** Keeps a slow machine from being mistaken for a bug: marks the outcomes that load can explain, and replays them. */
-import { faultIntervalsOf } from '../../checkers/core/fault-intervals.ts';
-import { isConfirmed, isProven, kindOf } from '../../protocol/failure-kinds.ts';
-import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
-import { isFailure, notReproduced, unconfirmedFailure } from '../../protocol/scene-evidence.ts';
-import { text } from '../../protocol/text.ts';
+
+import { isConfirmed, isProven, kindOf } from '../../common/protocol/failure-kinds.ts';
+import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
+import { isFailure, notReproduced, unconfirmedFailure } from '../../common/protocol/scene-evidence.ts';
+import { text } from '../../common/protocol/text.ts';
+import { faultIntervalsOf } from '../checkers/core/fault-intervals.ts';
 import type { Outcome } from './outcome.ts';
 
 /** Abort reasons that mean that a scene did not go on in time. */

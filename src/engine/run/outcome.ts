@@ -1,9 +1,10 @@
 /** Determines a run's outcome, which is either the checkers' result or the reason why the run could not be checked. */
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { needsFinishedRun } from '../../checkers/core/interrupted-run.ts';
-import { type HumanError, reportOf } from '../../protocol/errors.ts';
-import type { Verdict } from '../../protocol/history.ts';
-import { type Text, text } from '../../protocol/text.ts';
+
+import { type HumanError, reportOf } from '../../common/protocol/errors.ts';
+import type { Verdict } from '../../common/protocol/history.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import type { CheckResult } from '../checkers/core/check-result.ts';
+import { needsFinishedRun } from '../checkers/core/interrupted-run.ts';
 import { ClientError } from '../processes/client-errors.ts';
 import { maxLag } from '../scheduling/concurrency-limit.ts';
 import { cutShort, faultNotInjected } from '../stage/incomplete-scene.ts';

@@ -2,8 +2,8 @@
  * The engine's entry point. It starts the required servers and runs test plans. Plans run in parallel if the machine
  * has enough capacity.
  */
-import type { HistoryEvent, RunHeader, Verdict } from '../../protocol/history.ts';
-import type { Runtime } from '../../runtimes/runtime.ts';
+import type { HistoryEvent, RunHeader, Verdict } from '../../common/protocol/history.ts';
+import type { Runtime } from '../../servers/runtimes/runtime.ts';
 import { RunCoverage } from '../coverage/run-coverage.ts';
 import { ProcessPool } from '../processes/process-pool.ts';
 import { thisMachine } from '../scheduling/concurrency-limit.ts';

@@ -1,7 +1,7 @@
 /** A pool of server sets, one for each parallel run. The pool grows when all sets are in use. */
 
-import { unlessAborted } from '../../platform/timeouts.ts';
-import type { Runtime } from '../../runtimes/runtime.ts';
+import { unlessAborted } from '../../common/platform/timeouts.ts';
+import type { Runtime } from '../../servers/runtimes/runtime.ts';
 import type { ServerSet } from '../servers/server-set.ts';
 import type { ServerSpec } from '../servers/server-spec.ts';
 

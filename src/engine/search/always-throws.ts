@@ -2,7 +2,7 @@
  * Detects operations that always throw. Workloads normally tolerate errors, because injected faults are expected to
  * cause them. However, an operation that throws every time in a fault-free run has a bug.
  */
-import type { Completion, Unrecorded } from '../../protocol/history.ts';
+import type { Completion, Unrecorded } from '../../common/protocol/history.ts';
 import { type ClientError, clientError } from '../processes/client-errors.ts';
 import { isWaitTimeout } from '../recording/wait-timeout.ts';
 import type { Stage } from '../stage/stage.ts';

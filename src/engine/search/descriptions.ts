@@ -1,11 +1,11 @@
 /** Describes planned faults and interleavings in both languages. */
 
-import { commandName, formatList } from '../../checkers/core/message-formatting.ts';
-import { isStatement, verbOf } from '../../protocol/command-classification.ts';
-import { faults } from '../../protocol/faults.ts';
-import { serverErrorName } from '../../protocol/server-errors.ts';
-import { serverName } from '../../protocol/server-kinds.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { isStatement, verbOf } from '../../common/protocol/command-classification.ts';
+import { faults } from '../../common/protocol/faults.ts';
+import { serverErrorName } from '../../common/protocol/server-errors.ts';
+import { serverName } from '../../common/protocol/server-kinds.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { commandName, formatList } from '../checkers/core/message-formatting.ts';
 import type { PlannedFault, Schedule } from './fault-schedule.ts';
 import type { InjectionPoint } from './injection-points.ts';
 import type { Race, Step } from './interleavings.ts';

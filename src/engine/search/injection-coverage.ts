@@ -1,8 +1,8 @@
 /** Plans the fault cases at every injection point, and tracks their outcomes. */
-import { faultCases } from '../../protocol/fault-cases.ts';
-import type { PointResult } from '../../protocol/injection-results.ts';
-import { type PublishedCaseName, publishedNames } from '../../protocol/published-faults.ts';
-import type { SearchResult } from '../../protocol/search-result.ts';
+import { faultCases } from '../../common/protocol/fault-cases.ts';
+import type { PointResult } from '../../common/protocol/injection-results.ts';
+import { type PublishedCaseName, publishedNames } from '../../common/protocol/published-faults.ts';
+import type { SearchResult } from '../../common/protocol/search-result.ts';
 import { describeFault } from './descriptions.ts';
 import { type FaultCasePlan, type Injection, injectionsAt, laterVisits } from './fault-case-plan.ts';
 import type { PlannedFault, Schedule } from './fault-schedule.ts';

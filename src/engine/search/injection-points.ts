@@ -1,17 +1,18 @@
 /** Finds the injection points in a client's code: before an operation's first command, and after each response. */
-import { commandName, commandPhrase } from '../../checkers/core/message-formatting.ts';
-import { isModule } from '../../platform/programming-languages.ts';
-import type { Boundary } from '../../protocol/client-messages.ts';
+
+import { isModule } from '../../common/platform/programming-languages.ts';
+import type { Boundary } from '../../common/protocol/client-messages.ts';
 import {
   effectOf,
   isCallByHash,
   isStatement,
   isUnknownScript,
   leavesTransactionOpen,
-} from '../../protocol/command-classification.ts';
-import type { HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../protocol/history.ts';
-import { possibleErrors, type ServerErrorCode } from '../../protocol/server-errors.ts';
-import { dialectOf, statementPhrase } from '../../protocol/sql-statements.ts';
+} from '../../common/protocol/command-classification.ts';
+import type { HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../common/protocol/history.ts';
+import { possibleErrors, type ServerErrorCode } from '../../common/protocol/server-errors.ts';
+import { dialectOf, statementPhrase } from '../../common/protocol/sql-statements.ts';
+import { commandName, commandPhrase } from '../checkers/core/message-formatting.ts';
 
 /** The prefix of commands that call another process. */
 const callPrefix = 'call ';

@@ -1,6 +1,6 @@
 /** Tracks which interleavings a search has run and which remain. */
-import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
-import type { SearchResult } from '../../protocol/search-result.ts';
+import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
+import type { SearchResult } from '../../common/protocol/search-result.ts';
 import type { Schedule } from './fault-schedule.ts';
 import { allInterleavings, type Interleaving, isCovered, lateSwitches, type Race } from './interleavings.ts';
 import { stepsOf } from './run-interleaving.ts';

@@ -1,6 +1,6 @@
 /** Runs one interleaving of a race by pausing each command before it is sent and releasing the commands in order. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { HistoryEvent } from '../../protocol/history.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
 import type { CrashPoint } from '../stage/crash-point.ts';
 import { isCompletion } from '../stage/operation.ts';
 import type { Stage } from '../stage/stage.ts';

@@ -1,12 +1,12 @@
 /** Searches a plan for a schedule that breaks the code under test, and reports what was covered. */
 
-import { isProven } from '../../protocol/failure-kinds.ts';
-import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
-import { withoutFailures } from '../../protocol/injection-results.ts';
-import { toPublishedFault } from '../../protocol/published-faults.ts';
-import { isFailure } from '../../protocol/scene-evidence.ts';
-import type { SearchExtent, SearchResult } from '../../protocol/search-result.ts';
-import type { Text } from '../../protocol/text.ts';
+import { isProven } from '../../common/protocol/failure-kinds.ts';
+import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
+import { withoutFailures } from '../../common/protocol/injection-results.ts';
+import { toPublishedFault } from '../../common/protocol/published-faults.ts';
+import { isFailure } from '../../common/protocol/scene-evidence.ts';
+import type { SearchExtent, SearchResult } from '../../common/protocol/search-result.ts';
+import type { Text } from '../../common/protocol/text.ts';
 import { CodeCoverage } from '../coverage/code-coverage.ts';
 import { PassingRuns } from '../diagnosis/passing-runs.ts';
 import { killOrphanProcesses } from '../processes/orphan-processes.ts';

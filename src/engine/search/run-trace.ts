@@ -1,8 +1,8 @@
 /** Summarizes what the code did in a run, for planning further runs. */
-import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
-import type { PointResult } from '../../protocol/injection-results.ts';
-import { isFailure } from '../../protocol/scene-evidence.ts';
-import { serverErrorIn } from '../../protocol/server-errors.ts';
+import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
+import type { PointResult } from '../../common/protocol/injection-results.ts';
+import { isFailure } from '../../common/protocol/scene-evidence.ts';
+import { serverErrorIn } from '../../common/protocol/server-errors.ts';
 import { isCompletion } from '../stage/operation.ts';
 import type { PlannedFault } from './fault-schedule.ts';
 import { commandsOf, findPoints, type InjectionPoint, type PointFilter, pointKey } from './injection-points.ts';

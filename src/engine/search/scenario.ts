@@ -1,6 +1,6 @@
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import type { Text } from '../../protocol/text.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import type { Text } from '../../common/protocol/text.ts';
+import type { CheckResult } from '../checkers/core/check-result.ts';
 import type { Stage } from '../stage/stage.ts';
 
 /**

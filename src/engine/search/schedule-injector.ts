@@ -1,9 +1,9 @@
 /** The fault injector that carries out a schedule. */
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { unlessAborted } from '../../platform/timeouts.ts';
-import { faults as entries } from '../../protocol/faults.ts';
-import type { Invoke, Unrecorded } from '../../protocol/history.ts';
+import { unlessAborted } from '../../common/platform/timeouts.ts';
+import { faults as entries } from '../../common/protocol/faults.ts';
+import type { Invoke, Unrecorded } from '../../common/protocol/history.ts';
 import { isCompletion } from '../stage/operation.ts';
 import type { Stage } from '../stage/stage.ts';
 import type { PlannedFault } from './fault-schedule.ts';

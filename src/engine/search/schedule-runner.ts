@@ -1,10 +1,10 @@
 /** Runs a search's schedules and classifies their verdicts. */
-import { HumanError } from '../../protocol/errors.ts';
-import { isProven } from '../../protocol/failure-kinds.ts';
-import type { Verdict } from '../../protocol/history.ts';
-import { isFailure } from '../../protocol/scene-evidence.ts';
-import { joinSentences } from '../../protocol/search-result.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { isProven } from '../../common/protocol/failure-kinds.ts';
+import type { Verdict } from '../../common/protocol/history.ts';
+import { isFailure } from '../../common/protocol/scene-evidence.ts';
+import { joinSentences } from '../../common/protocol/search-result.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 
 /** The number of runs that may be submitted at once. */
 export interface Capacity {

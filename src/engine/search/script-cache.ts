@@ -3,8 +3,8 @@
  * differently depending on whether the script is cached. The fault search controls the cache so that earlier runs
  * cannot affect this behavior.
  */
-import { isCallByHash, isUnknownScript } from '../../protocol/command-classification.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
+import { isCallByHash, isUnknownScript } from '../../common/protocol/command-classification.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
 import type { PlannedFault } from './fault-schedule.ts';
 import { type InjectionPoint, isCommandOf } from './injection-points.ts';
 

@@ -1,9 +1,9 @@
 /** Searches for a fault schedule that makes the code fail, then shrinks that schedule. */
-import { isConfirmed, isProven } from '../../protocol/failure-kinds.ts';
-import type { Verdict } from '../../protocol/history.ts';
-import { isFailure } from '../../protocol/scene-evidence.ts';
-import type { SearchExtent } from '../../protocol/search-result.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { isConfirmed, isProven } from '../../common/protocol/failure-kinds.ts';
+import type { Verdict } from '../../common/protocol/history.ts';
+import { isFailure } from '../../common/protocol/scene-evidence.ts';
+import type { SearchExtent } from '../../common/protocol/search-result.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import { describeFailure, type FailedRun, type RunnerOptions, runSchedule, ScheduleRunner } from './schedule-runner.ts';
 import { shrink } from './shrink.ts';
 

@@ -1,7 +1,7 @@
 /** Defines a test plan and the fault schedules to explore. Applying a schedule produces an ordinary test plan. */
 
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { checkContract } from '../../checkers/core/contract.ts';
+import type { CheckResult } from '../checkers/core/check-result.ts';
+import { checkContract } from '../checkers/core/contract.ts';
 import { type Checker, runCheckers, type TestPlan } from '../plan.ts';
 import { namesOf } from '../processes/process-spec.ts';
 import type { Stage } from '../stage/stage.ts';

@@ -1,5 +1,5 @@
 /** Defines triggers, which start or end a fault when a matching event occurs. */
-import type { ServerState, Unrecorded } from '../../protocol/history.ts';
+import type { ServerState, Unrecorded } from '../../common/protocol/history.ts';
 import type { InjectionPoint } from './injection-points.ts';
 
 /** A condition such as "A's acquire succeeds for the 2nd time". */

@@ -1,6 +1,6 @@
 /** The server logins for a run. Each password is generated for the run and given only to the processes that use it. */
 import { randomBytes } from 'node:crypto';
-import { processRedactor } from '../../redaction/process-secrets.ts';
+import { processRedactor } from '../../common/redaction/process-secrets.ts';
 import type { Login } from '../../servers/core/admin.ts';
 import type { ServerSpec } from './server-spec.ts';
 

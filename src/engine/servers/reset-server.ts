@@ -1,9 +1,9 @@
 /** Restores a server to a clean state between runs. */
 
-import { within } from '../../platform/timeouts.ts';
-import { HumanError } from '../../protocol/errors.ts';
-import { text } from '../../protocol/text.ts';
-import { ExternalNode } from '../../runtimes/external/external-runtime.ts';
+import { within } from '../../common/platform/timeouts.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { text } from '../../common/protocol/text.ts';
+import { ExternalNode } from '../../servers/runtimes/external/external-runtime.ts';
 import type { RunningServer } from './server-spec.ts';
 
 /** How long a reset may take before a lab server is restarted, in milliseconds. */

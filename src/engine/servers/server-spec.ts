@@ -1,7 +1,7 @@
 /** Types for declaring the servers that a test plan or the Inspector's sandbox needs. */
-import type { ServerKind } from '../../protocol/server-kinds.ts';
-import type { ServerNode, StartOptions } from '../../runtimes/runtime.ts';
+import type { ServerKind } from '../../common/protocol/server-kinds.ts';
 import type { ServerAdmin } from '../../servers/core/admin.ts';
+import type { ServerNode, StartOptions } from '../../servers/runtimes/runtime.ts';
 
 export interface ServerSpec extends Pick<StartOptions, 'purpose' | 'password'> {
   readonly id: string;

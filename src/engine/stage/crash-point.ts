@@ -1,5 +1,5 @@
 /** A point between two commands where a process waits for the scene to kill, freeze or resume it. */
-import type { Boundary } from '../../protocol/client-messages.ts';
+import type { Boundary } from '../../common/protocol/client-messages.ts';
 import type { ActiveFaults } from '../faults/active-faults.ts';
 import type { ClientGroup } from '../processes/client-group.ts';
 import type { Operation } from './operation.ts';

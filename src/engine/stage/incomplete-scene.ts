@@ -1,6 +1,6 @@
 /** Builds the verdict's explanation for a scene that did not run as planned. */
-import type { Verdict } from '../../protocol/history.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import type { Verdict } from '../../common/protocol/history.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 
 type Incomplete = Verdict['incomplete'];
 

@@ -1,7 +1,8 @@
 /** Prepares a history with time skips for the checkers. */
-import { indexIntervals } from '../../checkers/core/interval-index.ts';
-import { operationsOf } from '../../checkers/core/operations.ts';
-import type { HistoryEvent, Unrecorded } from '../../protocol/history.ts';
+
+import type { HistoryEvent, Unrecorded } from '../../common/protocol/history.ts';
+import { indexIntervals } from '../checkers/core/interval-index.ts';
+import { operationsOf } from '../checkers/core/operations.ts';
 
 /** In nanoseconds. Jumps are further apart than this. */
 const briefHold = 100_000;

@@ -1,8 +1,8 @@
 /** Skips time on all of a run's servers. */
-import type { TimeUse } from '../../protocol/time-skips.ts';
-import { ExternalNode } from '../../runtimes/external/external-runtime.ts';
+import type { TimeUse } from '../../common/protocol/time-skips.ts';
 import type { ServerClock, TimeSkipSupport } from '../../servers/core/time-skip.ts';
 import { servers } from '../../servers/registry.ts';
+import { ExternalNode } from '../../servers/runtimes/external/external-runtime.ts';
 import type { RunningServer, RunServers, ServerSpec } from '../servers/server-spec.ts';
 
 /** Adapts a server's setup statements for a run that may skip time. */

@@ -3,13 +3,13 @@
  * moves the servers, and then advances the clients' clocks. Timestamps in the history remain in real time.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { readUserFile } from '../../platform/files/size-limits.ts';
-import { decodeSource } from '../../platform/files/text-encoding.ts';
-import { isModule } from '../../platform/programming-languages.ts';
-import { serialQueue } from '../../platform/serial-queue.ts';
-import { wholeSystem } from '../../protocol/time-skips.ts';
-import { ExternalNode } from '../../runtimes/external/external-runtime.ts';
+import { readUserFile } from '../../common/platform/files/size-limits.ts';
+import { decodeSource } from '../../common/platform/files/text-encoding.ts';
+import { isModule } from '../../common/platform/programming-languages.ts';
+import { serialQueue } from '../../common/platform/serial-queue.ts';
+import { wholeSystem } from '../../common/protocol/time-skips.ts';
 import { servers as definitions } from '../../servers/registry.ts';
+import { ExternalNode } from '../../servers/runtimes/external/external-runtime.ts';
 import type { ActiveFaults } from '../faults/active-faults.ts';
 import type { ClientClocks } from '../processes/client-clocks.ts';
 import { namesOf, type ProcessLayout } from '../processes/process-spec.ts';

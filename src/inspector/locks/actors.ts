@@ -1,6 +1,6 @@
 /** Clients, time units and limits that the Redis and ZooKeeper trackers share. */
-import { isModule } from '../../platform/programming-languages.ts';
-import type { Waiter } from '../../protocol/inspector/records.ts';
+import { isModule } from '../../common/platform/programming-languages.ts';
+import type { Waiter } from '../../common/protocol/inspector/records.ts';
 import type { Command, Connection, TrafficSink } from '../traffic.ts';
 
 export const millisecond = 1e6;

@@ -1,6 +1,6 @@
 /** Builds the message and evidence for each Redis or ZooKeeper lock warning. */
-import type { Evidence, Holder } from '../../protocol/inspector/records.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import type { Evidence, Holder } from '../../common/protocol/inspector/records.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import type { Finding } from '../tracker.ts';
 import type { Actor } from './actors.ts';
 

@@ -3,9 +3,9 @@ import { randomUUID } from 'node:crypto';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { channelVersion } from '../../driver-hooks/channel.ts';
-import { preloadBundle } from '../../driver-hooks/node/bundle-options.ts';
-import { nodePreloadEntry } from '../../platform/package-paths.ts';
+import { nodePreloadEntry } from '../../common/platform/package-paths.ts';
+import { channelVersion } from '../../servers/driver-hooks/channel.ts';
+import { preloadBundle } from '../../servers/driver-hooks/node/bundle-options.ts';
 
 async function preloadCode(): Promise<string> {
   if (!nodePreloadEntry.endsWith('.ts')) return readFile(nodePreloadEntry, 'utf8');

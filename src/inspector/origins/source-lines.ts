@@ -1,11 +1,11 @@
 /** Matches driver hook records to the commands that pass through the sandbox proxies. */
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { channelVariable } from '../../driver-hooks/channel.ts';
-import { openHooksFolder } from '../../driver-hooks/hooks-folder.ts';
-import { installedJavaAgent, installJavaAgent, withJavaAgent } from '../../driver-hooks/java/install.ts';
-import { OriginReader } from '../../driver-hooks/origin-reader.ts';
-import { installPythonHooks, withPythonHooks } from '../../driver-hooks/python/install.ts';
+import { channelVariable } from '../../servers/driver-hooks/channel.ts';
+import { openHooksFolder } from '../../servers/driver-hooks/hooks-folder.ts';
+import { installedJavaAgent, installJavaAgent, withJavaAgent } from '../../servers/driver-hooks/java/install.ts';
+import { OriginReader } from '../../servers/driver-hooks/origin-reader.ts';
+import { installPythonHooks, withPythonHooks } from '../../servers/driver-hooks/python/install.ts';
 import type { Connection, TrafficSink } from '../traffic.ts';
 import { installNodePreload, withPreload } from './node-preload.ts';
 

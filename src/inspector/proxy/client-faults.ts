@@ -1,4 +1,4 @@
-import type { ClientRecord } from '../../protocol/inspector/records.ts';
+import type { ClientRecord } from '../../common/protocol/inspector/records.ts';
 
 type Faults = ClientRecord['faults'];
 type Listener = (client: string, faults: Faults) => void;

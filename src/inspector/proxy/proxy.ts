@@ -1,9 +1,9 @@
 /** A loopback TCP proxy in front of one sandbox server. It forwards bytes unchanged and reports the decoded traffic. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { type Address, Link } from '../../network/link.ts';
-import { reset } from '../../network/pipe.ts';
-import type { InspectedKind } from '../../protocol/inspector/records.ts';
+import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import { type Address, Link } from '../../servers/network/link.ts';
+import { reset } from '../../servers/network/pipe.ts';
 import type { ClientIdentity, TrafficSink } from '../traffic.ts';
 import type { ClientFaults } from './client-faults.ts';
 import { Budget, limits } from './decoding-budget.ts';

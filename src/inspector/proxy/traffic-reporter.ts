@@ -2,8 +2,9 @@
  * Decodes the traffic on a proxied connection and reports it to the sink. Errors are caught so that they cannot affect
  * the connection.
  */
-import type { DecodedCommand, Decoder, DecoderListener, OnReply } from '../../instrumentation/wire/decoder.ts';
-import type { InspectedKind } from '../../protocol/inspector/records.ts';
+
+import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { DecodedCommand, Decoder, DecoderListener, OnReply } from '../../servers/instrumentation/wire/decoder.ts';
 import { MariaDbDecoder } from '../../servers/mariadb/connector/decoder.ts';
 import { PostgresDecoder } from '../../servers/postgres/connector/decoder.ts';
 import { RedisDecoder } from '../../servers/redis/connector/decoder.ts';

@@ -1,5 +1,5 @@
 /** Updates a Redis lock's tracked state from a sample. The sample must be newer than all traffic on the lock's key. */
-import type { ChangeCause } from '../../protocol/inspector/state.ts';
+import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
 import { type Actor, millisecond, second } from '../locks/actors.ts';
 import { lockWithoutExpiry } from '../locks/warning-messages.ts';
 import type { SampleTime } from '../tracker.ts';

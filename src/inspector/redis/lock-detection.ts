@@ -1,5 +1,5 @@
 /** Guesses whether a Redis key is a lock, and extracts the lock's owners from the key's value. */
-import type { LockRecord } from '../../protocol/inspector/records.ts';
+import type { LockRecord } from '../../common/protocol/inspector/records.ts';
 import type { RedisEntry } from '../../servers/core/sample-types.ts';
 import { hasJobWord, hasLockWord, wordsOf } from '../key-patterns.ts';
 import { lockLimits } from '../locks/actors.ts';

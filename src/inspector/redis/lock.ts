@@ -1,6 +1,6 @@
 /** The tracked state of one Redis key that is, or may be, a lock. */
-import { type Holder, type LockRecord, recordId, type Waiter } from '../../protocol/inspector/records.ts';
-import type { ChangeCause } from '../../protocol/inspector/state.ts';
+import { type Holder, type LockRecord, recordId, type Waiter } from '../../common/protocol/inspector/records.ts';
+import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
 import { overrideFor } from '../key-patterns.ts';
 import { type Actor, type Coverage, lockLimits, millisecond } from '../locks/actors.ts';
 import { Contenders } from '../locks/contenders.ts';

@@ -1,6 +1,6 @@
 /** Derives the locks of a Redis server from its traffic and samples. */
-import type { KeyPatterns } from '../../protocol/inspector/controls.ts';
-import type { LockRecord } from '../../protocol/inspector/records.ts';
+import type { KeyPatterns } from '../../common/protocol/inspector/controls.ts';
+import type { LockRecord } from '../../common/protocol/inspector/records.ts';
 import type { Sample, SampleScope } from '../../servers/core/sample-types.ts';
 import { hasLockWord, overrideFor } from '../key-patterns.ts';
 import { actorOf, Coverage, type GapReason, lockLimits, second } from '../locks/actors.ts';

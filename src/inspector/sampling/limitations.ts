@@ -1,6 +1,6 @@
 /** Describes what sampling cannot detect on an attached server, even with full privileges. */
-import type { InspectedKind } from '../../protocol/inspector/records.ts';
-import { text } from '../../protocol/text.ts';
+import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { Limitation } from '../../servers/core/sampler.ts';
 
 const byKind: Record<InspectedKind, readonly Limitation[]> = {

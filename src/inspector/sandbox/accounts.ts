@@ -2,8 +2,8 @@
  * Creates the accounts that applications log in with. The built-in SQL accounts vary by runtime, but these accounts are
  * the same everywhere.
  */
-import type { InspectedKind } from '../../protocol/inspector/records.ts';
-import { registerPassword } from '../../redaction/process-secrets.ts';
+import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import { registerPassword } from '../../common/redaction/process-secrets.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
 import { rowsOf, withMariaDb } from '../../servers/mariadb/connection.ts';
 import { withPostgres } from '../../servers/postgres/connection.ts';

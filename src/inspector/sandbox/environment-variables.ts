@@ -1,5 +1,5 @@
 /** The environment variables that point a program at the sandbox. */
-import type { InspectedKind } from '../../protocol/inspector/records.ts';
+import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
 import { connectionUrl, jdbcUrl } from '../../servers/core/connection-url.ts';
 

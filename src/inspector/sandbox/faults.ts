@@ -1,8 +1,8 @@
 /** Injects the user's faults into a sandbox and records them in its history. */
 import * as v from 'valibot';
-import { errorMessage, HumanError } from '../../protocol/errors.ts';
-import { maxDelayMs, type SandboxFault, sandboxFault } from '../../protocol/inspector/controls.ts';
-import { text } from '../../protocol/text.ts';
+import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
+import { maxDelayMs, type SandboxFault, sandboxFault } from '../../common/protocol/inspector/controls.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { Inspector } from '../inspector.ts';
 import { ClientFaults } from '../proxy/client-faults.ts';
 import type { SandboxProxy } from '../proxy/proxy.ts';

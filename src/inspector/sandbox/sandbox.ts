@@ -1,7 +1,8 @@
 /** A sandbox: disposable servers behind proxies that report every client's traffic to an Inspector. */
+
+import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import { ServerSet } from '../../engine/servers/server-set.ts';
-import type { InspectedKind } from '../../protocol/inspector/records.ts';
-import { type Text, text } from '../../protocol/text.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
 import { connectionUrl, jdbcUrl } from '../../servers/core/connection-url.ts';
 import { Inspector } from '../inspector.ts';

@@ -6,10 +6,10 @@ import { createHash, randomBytes, randomUUID } from 'node:crypto';
 import { mkdir, readFile, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as v from 'valibot';
-import { cacheFolder } from '../../platform/files/cache-folder.ts';
-import { freePort } from '../../platform/free-port.ts';
-import type { InspectedKind } from '../../protocol/inspector/records.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { cacheFolder } from '../../common/platform/files/cache-folder.ts';
+import { freePort } from '../../common/platform/free-port.ts';
+import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 
 const accessSchema = v.object({
   port: v.pipe(v.number(), v.integer(), v.minValue(1024), v.maxValue(65_535)),

@@ -1,15 +1,15 @@
 /** Starts the sandbox's servers on a dedicated runtime, separate from the labs. */
 
+import type { Owner } from '../../common/platform/processes/process-identity.ts';
+import { unlessAborted } from '../../common/platform/timeouts.ts';
+import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { Settings } from '../../common/protocol/settings.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { ServerSet } from '../../engine/servers/server-set.ts';
 import type { ServerSpec } from '../../engine/servers/server-spec.ts';
-import type { Owner } from '../../platform/processes/process-identity.ts';
-import { unlessAborted } from '../../platform/timeouts.ts';
-import type { InspectedKind } from '../../protocol/inspector/records.ts';
-import type { Settings } from '../../protocol/settings.ts';
-import { text } from '../../protocol/text.ts';
-import { chooseRuntime } from '../../runtimes/choose-runtime.ts';
-import { sweep } from '../../runtimes/cleanup/sweep.ts';
-import type { Progress, ServerNode } from '../../runtimes/runtime.ts';
+import { chooseRuntime } from '../../servers/runtimes/choose-runtime.ts';
+import { sweep } from '../../servers/runtimes/cleanup/sweep.ts';
+import type { Progress, ServerNode } from '../../servers/runtimes/runtime.ts';
 import type { Access } from './saved-access.ts';
 
 export interface ServerOptions {

@@ -2,8 +2,8 @@
  * Tracks Postgres advisory locks. Exact times and source lines come from traffic. Waiters and server-computed keys come
  * from samples.
  */
-import { type Holder, type LockRecord, recordId } from '../../protocol/inspector/records.ts';
-import type { ChangeCause } from '../../protocol/inspector/state.ts';
+import { type Holder, type LockRecord, recordId } from '../../common/protocol/inspector/records.ts';
+import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
 import type { SampledAdvisoryLock, SampledSession } from '../../servers/core/sample-types.ts';
 import type { SampleTime, TrackerContext } from '../tracker.ts';
 import type { Command, Reply } from '../traffic.ts';

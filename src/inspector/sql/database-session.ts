@@ -2,8 +2,8 @@
  * Tracks a database session's transactions by observing its traffic. If the proxy skips any traffic, the tracker uses
  * samples instead.
  */
-import type { ChangeCause } from '../../protocol/inspector/state.ts';
-import { mentionsTable } from '../../protocol/sql-statements.ts';
+import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
+import { mentionsTable } from '../../common/protocol/sql-statements.ts';
 import type { SampledSession } from '../../servers/core/sample-types.ts';
 import { gapDuration, type SampleTime } from '../tracker.ts';
 import type { Command, Reply } from '../traffic.ts';

@@ -1,6 +1,6 @@
 /** Tracks prepared transactions, which outlive their sessions. */
-import type { TransactionRecord } from '../../protocol/inspector/records.ts';
-import type { ChangeCause } from '../../protocol/inspector/state.ts';
+import type { TransactionRecord } from '../../common/protocol/inspector/records.ts';
+import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
 import type { SampledPrepared } from '../../servers/core/sample-types.ts';
 import type { SampleTime } from '../tracker.ts';
 import { preparedId, type SqlTrackerContext } from './transaction.ts';

@@ -2,7 +2,7 @@
  * Extracts table names, global transaction IDs and advisory lock calls from SQL statements. This is not a full
  * parser, so the Inspector relies on samples to correct the results.
  */
-import { writesIn } from '../../protocol/sql-statements.ts';
+import { writesIn } from '../../common/protocol/sql-statements.ts';
 import { branchIdIn } from '../../servers/mariadb/connector/xid.ts';
 import { abbreviateText } from '../abbreviate.ts';
 import type { Command } from '../traffic.ts';

@@ -1,5 +1,5 @@
 /** Tracks the transactions and advisory locks of a Postgres or MariaDB server. */
-import type { Holder } from '../../protocol/inspector/records.ts';
+import type { Holder } from '../../common/protocol/inspector/records.ts';
 import type { Sample, SampledAdvisoryLock, SampledSession } from '../../servers/core/sample-types.ts';
 import type { SampleTime, Tracker } from '../tracker.ts';
 import type { Command, Connection, Reply } from '../traffic.ts';

@@ -1,6 +1,6 @@
 /** The SQL tracker's state for an open or prepared transaction. */
-import { recordId, type TransactionRecord } from '../../protocol/inspector/records.ts';
-import type { ChangeCause } from '../../protocol/inspector/state.ts';
+import { recordId, type TransactionRecord } from '../../common/protocol/inspector/records.ts';
+import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
 import type { SampledSession } from '../../servers/core/sample-types.ts';
 import type { TrackerContext } from '../tracker.ts';
 import type { Command } from '../traffic.ts';

@@ -1,10 +1,16 @@
 /** Builds the message and evidence for each warning about blocked work. */
-import { formatDuration } from '../../protocol/duration.ts';
-import type { SourceLine } from '../../protocol/history.ts';
-import type { Evidence, TransactionRecord } from '../../protocol/inspector/records.ts';
-import { isCandidate, type Party, serverOf, stateSince, type WaitEdge } from '../../protocol/inspector/wait-graph.ts';
-import { serverName } from '../../protocol/server-kinds.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { SourceLine } from '../../common/protocol/history.ts';
+import type { Evidence, TransactionRecord } from '../../common/protocol/inspector/records.ts';
+import {
+  isCandidate,
+  type Party,
+  serverOf,
+  stateSince,
+  type WaitEdge,
+} from '../../common/protocol/inspector/wait-graph.ts';
+import { serverName } from '../../common/protocol/server-kinds.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import { statementText } from '../sql/statements.ts';
 import type { Finding } from '../tracker.ts';
 import type { Command, Reply } from '../traffic.ts';

@@ -1,5 +1,5 @@
 /** Raises the `idle-blocker`, `prepared-in-doubt` and `deadlock` warnings. An ongoing problem is reported only once. */
-import type { Snapshot, TransactionRecord } from '../../protocol/inspector/records.ts';
+import type { Snapshot, TransactionRecord } from '../../common/protocol/inspector/records.ts';
 import {
   isCandidate,
   isSameTask,
@@ -8,7 +8,7 @@ import {
   type WaitEdge,
   waitCycles,
   waitEdges,
-} from '../../protocol/inspector/wait-graph.ts';
+} from '../../common/protocol/inspector/wait-graph.ts';
 import { deadlockError } from '../../servers/mariadb/connector/transaction-status.ts';
 import type { Finding } from '../tracker.ts';
 import type { Command, Reply } from '../traffic.ts';

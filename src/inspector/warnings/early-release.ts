@@ -3,13 +3,13 @@
  * process may run unrelated tasks concurrently. To avoid false positives, the warning is suppressed if the traffic
  * suggests that the lock and the transaction are unrelated.
  */
-import { formatDuration } from '../../protocol/duration.ts';
-import type { SourceLine } from '../../protocol/history.ts';
-import type { Evidence, Holder, LockRecord } from '../../protocol/inspector/records.ts';
-import type { ChangeCause } from '../../protocol/inspector/state.ts';
-import { isSameTask } from '../../protocol/inspector/wait-graph.ts';
-import { mentionsTable } from '../../protocol/sql-statements.ts';
-import { text } from '../../protocol/text.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { SourceLine } from '../../common/protocol/history.ts';
+import type { Evidence, Holder, LockRecord } from '../../common/protocol/inspector/records.ts';
+import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
+import { isSameTask } from '../../common/protocol/inspector/wait-graph.ts';
+import { mentionsTable } from '../../common/protocol/sql-statements.ts';
+import { text } from '../../common/protocol/text.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
 import { shapeOf } from '../sql/statements.ts';
 import type { Statement, Transaction, TransactionListener } from '../sql/transaction.ts';

@@ -1,6 +1,6 @@
 /** The tracked state of one ZooKeeper lock: a single node, or a queue of sequential nodes under one parent. */
-import { type Holder, recordId } from '../../protocol/inspector/records.ts';
-import type { ChangeCause } from '../../protocol/inspector/state.ts';
+import { type Holder, recordId } from '../../common/protocol/inspector/records.ts';
+import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
 import { overrideFor } from '../key-patterns.ts';
 import { type Actor, lockLimits } from '../locks/actors.ts';
 import { Contenders } from '../locks/contenders.ts';

@@ -1,5 +1,5 @@
 /** The bounded set of znodes that the tracker follows, grouped into locks. */
-import type { ChangeCause } from '../../protocol/inspector/state.ts';
+import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
 import { lockLimits, second } from '../locks/actors.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
 import type { TrackerContext } from '../tracker.ts';

@@ -1,14 +1,14 @@
 /** Checks that each order ends up in the same state as its payment, and that each paid order ships exactly once. */
 
-import { blame, blameCommands } from '../../checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
-import { allOf } from '../../checkers/core/combine-checks.ts';
-import { formatList } from '../../checkers/core/message-formatting.ts';
-import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../checkers/core/operations.ts';
-import { changesOf, commandOf, lastStates } from '../../checkers/core/row-changes.ts';
-import { formatDuration } from '../../protocol/duration.ts';
-import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { blame, blameCommands } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
+import { allOf } from '../../engine/checkers/core/combine-checks.ts';
+import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
+import { changesOf, commandOf, lastStates } from '../../engine/checkers/core/row-changes.ts';
 import { findFalseSuccess } from './false-success-checker.ts';
 import { receiver, sender } from './harness.ts';
 import { attemptsOf, checkRetries, findEndlessRetries } from './retry-checker.ts';

@@ -1,5 +1,5 @@
 /** Describes how the panel should interpret this lab's rows. */
-import type { DataAnnotations } from '../../protocol/lab-data-annotations.ts';
+import type { DataAnnotations } from '../../common/protocol/lab-data-annotations.ts';
 
 export const meanings: DataAnnotations = {
   money: ['amount', 'balance'],

@@ -3,12 +3,12 @@
  * success and doing nothing.
  */
 
-import { blame } from '../../checkers/core/blame.ts';
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { operationsOf } from '../../checkers/core/operations.ts';
-import { lastStates } from '../../checkers/core/row-changes.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
+import { blame } from '../../engine/checkers/core/blame.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { operationsOf } from '../../engine/checkers/core/operations.ts';
+import { lastStates } from '../../engine/checkers/core/row-changes.ts';
 import { sender } from './harness.ts';
 import { paymentIn, statusLabel } from './tables.ts';
 

@@ -1,10 +1,10 @@
 /** Helpers for making payments and tracking the resulting notifications in both databases. */
 
+import type { Unrecorded } from '../../common/protocol/history.ts';
+import { ServiceHarness } from '../../course/workloads/services/service-harness.ts';
+import { maxAttempts } from '../../course/workloads/services/service-search.ts';
+import { waitForEvent } from '../../course/workloads/services/wait-for-events.ts';
 import { isCompletion, type Operation, type Stage } from '../../engine/stage/stage.ts';
-import type { Unrecorded } from '../../protocol/history.ts';
-import { ServiceHarness } from '../../workloads/services/service-harness.ts';
-import { maxAttempts } from '../../workloads/services/service-search.ts';
-import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
 import type { Payment } from './naive.ts';
 import { orderIn, paymentIn, shipmentIn } from './tables.ts';
 

@@ -1,8 +1,8 @@
+import { text } from '../../common/protocol/text.ts';
 import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import type { CrashPoint, CrashPointFilter } from '../../engine/stage/crash-point.ts';
-import { text } from '../../protocol/text.ts';
 import { checkNotifications, checkWithRetries } from './checker.ts';
 import { meanings } from './display-hints.ts';
 import { link, NotificationHarness, receiver, sender } from './harness.ts';

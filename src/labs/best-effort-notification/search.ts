@@ -1,14 +1,14 @@
 /** The fault search for the sender and receiver. */
 
+import { text } from '../../common/protocol/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
+import { drain, draining } from '../../course/workloads/messaging/drain.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
 import type { Race } from '../../engine/search/interleavings.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { succeeds } from '../../engine/search/workload/process-tracker.ts';
 import type { Workload } from '../../engine/search/workload/workload.ts';
-import { text } from '../../protocol/text.ts';
-import { drain, draining } from '../../workloads/messaging/drain.ts';
 import { checkUnderFaults } from './checker.ts';
 import { link, NotificationHarness, notifyCall, receiver, sender } from './harness.ts';
 import { abandonedOrders } from './retry-checker.ts';

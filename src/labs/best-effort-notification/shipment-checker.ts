@@ -2,15 +2,15 @@
  * Checks that each paid order shipped exactly once, and that no order shipped unpaid or after its refund was recorded.
  */
 
-import { blameCommands } from '../../checkers/core/blame.ts';
-import { type CheckResult, passed } from '../../checkers/core/check-result.ts';
-import { operationsOf } from '../../checkers/core/operations.ts';
-import { changesOf, commandOf, lastStates, operationOf } from '../../checkers/core/row-changes.ts';
-import { findMiscount } from '../../checkers/messaging/exactly-once.ts';
-import { effectsOf, type ObservedEffect } from '../../checkers/messaging/message-effects.ts';
-import { formatDuration } from '../../protocol/duration.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { blameCommands } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
+import { operationsOf } from '../../engine/checkers/core/operations.ts';
+import { changesOf, commandOf, lastStates, operationOf } from '../../engine/checkers/core/row-changes.ts';
+import { findMiscount } from '../../engine/checkers/messaging/exactly-once.ts';
+import { effectsOf, type ObservedEffect } from '../../engine/checkers/messaging/message-effects.ts';
 import { receiver } from './harness.ts';
 import { orderIn, paymentIn, shipmentIn } from './tables.ts';
 

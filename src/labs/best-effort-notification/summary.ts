@@ -1,12 +1,12 @@
 /** States what a run meant for a customer's payment, order and shipment. */
 
-import { formatTimes } from '../../checkers/core/message-formatting.ts';
+import type { ComparedValue, RunSummary } from '../../common/protocol/run-summary.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import type { Summarizer } from '../../course/summarize-run.ts';
-import type { ComparedValue, RunSummary } from '../../protocol/run-summary.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { compared, none } from '../../workloads/summaries/compared-values.ts';
-import { orderName } from '../../workloads/summaries/customer-orders.ts';
-import { type Explanation, toSummary } from '../../workloads/summaries/explanation.ts';
+import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
+import { orderName } from '../../course/workloads/summaries/customer-orders.ts';
+import { type Explanation, toSummary } from '../../course/workloads/summaries/explanation.ts';
+import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import { maxAttempts } from './retry-checker.ts';
 import { explainDisagreement, explainDuplicate, explainRetries, explainUnshipped } from './summaries/failures.ts';
 import { explainPass } from './summaries/passes.ts';

@@ -1,11 +1,11 @@
 /** This lab's tables and sample payments, and functions that read their rows. */
 
+import type { ServerState } from '../../common/protocol/history.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { shop, shopDatabases } from '../../course/workloads/orders/shop-databases.ts';
+import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import type { ServerSpec } from '../../engine/servers/server-spec.ts';
 import { notificationSchema, receivedSchema } from '../../patterns/best-effort-notification.ts';
-import type { ServerState } from '../../protocol/history.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { shop, shopDatabases } from '../../workloads/orders/shop-databases.ts';
-import { rowOf } from '../../workloads/services/table-rows.ts';
 import type { Payment } from './naive.ts';
 
 // Each payment is a single row with a state and a version. A database trigger updates the account balances.

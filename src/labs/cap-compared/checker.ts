@@ -1,14 +1,14 @@
 /** Checks each client's lookups against its own registry's state, and summarizes the results in one verdict. */
 
-import { blame } from '../../checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
-import { cachedByHistory } from '../../checkers/core/history-indexes.ts';
-import { formatList } from '../../checkers/core/message-formatting.ts';
-import { type Completed, childrenOf, lastCommandOf, operationsOf } from '../../checkers/core/operations.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { type Lookup, lookupsOf } from '../../workloads/registry/lookup-history.ts';
-import { hasAddress } from '../../workloads/registry/registry.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { type Lookup, lookupsOf } from '../../course/workloads/registry/lookup-history.ts';
+import { hasAddress } from '../../course/workloads/registry/registry.ts';
+import { blame } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
+import { cachedByHistory } from '../../engine/checkers/core/history-indexes.ts';
+import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { type Completed, childrenOf, lastCommandOf, operationsOf } from '../../engine/checkers/core/operations.ts';
 import { systems as all, eureka, type System } from './registries.ts';
 
 const cachedOperations = cachedByHistory(operationsOf);

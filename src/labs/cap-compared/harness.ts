@@ -1,8 +1,8 @@
 /** Registers and looks up a service in each of the compared registries. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { hasAddress, roleKey } from '../../course/workloads/registry/registry.ts';
+import { ServiceHarness } from '../../course/workloads/services/service-harness.ts';
 import type { Operation } from '../../engine/stage/stage.ts';
-import { hasAddress, roleKey } from '../../workloads/registry/registry.ts';
-import { ServiceHarness } from '../../workloads/services/service-harness.ts';
 import type { System } from './registries.ts';
 
 export const [oldAddress, newAddress] = ['10.0.0.1:8080', '10.0.0.2:8080'];

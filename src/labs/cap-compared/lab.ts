@@ -1,7 +1,7 @@
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { roleKey } from '../../course/workloads/registry/registry.ts';
 import { part } from '../../engine/processes/process-spec.ts';
-import { roleKey } from '../../workloads/registry/registry.ts';
 import { checkRegistries } from './checker.ts';
 import { newAddress, oldAddress, RegistriesHarness } from './harness.ts';
 import { type System, systems } from './registries.ts';

@@ -1,9 +1,10 @@
 /** The fault search for the Eureka client. The ZooKeeper and Consul clients are tested in their own labs. */
+
+import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
+import { lookups, overrides } from '../../course/workloads/registry/registry-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import type { Workload } from '../../engine/search/workload/workload.ts';
-import { serialQueue } from '../../platform/serial-queue.ts';
-import { lookups, overrides } from '../../workloads/registry/registry-search.ts';
 import { checkEurekaReads, isLookupServed } from './checker.ts';
 import { oldAddress, RegistriesHarness } from './harness.ts';
 import { eureka } from './registries.ts';

@@ -1,7 +1,7 @@
 /** Compares the registries by how each lookup behaved during the partition, not by the product's reputation. */
-import { formatList, joinSentences } from '../../checkers/core/message-formatting.ts';
+
+import { type Text, text } from '../../common/protocol/text.ts';
 import type { Summarizer } from '../../course/summarize-run.ts';
-import { type Text, text } from '../../protocol/text.ts';
 import {
   addressRow,
   ap,
@@ -11,8 +11,9 @@ import {
   lookupRow,
   noTradeOff,
   readOf,
-} from '../../workloads/registry/lookup-context.ts';
-import { type Claim, checkerClaim, claim, summaryOf } from '../../workloads/services/run-explanation.ts';
+} from '../../course/workloads/registry/lookup-context.ts';
+import { type Claim, checkerClaim, claim, summaryOf } from '../../course/workloads/services/run-explanation.ts';
+import { formatList, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { lookupsOn } from './checker.ts';
 import { eureka, type System, systems } from './registries.ts';
 

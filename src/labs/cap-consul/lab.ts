@@ -1,9 +1,9 @@
+import { text } from '../../common/protocol/text.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab } from '../../course/lab.ts';
+import { registryScenes } from '../../course/workloads/registry/partition-scenes.ts';
+import type { Registry } from '../../course/workloads/registry/registry.ts';
 import { part } from '../../engine/processes/process-spec.ts';
-import { text } from '../../protocol/text.ts';
-import { registryScenes } from '../../workloads/registry/partition-scenes.ts';
-import type { Registry } from '../../workloads/registry/registry.ts';
 import { consulSearch } from './search.ts';
 
 const registry: Registry = {

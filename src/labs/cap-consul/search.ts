@@ -1,20 +1,20 @@
 /** Extends the registry fault search with a scenario in which Consul briefly has two leaders. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { blame } from '../../checkers/core/blame.ts';
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { activeFaults } from '../../checkers/core/history-indexes.ts';
-import { lastCommandOf, operationsOf } from '../../checkers/core/operations.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
+import { EnsembleHarness } from '../../course/workloads/registry/ensemble-harness.ts';
+import { lookupsOf } from '../../course/workloads/registry/lookup-history.ts';
+import { newAddress, type RegistryScene } from '../../course/workloads/registry/partition-scenes.ts';
+import { type Registry, roleKey } from '../../course/workloads/registry/registry.ts';
+import { registrySearch } from '../../course/workloads/registry/registry-search.ts';
+import { blame } from '../../engine/checkers/core/blame.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { activeFaults } from '../../engine/checkers/core/history-indexes.ts';
+import { lastCommandOf, operationsOf } from '../../engine/checkers/core/operations.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import { maxLag } from '../../engine/scheduling/concurrency-limit.ts';
 import type { Scenario } from '../../engine/search/scenario.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
-import { EnsembleHarness } from '../../workloads/registry/ensemble-harness.ts';
-import { lookupsOf } from '../../workloads/registry/lookup-history.ts';
-import { newAddress, type RegistryScene } from '../../workloads/registry/partition-scenes.ts';
-import { type Registry, roleKey } from '../../workloads/registry/registry.ts';
-import { registrySearch } from '../../workloads/registry/registry-search.ts';
 
 /** Pause in milliseconds. It exceeds the heartbeat timeout set in `src/servers/consul/executable.ts`. */
 const longPause = 4200;

@@ -1,10 +1,10 @@
+import { text } from '../../common/protocol/text.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab } from '../../course/lab.ts';
+import { registryScenes } from '../../course/workloads/registry/partition-scenes.ts';
+import type { Registry } from '../../course/workloads/registry/registry.ts';
+import { registrySearch } from '../../course/workloads/registry/registry-search.ts';
 import { part } from '../../engine/processes/process-spec.ts';
-import { text } from '../../protocol/text.ts';
-import { registryScenes } from '../../workloads/registry/partition-scenes.ts';
-import type { Registry } from '../../workloads/registry/registry.ts';
-import { registrySearch } from '../../workloads/registry/registry-search.ts';
 
 /**
  * Session timeout in milliseconds. A client disconnects if it gets no response for two thirds of the timeout. That

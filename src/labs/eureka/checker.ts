@@ -3,19 +3,19 @@
  * has at least one live, registered instance.
  */
 
-import { blame } from '../../checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
-import { activeFaults, statesByService } from '../../checkers/core/history-indexes.ts';
-import { memoized } from '../../checkers/core/interval-index.ts';
+import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { blame } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
+import { activeFaults, statesByService } from '../../engine/checkers/core/history-indexes.ts';
+import { memoized } from '../../engine/checkers/core/interval-index.ts';
 import {
   childrenOf,
   type Operation,
   type Operations,
   operationsOf,
   succeeded,
-} from '../../checkers/core/operations.ts';
-import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
-import { type Text, text } from '../../protocol/text.ts';
+} from '../../engine/checkers/core/operations.ts';
 
 export const isCall = ({ invoke }: Operation): boolean => invoke.operation === 'call charge';
 

@@ -1,5 +1,5 @@
 /** Starts payment instances, waits for Eureka to list them, and makes payments. */
-import { ServiceHarness } from '../../workloads/services/service-harness.ts';
+import { ServiceHarness } from '../../course/workloads/services/service-harness.ts';
 
 export const servers = ['eureka-1', 'eureka-2'];
 export const instances = ['payments-1', 'payments-2'];

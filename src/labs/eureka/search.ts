@@ -1,11 +1,11 @@
 /** The fault search for the checkout client. It makes payments while instances start and crash. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { probeDelays } from '../../checkers/core/contract.ts';
+import { serialQueue } from '../../common/platform/serial-queue.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
+import { probeDelays } from '../../engine/checkers/core/contract.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
-import { serialQueue } from '../../platform/serial-queue.ts';
-import { text } from '../../protocol/text.ts';
 import { checkRetriedPayments, unpaidIn } from './checker.ts';
 import { EurekaHarness, instances } from './harness.ts';
 

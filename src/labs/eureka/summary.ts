@@ -1,21 +1,21 @@
 /** Summarizes the payment that failed, or the last payment that succeeded despite a failed command. */
 
-import { activeFaults, statesByService } from '../../checkers/core/history-indexes.ts';
-import { formatList } from '../../checkers/core/message-formatting.ts';
-import { childrenOf, type Operation, operationsOf, succeeded } from '../../checkers/core/operations.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import type { ComparedValue } from '../../common/protocol/run-summary.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import type { CheckedRun, Summarizer } from '../../course/summarize-run.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import type { ComparedValue } from '../../protocol/run-summary.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { ap } from '../../workloads/registry/lookup-context.ts';
+import { ap } from '../../course/workloads/registry/lookup-context.ts';
 import {
   type Claim,
   checkerClaim,
   claim,
   type Explanation,
   summaryOf,
-} from '../../workloads/services/run-explanation.ts';
-import { compared, none } from '../../workloads/summaries/compared-values.ts';
+} from '../../course/workloads/services/run-explanation.ts';
+import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
+import { activeFaults, statesByService } from '../../engine/checkers/core/history-indexes.ts';
+import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { childrenOf, type Operation, operationsOf, succeeded } from '../../engine/checkers/core/operations.ts';
 import { type Failure, failureExplainer, isCall } from './checker.ts';
 import { instances, servers } from './harness.ts';
 

@@ -1,7 +1,8 @@
 /** Relates each charge to the requests, commands and faults that involve its idempotency key. */
-import { childrenOf, type Operation, type Operations } from '../../checkers/core/operations.ts';
-import { operationOf } from '../../checkers/core/row-changes.ts';
-import type { Fault, HistoryEvent } from '../../protocol/history.ts';
+
+import type { Fault, HistoryEvent } from '../../common/protocol/history.ts';
+import { childrenOf, type Operation, type Operations } from '../../engine/checkers/core/operations.ts';
+import { operationOf } from '../../engine/checkers/core/row-changes.ts';
 import type { Answer } from './charge.ts';
 import { balancerName } from './instances.ts';
 import type { Charge } from './payment-history.ts';

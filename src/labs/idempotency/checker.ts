@@ -1,19 +1,19 @@
 /** Checks that each payment was charged exactly once, and that every request with its key got the right response. */
 
-import { blame, blameCommands } from '../../checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
-import { allOf } from '../../checkers/core/combine-checks.ts';
-import { memoized } from '../../checkers/core/interval-index.ts';
-import { formatList } from '../../checkers/core/message-formatting.ts';
-import { lastCommandOf, type Operations, operationsOf } from '../../checkers/core/operations.ts';
-import { commandOf } from '../../checkers/core/row-changes.ts';
-import { findWrongBalance } from '../../checkers/transactions/final-balances.ts';
-import { checkMoneyConserved } from '../../checkers/transactions/money-conservation.ts';
-import { formatDuration } from '../../protocol/duration.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { formatMoney } from '../../protocol/money.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { shop } from '../../workloads/orders/shop-databases.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { formatMoney } from '../../common/protocol/money.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { shop } from '../../course/workloads/orders/shop-databases.ts';
+import { blame, blameCommands } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
+import { allOf } from '../../engine/checkers/core/combine-checks.ts';
+import { memoized } from '../../engine/checkers/core/interval-index.ts';
+import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { lastCommandOf, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
+import { commandOf } from '../../engine/checkers/core/row-changes.ts';
+import { findWrongBalance } from '../../engine/checkers/transactions/final-balances.ts';
+import { checkMoneyConserved } from '../../engine/checkers/transactions/money-conservation.ts';
 import {
   type Charge,
   type CompletedRequest,

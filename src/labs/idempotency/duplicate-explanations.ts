@@ -1,11 +1,11 @@
 /** Explains where a duplicate request came from, and why it was or was not charged. */
 
-import { formatList } from '../../checkers/core/message-formatting.ts';
-import { type Operation, parentOf, statesOf, succeeded } from '../../checkers/core/operations.ts';
-import { writtenAt } from '../../checkers/core/row-changes.ts';
-import { formatMoney } from '../../protocol/money.ts';
-import { text } from '../../protocol/text.ts';
-import { type Claim, claim, type Explanation } from '../../workloads/services/run-explanation.ts';
+import { formatMoney } from '../../common/protocol/money.ts';
+import { text } from '../../common/protocol/text.ts';
+import { type Claim, claim, type Explanation } from '../../course/workloads/services/run-explanation.ts';
+import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { type Operation, parentOf, statesOf, succeeded } from '../../engine/checkers/core/operations.ts';
+import { writtenAt } from '../../engine/checkers/core/row-changes.ts';
 import type { Payment } from './charge.ts';
 import { answerOf, type ChargedKey, crashOf, dataLossBefore, keyCommands } from './charged-keys.ts';
 import { recordsOf } from './violation-causes.ts';

@@ -1,11 +1,11 @@
+import { text } from '../../common/protocol/text.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { shop, shopDatabases } from '../../course/workloads/orders/shop-databases.ts';
+import { waitForCompletion } from '../../course/workloads/services/wait-for-events.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
 import { idempotencyKeys } from '../../patterns/idempotency-key.ts';
-import { text } from '../../protocol/text.ts';
-import { shop, shopDatabases } from '../../workloads/orders/shop-databases.ts';
-import { waitForCompletion } from '../../workloads/services/wait-for-events.ts';
 import type { Payment } from './charge.ts';
 import { checkIdempotency } from './checker.ts';
 import { balancerName, instances } from './instances.ts';

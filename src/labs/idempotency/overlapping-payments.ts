@@ -1,7 +1,12 @@
 /** Sends a second payment request while the first is still being processed. */
+
+import {
+  waitForCommands,
+  waitForCompletion,
+  waitUntilBlocked,
+} from '../../course/workloads/services/wait-for-events.ts';
 import type { CrashPointFilter } from '../../engine/stage/crash-point.ts';
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
-import { waitForCommands, waitForCompletion, waitUntilBlocked } from '../../workloads/services/wait-for-events.ts';
 import { instances } from './instances.ts';
 
 /**

@@ -1,12 +1,12 @@
 /** Builds the table of values for a payment's summary. */
 
-import { statesOf } from '../../checkers/core/operations.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { formatMoney } from '../../protocol/money.ts';
-import type { ComparedValue } from '../../protocol/run-summary.ts';
-import { text } from '../../protocol/text.ts';
-import { type Cell, compared, none } from '../../workloads/summaries/compared-values.ts';
-import { totalOf } from '../../workloads/summaries/customer-orders.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { formatMoney } from '../../common/protocol/money.ts';
+import type { ComparedValue } from '../../common/protocol/run-summary.ts';
+import { text } from '../../common/protocol/text.ts';
+import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
+import { totalOf } from '../../course/workloads/summaries/customer-orders.ts';
+import { statesOf } from '../../engine/checkers/core/operations.ts';
 import type { Answer } from './charge.ts';
 import { chargesOf, moneyIn } from './payment-history.ts';
 

@@ -1,11 +1,11 @@
 /** Explains why a payment was charged twice or not at all, based on the evidence in the history. */
 
-import type { Operation, Operations } from '../../checkers/core/operations.ts';
-import { succeeded } from '../../checkers/core/operations.ts';
-import { operationOf, writtenAt } from '../../checkers/core/row-changes.ts';
-import { formatDuration } from '../../protocol/duration.ts';
-import type { Fault, HistoryEvent, ServerState } from '../../protocol/history.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { Fault, HistoryEvent, ServerState } from '../../common/protocol/history.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import type { Operation, Operations } from '../../engine/checkers/core/operations.ts';
+import { succeeded } from '../../engine/checkers/core/operations.ts';
+import { operationOf, writtenAt } from '../../engine/checkers/core/row-changes.ts';
 import type { Charge } from './payment-history.ts';
 
 /** Explains why the instance that made the second charge did not detect the first. */

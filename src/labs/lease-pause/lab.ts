@@ -1,22 +1,27 @@
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { checkWrites } from '../../checkers/locks/fencing/stale-writes.ts';
-import { checkLock } from '../../checkers/locks/granted-and-released.ts';
-import { checkStoppedAfterLoss } from '../../checkers/locks/stopped-after-loss.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
-import { clients } from '../../engine/processes/process-spec.ts';
-import type { Stage } from '../../engine/stage/stage.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
 import {
   acquireAndWrite,
   clientPair,
   freezeDuringWork,
   freezeDuringWrite,
-} from '../../workloads/locks/frozen-holder-scenes.ts';
-import { lockSearch } from '../../workloads/locks/lock-search.ts';
-import { order as key, orderServer, orderTables, protectedOrder } from '../../workloads/locks/protected-store.ts';
-import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
+} from '../../course/workloads/locks/frozen-holder-scenes.ts';
+import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
+import {
+  order as key,
+  orderServer,
+  orderTables,
+  protectedOrder,
+} from '../../course/workloads/locks/protected-store.ts';
+import { waitForEvent } from '../../course/workloads/services/wait-for-events.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { checkWrites } from '../../engine/checkers/locks/fencing/stale-writes.ts';
+import { checkLock } from '../../engine/checkers/locks/granted-and-released.ts';
+import { checkStoppedAfterLoss } from '../../engine/checkers/locks/stopped-after-loss.ts';
+import { clients } from '../../engine/processes/process-spec.ts';
+import type { Stage } from '../../engine/stage/stage.ts';
 
 /** The lease duration in milliseconds. One second is easy to see on the timeline and keeps scenes short. */
 const ttl = 1000;

@@ -1,15 +1,15 @@
 /** Checks that stock was deducted exactly once for each committed order, and never for an uncommitted order. */
 
-import { blame, blameCommands, type Explanation } from '../../checkers/core/blame.ts';
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { type Operation, type Operations, operationsOf } from '../../checkers/core/operations.ts';
-import { commandOf, lastStates } from '../../checkers/core/row-changes.ts';
-import type { ExpectationReader } from '../../checkers/messaging/message-effects.ts';
-import { formatDuration } from '../../protocol/duration.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
-import { committedOrders } from '../../workloads/messaging/stock-withdrawals.ts';
-import { checkWithdrawals } from '../../workloads/messaging/withdrawal-checker.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
+import { committedOrders } from '../../course/workloads/messaging/stock-withdrawals.ts';
+import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
+import { blame, blameCommands, type Explanation } from '../../engine/checkers/core/blame.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { type Operation, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
+import { commandOf, lastStates } from '../../engine/checkers/core/row-changes.ts';
+import type { ExpectationReader } from '../../engine/checkers/messaging/message-effects.ts';
 import { stream } from './tables.ts';
 
 /**

@@ -1,15 +1,15 @@
 /** Checks delivery, per-key order and parking for any mix of customers, poison messages and faults. */
 
-import { blameCommands } from '../../checkers/core/blame.ts';
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { type Operation, operationsOf } from '../../checkers/core/operations.ts';
-import { commandOf, lastStates } from '../../checkers/core/row-changes.ts';
-import { checkKeyOrder } from '../../checkers/messaging/per-key-order.ts';
-import { checkPoisonMessage } from '../../checkers/messaging/poison-message.ts';
-import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
-import { committedOrders, type Order, withdrawalIn } from '../../workloads/messaging/stock-withdrawals.ts';
-import { rowOf } from '../../workloads/services/table-rows.ts';
+import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
+import { committedOrders, type Order, withdrawalIn } from '../../course/workloads/messaging/stock-withdrawals.ts';
+import { rowOf } from '../../course/workloads/services/table-rows.ts';
+import { blameCommands } from '../../engine/checkers/core/blame.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { type Operation, operationsOf } from '../../engine/checkers/core/operations.ts';
+import { commandOf, lastStates } from '../../engine/checkers/core/row-changes.ts';
+import { checkKeyOrder } from '../../engine/checkers/messaging/per-key-order.ts';
+import { checkPoisonMessage } from '../../engine/checkers/messaging/poison-message.ts';
 import { checkDelivery } from './checker.ts';
 import { orderIdIn, parked, unhandledOrders } from './harness.ts';
 

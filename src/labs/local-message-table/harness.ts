@@ -1,12 +1,12 @@
 /** Places orders, and tracks their messages through the outbox, the stream and the inbox. */
 
+import type { ServerState } from '../../common/protocol/history.ts';
+import { type Order, withdrawalIn } from '../../course/workloads/messaging/stock-withdrawals.ts';
+import { ServiceHarness } from '../../course/workloads/services/service-harness.ts';
+import { rowOf } from '../../course/workloads/services/table-rows.ts';
+import { waitForEvent } from '../../course/workloads/services/wait-for-events.ts';
 import type { CrashPoint } from '../../engine/stage/crash-point.ts';
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
-import type { ServerState } from '../../protocol/history.ts';
-import { type Order, withdrawalIn } from '../../workloads/messaging/stock-withdrawals.ts';
-import { ServiceHarness } from '../../workloads/services/service-harness.ts';
-import { rowOf } from '../../workloads/services/table-rows.ts';
-import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
 import { stream } from './tables.ts';
 
 interface Group {

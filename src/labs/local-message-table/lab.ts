@@ -1,11 +1,16 @@
-import { checkPoisonMessage } from '../../checkers/messaging/poison-message.ts';
+import { text } from '../../common/protocol/text.ts';
 import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import {
+  committedOrders,
+  order,
+  orderBranches,
+  withdrawalIn,
+} from '../../course/workloads/messaging/stock-withdrawals.ts';
+import { checkPoisonMessage } from '../../engine/checkers/messaging/poison-message.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import type { CrashPoint, CrashPointFilter } from '../../engine/stage/crash-point.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
-import { text } from '../../protocol/text.ts';
-import { committedOrders, order, orderBranches, withdrawalIn } from '../../workloads/messaging/stock-withdrawals.ts';
 import { checkDelivery } from './checker.ts';
 import { OutboxHarness, parked } from './harness.ts';
 import { messageTableSearch } from './search.ts';

@@ -1,16 +1,16 @@
 /** The fault search for the outbox producer and its consumer. */
 
+import { text } from '../../common/protocol/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
+import { drain, draining } from '../../course/workloads/messaging/drain.ts';
+import { isOrderServed } from '../../course/workloads/messaging/order-contract.ts';
+import { type Order, order } from '../../course/workloads/messaging/stock-withdrawals.ts';
+import { withFullStock } from '../../course/workloads/orders/order-inputs.ts';
 import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { finishes } from '../../engine/search/workload/blocking.ts';
 import { backlogScript } from '../../engine/search/workload/generate-scripts.ts';
 import type { Workload } from '../../engine/search/workload/workload.ts';
-import { text } from '../../protocol/text.ts';
-import { drain, draining } from '../../workloads/messaging/drain.ts';
-import { isOrderServed } from '../../workloads/messaging/order-contract.ts';
-import { type Order, order } from '../../workloads/messaging/stock-withdrawals.ts';
-import { withFullStock } from '../../workloads/orders/order-inputs.ts';
 import { checkConsumer } from './consumer-checker.ts';
 import { OutboxHarness } from './harness.ts';
 

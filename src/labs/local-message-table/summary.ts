@@ -1,22 +1,22 @@
 /** Summarizes runs with a poison message, and leaves other runs to the shared rules. */
 
-import { formatTimes } from '../../checkers/core/message-formatting.ts';
-import { lastStates } from '../../checkers/core/row-changes.ts';
+import type { Completion, ServerState } from '../../common/protocol/history.ts';
+import type { ComparedValue, RunSummary } from '../../common/protocol/run-summary.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import type { Summarizer } from '../../course/summarize-run.ts';
-import type { Completion, ServerState } from '../../protocol/history.ts';
-import type { ComparedValue, RunSummary } from '../../protocol/run-summary.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { redisBroker } from '../../workloads/messaging/redis-broker.ts';
+import { redisBroker } from '../../course/workloads/messaging/redis-broker.ts';
 import {
   consumer,
   type OrderTrace,
   type TracedRun,
   traceOrders,
-} from '../../workloads/messaging/summaries/order-traces.ts';
-import { summarizeOrders } from '../../workloads/messaging/summaries/summarize-orders.ts';
-import { compared, none } from '../../workloads/summaries/compared-values.ts';
-import { orderName } from '../../workloads/summaries/customer-orders.ts';
-import { toSummary } from '../../workloads/summaries/explanation.ts';
+} from '../../course/workloads/messaging/summaries/order-traces.ts';
+import { summarizeOrders } from '../../course/workloads/messaging/summaries/summarize-orders.ts';
+import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
+import { orderName } from '../../course/workloads/summaries/customer-orders.ts';
+import { toSummary } from '../../course/workloads/summaries/explanation.ts';
+import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
+import { lastStates } from '../../engine/checkers/core/row-changes.ts';
 import { parked } from './harness.ts';
 
 const [deducted, waiting, deadLettered] = [

@@ -1,10 +1,11 @@
 /** Checks that the stock matches the orders, that every response is true, and that no lock outlives its request. */
-import { blameCommands } from '../../checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
-import { type Contract, checkContract } from '../../checkers/core/contract.ts';
-import { formatCount } from '../../checkers/core/message-formatting.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { type Text, text } from '../../protocol/text.ts';
+
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { blameCommands } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
+import { type Contract, checkContract } from '../../engine/checkers/core/contract.ts';
+import { formatCount } from '../../engine/checkers/core/message-formatting.ts';
 import { type Request, type Sales, salesOf } from './sales-history.ts';
 import { instances } from './shop.ts';
 import { type Cause, explainRefusal, explainStock, findLeakedKey, findLeakedLock } from './violation-causes.ts';

@@ -1,9 +1,9 @@
+import { text } from '../../common/protocol/text.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { waitUntilBlocked } from '../../course/workloads/services/wait-for-events.ts';
 import { finishes } from '../../engine/search/workload/blocking.ts';
 import type { CrashPointFilter } from '../../engine/stage/crash-point.ts';
-import { text } from '../../protocol/text.ts';
-import { waitUntilBlocked } from '../../workloads/services/wait-for-events.ts';
 import { checkSales } from './checker.ts';
 import { overlapPurchases } from './overlapping-purchases.ts';
 import type { Purchase } from './purchase.ts';

@@ -1,8 +1,9 @@
 /** Overlaps two purchases without assuming how the code under test synchronizes them. */
+
+import { waitForEvent, waitUntilBlocked } from '../../course/workloads/services/wait-for-events.ts';
 import { finishes } from '../../engine/search/workload/blocking.ts';
 import type { CrashPointFilter } from '../../engine/stage/crash-point.ts';
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
-import { waitForEvent, waitUntilBlocked } from '../../workloads/services/wait-for-events.ts';
 import type { Purchase } from './purchase.ts';
 import { instances } from './shop.ts';
 

@@ -1,11 +1,12 @@
 /** Reads the purchase requests, the orders and the stock changes from a history. */
-import { resultField } from '../../checkers/core/contract.ts';
-import { childrenOf, type Operation, type Operations, operationsOf } from '../../checkers/core/operations.ts';
-import { lastStates } from '../../checkers/core/row-changes.ts';
-import { isStatement } from '../../protocol/command-classification.ts';
-import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
-import { matchesPhrase } from '../../protocol/sql-statements.ts';
-import { rowOf } from '../../workloads/services/table-rows.ts';
+
+import { isStatement } from '../../common/protocol/command-classification.ts';
+import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
+import { matchesPhrase } from '../../common/protocol/sql-statements.ts';
+import { rowOf } from '../../course/workloads/services/table-rows.ts';
+import { resultField } from '../../engine/checkers/core/contract.ts';
+import { childrenOf, type Operation, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
+import { lastStates } from '../../engine/checkers/core/row-changes.ts';
 import type { Purchase } from './purchase.ts';
 
 /** One call of `buy`. */

@@ -1,10 +1,11 @@
 /** The fault search for the shop. */
-import { resultField } from '../../checkers/core/contract.ts';
+
+import { text } from '../../common/protocol/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
+import { resultField } from '../../engine/checkers/core/contract.ts';
 import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
-import { text } from '../../protocol/text.ts';
 import { checkSales } from './checker.ts';
 import type { Purchase } from './purchase.ts';
 import { instances, processes, shopSchema, watch } from './shop.ts';

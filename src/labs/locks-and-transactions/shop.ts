@@ -1,8 +1,9 @@
 /** The shop's processes, servers and initial data. */
+
+import { postgresJournal } from '../../course/workloads/services/postgres-journal.ts';
 import type { Participant } from '../../engine/processes/process-spec.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import type { ServerSpec } from '../../engine/servers/server-spec.ts';
-import { postgresJournal } from '../../workloads/services/postgres-journal.ts';
 
 export const instances = ['shop-1', 'shop-2'] as const;
 

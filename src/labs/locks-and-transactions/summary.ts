@@ -1,10 +1,11 @@
 /** Summarizes what the shop sold, and why the stock does or does not match. */
-import { formatCount, joinSentences } from '../../checkers/core/message-formatting.ts';
+
+import type { ComparedValue } from '../../common/protocol/run-summary.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import type { Summarizer } from '../../course/summarize-run.ts';
-import type { ComparedValue } from '../../protocol/run-summary.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { claim, summaryOf } from '../../workloads/services/run-explanation.ts';
-import { compared, none } from '../../workloads/summaries/compared-values.ts';
+import { claim, summaryOf } from '../../course/workloads/services/run-explanation.ts';
+import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
+import { formatCount, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { findViolation } from './checker.ts';
 import { explainPass } from './protections.ts';
 import { type Product, type Request, salesOf } from './sales-history.ts';

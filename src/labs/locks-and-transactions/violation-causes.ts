@@ -1,6 +1,8 @@
 /** Finds the commands that caused a wrong stock, a wrong response or a leaked lock. */
 
-import { joinSentences } from '../../checkers/core/message-formatting.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import {
   isUnanswered,
   isWrite,
@@ -8,11 +10,9 @@ import {
   type Operation,
   succeeded,
   wasRefused,
-} from '../../checkers/core/operations.ts';
-import { commandOf, inSameTransaction, operationOf } from '../../checkers/core/row-changes.ts';
-import { waitsOf } from '../../checkers/transactions/row-lock-waits.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { type Text, text } from '../../protocol/text.ts';
+} from '../../engine/checkers/core/operations.ts';
+import { commandOf, inSameTransaction, operationOf } from '../../engine/checkers/core/row-changes.ts';
+import { waitsOf } from '../../engine/checkers/transactions/row-lock-waits.ts';
 import {
   changedNoRows,
   isCommit,

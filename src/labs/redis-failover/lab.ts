@@ -1,17 +1,22 @@
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { byLeader } from '../../checkers/core/leader-view.ts';
-import { checkWrites } from '../../checkers/locks/fencing/stale-writes.ts';
-import { checkLock } from '../../checkers/locks/granted-and-released.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { acquireAndWrite, clientPair } from '../../course/workloads/locks/frozen-holder-scenes.ts';
+import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
+import {
+  order as key,
+  orderServer,
+  orderTables,
+  protectedOrder,
+} from '../../course/workloads/locks/protected-store.ts';
+import { waitForEvent } from '../../course/workloads/services/wait-for-events.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { byLeader } from '../../engine/checkers/core/leader-view.ts';
+import { checkWrites } from '../../engine/checkers/locks/fencing/stale-writes.ts';
+import { checkLock } from '../../engine/checkers/locks/granted-and-released.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
 import type { ClientHandle, Stage } from '../../engine/stage/stage.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
-import { acquireAndWrite, clientPair } from '../../workloads/locks/frozen-holder-scenes.ts';
-import { lockSearch } from '../../workloads/locks/lock-search.ts';
-import { order as key, orderServer, orderTables, protectedOrder } from '../../workloads/locks/protected-store.ts';
-import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
 
 /** Lease duration in milliseconds. The lease is long enough not to expire during a failover, even on a busy machine. */
 const ttl = 6000;

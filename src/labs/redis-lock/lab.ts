@@ -1,12 +1,12 @@
-import { checkExclusion } from '../../checkers/locks/exclusion/mutual-exclusion.ts';
-import { checkLock } from '../../checkers/locks/granted-and-released.ts';
-import { checkCrashRecovery } from '../../checkers/locks/leases/crash-recovery.ts';
-import { checkSelfWait } from '../../checkers/locks/waiting/waiting-for-own-lock.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
+import { checkExclusion } from '../../engine/checkers/locks/exclusion/mutual-exclusion.ts';
+import { checkLock } from '../../engine/checkers/locks/granted-and-released.ts';
+import { checkCrashRecovery } from '../../engine/checkers/locks/leases/crash-recovery.ts';
+import { checkSelfWait } from '../../engine/checkers/locks/waiting/waiting-for-own-lock.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
 import type { ClientHandle, Operation, Stage } from '../../engine/stage/stage.ts';
-import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 const key = 'lock:order-42';
 /** Lease duration in milliseconds, long enough to follow in the timeline while keeping scenes short. */

@@ -1,19 +1,19 @@
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { inSequence } from '../../checkers/core/combine-checks.ts';
-import { statesOf } from '../../checkers/core/operations.ts';
-import { checkExclusion } from '../../checkers/locks/exclusion/mutual-exclusion.ts';
-import { checkLock } from '../../checkers/locks/granted-and-released.ts';
-import { checkCrashRecovery, findRecovery } from '../../checkers/locks/leases/crash-recovery.ts';
-import { checkSessionExpiry } from '../../checkers/locks/sessions/released-on-expiry.ts';
-import { checkFifoOrder } from '../../checkers/locks/waiting/fifo-order.ts';
-import { checkPollingCost } from '../../checkers/locks/waiting/polling-cost.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
 import { defineLab } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { inSequence } from '../../engine/checkers/core/combine-checks.ts';
+import { statesOf } from '../../engine/checkers/core/operations.ts';
+import { checkExclusion } from '../../engine/checkers/locks/exclusion/mutual-exclusion.ts';
+import { checkLock } from '../../engine/checkers/locks/granted-and-released.ts';
+import { checkCrashRecovery, findRecovery } from '../../engine/checkers/locks/leases/crash-recovery.ts';
+import { checkSessionExpiry } from '../../engine/checkers/locks/sessions/released-on-expiry.ts';
+import { checkFifoOrder } from '../../engine/checkers/locks/waiting/fifo-order.ts';
+import { checkPollingCost } from '../../engine/checkers/locks/waiting/polling-cost.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
 import type { ClientHandle, Operation, Stage } from '../../engine/stage/stage.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
-import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 /** The key in Redis, and the path of the queue in ZooKeeper. */
 const key = '/order-42';

@@ -1,13 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { checkDelayedRestart } from '../../checkers/locks/quorum/delayed-restart.ts';
-import { checkFailFast } from '../../checkers/locks/quorum/fail-fast.ts';
-import { checkQuorum } from '../../checkers/locks/quorum/majority-granted.ts';
+import type { FaultKind } from '../../common/protocol/faults.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
+import { checkDelayedRestart } from '../../engine/checkers/locks/quorum/delayed-restart.ts';
+import { checkFailFast } from '../../engine/checkers/locks/quorum/fail-fast.ts';
+import { checkQuorum } from '../../engine/checkers/locks/quorum/majority-granted.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
 import type { ClientHandle, Operation, Stage } from '../../engine/stage/stage.ts';
-import type { FaultKind } from '../../protocol/faults.ts';
-import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 const key = 'lock:order-42';
 const masters = ['redis-1', 'redis-2', 'redis-3', 'redis-4', 'redis-5'] as const;

@@ -3,15 +3,19 @@
  * explains the cause of any violation.
  */
 
-import { blame, type Explanation } from '../../checkers/core/blame.ts';
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { allOf } from '../../checkers/core/combine-checks.ts';
-import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../checkers/core/operations.ts';
-import { checkUnfinished, findUnfinished, type OpenItemReader } from '../../checkers/transactions/unfinished-work.ts';
-import { formatDuration } from '../../protocol/duration.ts';
-import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { checkWithdrawals } from '../../workloads/messaging/withdrawal-checker.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
+import { blame, type Explanation } from '../../engine/checkers/core/blame.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { allOf } from '../../engine/checkers/core/combine-checks.ts';
+import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
+import {
+  checkUnfinished,
+  findUnfinished,
+  type OpenItemReader,
+} from '../../engine/checkers/transactions/unfinished-work.ts';
 import { type HalfMessage, halfMessageIn, halfMessagesOf, isSent } from './half-messages.ts';
 
 /** A command that the producer sent to the broker, or the producer's response to a status check. */

@@ -1,5 +1,5 @@
 /** Reads half messages and delivered messages from the broker's state events. */
-import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
+import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 
 export interface HalfMessage {
   /** The ID that the broker assigned. */

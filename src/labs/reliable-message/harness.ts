@@ -1,10 +1,10 @@
 /** Places orders, triggers the broker's transaction checks, and waits until all messages are consumed. */
 
+import { type Order, order } from '../../course/workloads/messaging/stock-withdrawals.ts';
+import { ServiceHarness } from '../../course/workloads/services/service-harness.ts';
 import type { CrashPointFilter } from '../../engine/stage/crash-point.ts';
 import type { Operation } from '../../engine/stage/stage.ts';
 import { isCompletion } from '../../engine/stage/stage.ts';
-import { type Order, order } from '../../workloads/messaging/stock-withdrawals.ts';
-import { ServiceHarness } from '../../workloads/services/service-harness.ts';
 
 interface Summary {
   readonly last: string;

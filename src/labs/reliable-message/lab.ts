@@ -1,12 +1,12 @@
+import { text } from '../../common/protocol/text.ts';
 import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { redisBroker } from '../../course/workloads/messaging/redis-broker.ts';
+import { order, withdrawalSchema } from '../../course/workloads/messaging/stock-withdrawals.ts';
+import { shopDatabases } from '../../course/workloads/orders/shop-databases.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import { inboxTables } from '../../patterns/message-inbox.ts';
 import { transactionTable } from '../../patterns/reliable-message.ts';
-import { text } from '../../protocol/text.ts';
-import { redisBroker } from '../../workloads/messaging/redis-broker.ts';
-import { order, withdrawalSchema } from '../../workloads/messaging/stock-withdrawals.ts';
-import { shopDatabases } from '../../workloads/orders/shop-databases.ts';
 import { checkDelivery, checkParkedDelivery } from './checker.ts';
 import { meanings } from './display-hints.ts';
 import { MessageHarness } from './harness.ts';

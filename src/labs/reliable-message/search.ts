@@ -1,14 +1,14 @@
 /** The fault search for the producer. The broker's status checks are the system's recovery. */
 
 import type { LabSearch } from '../../course/lab-search.ts';
+import { drain, draining } from '../../course/workloads/messaging/drain.ts';
+import { isOrderServed } from '../../course/workloads/messaging/order-contract.ts';
+import type { Order } from '../../course/workloads/messaging/stock-withdrawals.ts';
+import { orderInputs, withFullStock } from '../../course/workloads/orders/order-inputs.ts';
+import { openKeys } from '../../course/workloads/services/service-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { succeeds } from '../../engine/search/workload/process-tracker.ts';
 import type { Workload } from '../../engine/search/workload/workload.ts';
-import { drain, draining } from '../../workloads/messaging/drain.ts';
-import { isOrderServed } from '../../workloads/messaging/order-contract.ts';
-import type { Order } from '../../workloads/messaging/stock-withdrawals.ts';
-import { orderInputs, withFullStock } from '../../workloads/orders/order-inputs.ts';
-import { openKeys } from '../../workloads/services/service-search.ts';
 import { checkDelivery } from './checker.ts';
 import { halfMessageIn, halfMessagesOf } from './half-messages.ts';
 import { MessageHarness } from './harness.ts';

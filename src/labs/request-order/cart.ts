@@ -1,11 +1,11 @@
 /** Defines this lab's shopping cart, and provides functions for reading cart rows and changes from a history. */
 
+import type { Invoke, ServerState } from '../../common/protocol/history.ts';
+import { redisBroker } from '../../course/workloads/messaging/redis-broker.ts';
+import { postgresJournal } from '../../course/workloads/services/postgres-journal.ts';
 import type { ServerSpec } from '../../engine/servers/server-spec.ts';
 import { queueTables } from '../../patterns/keyed-queue.ts';
 import { entryTable } from '../../patterns/versioned-write.ts';
-import type { Invoke, ServerState } from '../../protocol/history.ts';
-import { redisBroker } from '../../workloads/messaging/redis-broker.ts';
-import { postgresJournal } from '../../workloads/services/postgres-journal.ts';
 import type { Change } from './naive.ts';
 
 export const sender = 'shop';

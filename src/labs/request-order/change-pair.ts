@@ -1,11 +1,11 @@
 /** Collects what the history shows about an older and a newer change to the same cart item. */
 
-import { activeFaults } from '../../checkers/core/history-indexes.ts';
-import { childrenOf, type Operation, type Operations } from '../../checkers/core/operations.ts';
-import { changesOf, writtenAt } from '../../checkers/core/row-changes.ts';
-import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { type Claim, claim } from '../../workloads/services/run-explanation.ts';
+import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { type Claim, claim } from '../../course/workloads/services/run-explanation.ts';
+import { activeFaults } from '../../engine/checkers/core/history-indexes.ts';
+import { childrenOf, type Operation, type Operations } from '../../engine/checkers/core/operations.ts';
+import { changesOf, writtenAt } from '../../engine/checkers/core/row-changes.ts';
 import { changeIn, lineIn, sender } from './cart.ts';
 import type { Change } from './naive.ts';
 

@@ -1,12 +1,12 @@
 /** Checks that every cart item reflects its latest change, and identifies any change that was applied too late. */
 
-import { blame } from '../../checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
-import { type Operation, type Operations, operationsOf } from '../../checkers/core/operations.ts';
-import { changesOf, commandOf, lastStates, writtenAt } from '../../checkers/core/row-changes.ts';
-import { formatDuration } from '../../protocol/duration.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { blame } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
+import { type Operation, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
+import { changesOf, commandOf, lastStates, writtenAt } from '../../engine/checkers/core/row-changes.ts';
 import { changeIn, lineIn } from './cart.ts';
 import type { Change } from './naive.ts';
 

@@ -1,13 +1,13 @@
 /** Measures the cost of keeping changes in order: commands per change, write latency and throughput. */
 
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { allOf } from '../../checkers/core/combine-checks.ts';
-import { operationsOf } from '../../checkers/core/operations.ts';
-import { changesOf, writtenAt } from '../../checkers/core/row-changes.ts';
-import { quantile } from '../../checkers/locks/waiting/polling-cost.ts';
-import { formatDuration } from '../../protocol/duration.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { allOf } from '../../engine/checkers/core/combine-checks.ts';
+import { operationsOf } from '../../engine/checkers/core/operations.ts';
+import { changesOf, writtenAt } from '../../engine/checkers/core/row-changes.ts';
+import { quantile } from '../../engine/checkers/locks/waiting/polling-cost.ts';
 import { lineIn } from './cart.ts';
 import { checkCart, sentChanges } from './checker.ts';
 

@@ -1,11 +1,11 @@
 /** Sends cart changes, and tracks the statements and queues of the two service instances. */
 
+import type { Unrecorded } from '../../common/protocol/history.ts';
+import { statementsOf } from '../../common/protocol/sql-statements.ts';
+import { ServiceHarness } from '../../course/workloads/services/service-harness.ts';
+import { waitForEvent } from '../../course/workloads/services/wait-for-events.ts';
 import type { CrashPoint } from '../../engine/stage/crash-point.ts';
 import { isCompletion, type Operation, type Stage } from '../../engine/stage/stage.ts';
-import type { Unrecorded } from '../../protocol/history.ts';
-import { statementsOf } from '../../protocol/sql-statements.ts';
-import { ServiceHarness } from '../../workloads/services/service-harness.ts';
-import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
 import { type Instance, instances, queue, sender } from './cart.ts';
 import type { Change } from './naive.ts';
 

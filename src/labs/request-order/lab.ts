@@ -1,10 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { text } from '../../common/protocol/text.ts';
 import { defineLab } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { waitUntilBlocked } from '../../course/workloads/services/wait-for-events.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
-import { text } from '../../protocol/text.ts';
-import { waitUntilBlocked } from '../../workloads/services/wait-for-events.ts';
 import { addBook, instances, removeBook, sender, services, watch } from './cart.ts';
 import { checkCart } from './checker.ts';
 import { checkWithCost } from './cost-checker.ts';

@@ -1,11 +1,11 @@
 /** The fault search for the cart service. The shop resends each change until it is acknowledged. */
 
+import { type Text, text } from '../../common/protocol/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
+import { maxAttempts } from '../../course/workloads/services/service-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { untilQuiet } from '../../engine/search/workload/blocking.ts';
 import { type Input, twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { maxAttempts } from '../../workloads/services/service-search.ts';
 import { changeIn, instances } from './cart.ts';
 import { CartHarness } from './harness.ts';
 import type { Change } from './naive.ts';

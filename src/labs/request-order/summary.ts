@@ -1,11 +1,12 @@
 /** Summarizes whether Ann's cart reflects her latest change. */
-import { type Operations, operationsOf, statesOf } from '../../checkers/core/operations.ts';
+
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { RunSummary } from '../../common/protocol/run-summary.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import type { CheckedRun, Summarizer } from '../../course/summarize-run.ts';
-import { formatDuration } from '../../protocol/duration.ts';
-import type { RunSummary } from '../../protocol/run-summary.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { checkerClaim, claim, summaryOf } from '../../workloads/services/run-explanation.ts';
-import { type Cell, compared, none } from '../../workloads/summaries/compared-values.ts';
+import { checkerClaim, claim, summaryOf } from '../../course/workloads/services/run-explanation.ts';
+import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
+import { type Operations, operationsOf, statesOf } from '../../engine/checkers/core/operations.ts';
 import { lineIn } from './cart.ts';
 import { pairOf } from './change-pair.ts';
 import { type SentChange, sentChanges } from './checker.ts';

@@ -2,10 +2,11 @@
  * Controls the producer and tracks its half messages. The broker schedules status checks on its own, but the producer
  * receives them only while its `run` operation is active.
  */
+
+import type { Order } from '../../course/workloads/messaging/stock-withdrawals.ts';
+import { ServiceHarness } from '../../course/workloads/services/service-harness.ts';
 import type { CrashPoint, CrashPointFilter } from '../../engine/stage/crash-point.ts';
 import type { Operation } from '../../engine/stage/stage.ts';
-import type { Order } from '../../workloads/messaging/stock-withdrawals.ts';
-import { ServiceHarness } from '../../workloads/services/service-harness.ts';
 
 /** A half message, as reported in the broker's state. */
 export interface HalfMessage {

@@ -1,9 +1,9 @@
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { order, orderBranches, withdrawalSchema } from '../../course/workloads/messaging/stock-withdrawals.ts';
+import { shopDatabases } from '../../course/workloads/orders/shop-databases.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import { transactionTable } from '../../patterns/reliable-message.ts';
-import { order, orderBranches, withdrawalSchema } from '../../workloads/messaging/stock-withdrawals.ts';
-import { shopDatabases } from '../../workloads/orders/shop-databases.ts';
 import { checkDelivery } from './checker.ts';
 import { BrokerHarness, beforeBrokerCommit, consumer, producer } from './harness.ts';
 import { brokerSearch } from './search.ts';

@@ -4,13 +4,13 @@
  */
 
 import type { LabSearch } from '../../course/lab-search.ts';
+import { drain, draining } from '../../course/workloads/messaging/drain.ts';
+import { isOrderServed } from '../../course/workloads/messaging/order-contract.ts';
+import type { Order } from '../../course/workloads/messaging/stock-withdrawals.ts';
+import { orderInputs, withFullStock } from '../../course/workloads/orders/order-inputs.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { finishes } from '../../engine/search/workload/blocking.ts';
 import type { Workload } from '../../engine/search/workload/workload.ts';
-import { drain, draining } from '../../workloads/messaging/drain.ts';
-import { isOrderServed } from '../../workloads/messaging/order-contract.ts';
-import type { Order } from '../../workloads/messaging/stock-withdrawals.ts';
-import { orderInputs, withFullStock } from '../../workloads/orders/order-inputs.ts';
 import { BrokerHarness, consumer, producer } from './harness.ts';
 
 /** The broker checks an unresolved half message within this many milliseconds. */

@@ -1,13 +1,13 @@
 /** Checks the amounts that steps moved. A step marked as done or compensated may have used the wrong quantity or price. */
 
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { operationsOf } from '../../checkers/core/operations.ts';
-import { lastStates } from '../../checkers/core/row-changes.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { formatMoney } from '../../protocol/money.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import type { ShopOrder } from '../../workloads/orders/order-inputs.ts';
-import { rowOf } from '../../workloads/services/table-rows.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { formatMoney } from '../../common/protocol/money.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import type { ShopOrder } from '../../course/workloads/orders/order-inputs.ts';
+import { rowOf } from '../../course/workloads/services/table-rows.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { operationsOf } from '../../engine/checkers/core/operations.ts';
+import { lastStates } from '../../engine/checkers/core/row-changes.ts';
 
 /** A number that one service's steps change. */
 interface Total {

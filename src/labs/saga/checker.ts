@@ -1,21 +1,25 @@
 /** Checks sagas for atomicity, final approval, completion, conservation of money and stock, and dirty reads. */
 
-import { blame, blameCommands } from '../../checkers/core/blame.ts';
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { allOf } from '../../checkers/core/combine-checks.ts';
-import { operationsOf } from '../../checkers/core/operations.ts';
-import { changesOf, operationOf } from '../../checkers/core/row-changes.ts';
-import { checkAtomicity, type Transactions, transactionOutcomes } from '../../checkers/transactions/atomicity.ts';
-import { checkMoneyConserved } from '../../checkers/transactions/money-conservation.ts';
-import { checkIsolation, type IsolationOptions } from '../../checkers/transactions/saga-isolation.ts';
-import type { OpenItem } from '../../checkers/transactions/unfinished-work.ts';
-import { checkUnfinished } from '../../checkers/transactions/unfinished-work.ts';
-import { formatDuration } from '../../protocol/duration.ts';
-import type { Completion, HistoryEvent, ServerState } from '../../protocol/history.ts';
-import { formatMoney } from '../../protocol/money.ts';
-import { text } from '../../protocol/text.ts';
-import { requireCompleted } from '../../workloads/orders/order-checker.ts';
-import { rowOf } from '../../workloads/services/table-rows.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { Completion, HistoryEvent, ServerState } from '../../common/protocol/history.ts';
+import { formatMoney } from '../../common/protocol/money.ts';
+import { text } from '../../common/protocol/text.ts';
+import { requireCompleted } from '../../course/workloads/orders/order-checker.ts';
+import { rowOf } from '../../course/workloads/services/table-rows.ts';
+import { blame, blameCommands } from '../../engine/checkers/core/blame.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { allOf } from '../../engine/checkers/core/combine-checks.ts';
+import { operationsOf } from '../../engine/checkers/core/operations.ts';
+import { changesOf, operationOf } from '../../engine/checkers/core/row-changes.ts';
+import {
+  checkAtomicity,
+  type Transactions,
+  transactionOutcomes,
+} from '../../engine/checkers/transactions/atomicity.ts';
+import { checkMoneyConserved } from '../../engine/checkers/transactions/money-conservation.ts';
+import { checkIsolation, type IsolationOptions } from '../../engine/checkers/transactions/saga-isolation.ts';
+import type { OpenItem } from '../../engine/checkers/transactions/unfinished-work.ts';
+import { checkUnfinished } from '../../engine/checkers/transactions/unfinished-work.ts';
 import { findMiscount } from './amount-checker.ts';
 
 interface OrderRow {

@@ -1,5 +1,5 @@
 /** Annotations that the panel uses to display this lab's rows. */
-import type { DataAnnotations } from '../../protocol/lab-data-annotations.ts';
+import type { DataAnnotations } from '../../common/protocol/lab-data-annotations.ts';
 
 export const meanings: DataAnnotations = {
   money: ['amount', 'balance'],

@@ -1,13 +1,13 @@
+import { text } from '../../common/protocol/text.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { shop, shopDatabases } from '../../course/workloads/orders/shop-databases.ts';
+import { waitForCommands, waitForCompletion } from '../../course/workloads/services/wait-for-events.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import type { CrashPoint, CrashPointFilter } from '../../engine/stage/crash-point.ts';
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
 import { sagaSchema } from '../../patterns/saga.ts';
 import { sagaStepSchema } from '../../patterns/saga-step.ts';
-import { text } from '../../protocol/text.ts';
-import { shop, shopDatabases } from '../../workloads/orders/shop-databases.ts';
-import { waitForCommands, waitForCompletion } from '../../workloads/services/wait-for-events.ts';
 import { checkDirtyReads, checkOrderCompleted, checkOrders } from './checker.ts';
 import { meanings } from './display-hints.ts';
 import { sagaSearch } from './search.ts';

@@ -1,18 +1,18 @@
 /** The fault search for saga coordinators. One coordinator places orders, and a standby runs recovery beside it. */
 
-import { type CheckResult, passed } from '../../checkers/core/check-result.ts';
-import { resultField } from '../../checkers/core/contract.ts';
-import { type Completed, type Operation, operationsOf } from '../../checkers/core/operations.ts';
-import { lastStates } from '../../checkers/core/row-changes.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
+import { orderInputs, orderServed, type ShopOrder, withFullStock } from '../../course/workloads/orders/order-inputs.ts';
+import { stillInProgress } from '../../course/workloads/services/service-search.ts';
+import { rowOf } from '../../course/workloads/services/table-rows.ts';
+import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
+import { resultField } from '../../engine/checkers/core/contract.ts';
+import { type Completed, type Operation, operationsOf } from '../../engine/checkers/core/operations.ts';
+import { lastStates } from '../../engine/checkers/core/row-changes.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { succeeds } from '../../engine/search/workload/process-tracker.ts';
 import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
-import { orderInputs, orderServed, type ShopOrder, withFullStock } from '../../workloads/orders/order-inputs.ts';
-import { stillInProgress } from '../../workloads/services/service-search.ts';
-import { rowOf } from '../../workloads/services/table-rows.ts';
 import { checkOrders, checkOrdersExcept, findEarlyCharge } from './checker.ts';
 
 /** If this many calls in a row get no response, the coordinator may leave the order for recovery or an operator. */

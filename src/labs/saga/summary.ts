@@ -1,12 +1,10 @@
 /** Summarizes a saga run in terms of orders, balances and stock. */
-import { joinSentences } from '../../checkers/core/message-formatting.ts';
-import { childrenOf } from '../../checkers/core/operations.ts';
-import { anomaliesOf } from '../../checkers/transactions/saga-isolation.ts';
+
+import { formatMoney } from '../../common/protocol/money.ts';
+import type { ComparedValue, RunSummary } from '../../common/protocol/run-summary.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import type { Summarizer } from '../../course/summarize-run.ts';
-import { formatMoney } from '../../protocol/money.ts';
-import type { ComparedValue, RunSummary } from '../../protocol/run-summary.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { isPaid, isPlaced, numberIn, type Order, statusOf } from '../../workloads/orders/summary/order-run.ts';
+import { isPaid, isPlaced, numberIn, type Order, statusOf } from '../../course/workloads/orders/summary/order-run.ts';
 import {
   buildSummary,
   checkerFinding,
@@ -14,9 +12,17 @@ import {
   correctPayments,
   firstFinding,
   wrongResponse,
-} from '../../workloads/orders/summary/order-summary.ts';
-import { balanceRow, type OutcomeNames, orderTable, pending } from '../../workloads/orders/summary/order-values.ts';
-import { compared, none } from '../../workloads/summaries/compared-values.ts';
+} from '../../course/workloads/orders/summary/order-summary.ts';
+import {
+  balanceRow,
+  type OutcomeNames,
+  orderTable,
+  pending,
+} from '../../course/workloads/orders/summary/order-values.ts';
+import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
+import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
+import { childrenOf } from '../../engine/checkers/core/operations.ts';
+import { anomaliesOf } from '../../engine/checkers/transactions/saga-isolation.ts';
 import { isolation } from './checker.ts';
 import { failureRules } from './summary/failures.ts';
 import { protections } from './summary/protections.ts';

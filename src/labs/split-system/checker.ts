@@ -1,11 +1,11 @@
 /** Checks that reports match the tables across splits and outages, and counts their statements and calls. */
 
-import { blame } from '../../checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
-import { allOf } from '../../checkers/core/combine-checks.ts';
-import { operationsOf } from '../../checkers/core/operations.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
+import { blame } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
+import { allOf } from '../../engine/checkers/core/combine-checks.ts';
+import { operationsOf } from '../../engine/checkers/core/operations.ts';
 import { operations as all } from './operations.ts';
 import { checkReportLines, linesOf } from './report-content-checker.ts';
 import { findReportFailure } from './report-failure-checker.ts';

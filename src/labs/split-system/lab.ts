@@ -1,8 +1,8 @@
+import { text } from '../../common/protocol/text.ts';
 import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
 import { namesOf, type Participant, part } from '../../engine/processes/process-spec.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
-import { text } from '../../protocol/text.ts';
 import { checkOwnerDown, checkReports, checkSchemaChange, checkSecondSplit, checkSplit } from './checker.ts';
 import { monolithOperations, operations } from './operations.ts';
 import { reportSearch } from './search.ts';

@@ -1,10 +1,11 @@
 /** The table rows and evidence that the summaries of passing and failing reports share. */
-import { activeFaults } from '../../checkers/core/history-indexes.ts';
-import type { Completion, HistoryEvent, Invoke } from '../../protocol/history.ts';
-import type { ComparedValue } from '../../protocol/run-summary.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { type Claim, claim } from '../../workloads/services/run-explanation.ts';
-import { type Cell, compared, none } from '../../workloads/summaries/compared-values.ts';
+
+import type { Completion, HistoryEvent, Invoke } from '../../common/protocol/history.ts';
+import type { ComparedValue } from '../../common/protocol/run-summary.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { type Claim, claim } from '../../course/workloads/services/run-explanation.ts';
+import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
+import { activeFaults } from '../../engine/checkers/core/history-indexes.ts';
 import { maxCalls } from './checker.ts';
 import { linesOf } from './report-content-checker.ts';
 import { isCall, type Report } from './report-history.ts';

@@ -1,9 +1,10 @@
 /** Explains why a report could not be generated. */
-import { blame } from '../../checkers/core/blame.ts';
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { operationsOf } from '../../checkers/core/operations.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
+
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
+import { blame } from '../../engine/checkers/core/blame.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { operationsOf } from '../../engine/checkers/core/operations.ts';
 import { deniedTable, isCall, ownerOf, type Report } from './report-history.ts';
 
 /** Returns the violation for a failed report, or undefined if the report was generated. */

@@ -1,8 +1,8 @@
 /** Reads a run's reports from its history, each with the expected result that `dba` computed right afterward. */
 
-import { IntervalIndex, memoized } from '../../checkers/core/interval-index.ts';
-import { childrenOf, type Operation, type Operations, operationsOf } from '../../checkers/core/operations.ts';
-import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
+import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
+import { IntervalIndex, memoized } from '../../engine/checkers/core/interval-index.ts';
+import { childrenOf, type Operation, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
 import type { Line } from './naive.ts';
 import type { Owner } from './tables.ts';
 

@@ -2,10 +2,11 @@
  * Measures the impact of a schema change. The checker distinguishes direct failures, where an operation's own SQL no
  * longer works, from indirect failures, where an operation calls a broken service.
  */
-import { type CheckResult, inconclusive } from '../../checkers/core/check-result.ts';
-import { childrenOf, type Operation, operationsOf } from '../../checkers/core/operations.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
+
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
+import { type CheckResult, inconclusive } from '../../engine/checkers/core/check-result.ts';
+import { childrenOf, type Operation, operationsOf } from '../../engine/checkers/core/operations.ts';
 import { monolithOperations, operations, type ServiceOperation } from './operations.ts';
 
 export interface Impact {

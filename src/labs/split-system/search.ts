@@ -1,8 +1,9 @@
 /** The fault search for the order report. It requests the report repeatedly while other services update their data. */
+
+import { text } from '../../common/protocol/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
-import { text } from '../../protocol/text.ts';
 import { checkReports, checkSplit } from './checker.ts';
 
 /** Runs `roundTwo`. The price service answers calls after either split, so both rounds can share one run. */

@@ -1,10 +1,11 @@
 /** Summarizes how the order report fared through splits, schema changes and outages. */
-import { formatCount, formatList } from '../../checkers/core/message-formatting.ts';
+
+import type { RunSummary } from '../../common/protocol/run-summary.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { CheckedRun, Summarizer } from '../../course/summarize-run.ts';
-import type { RunSummary } from '../../protocol/run-summary.ts';
-import { text } from '../../protocol/text.ts';
-import { type Claim, claim, summaryOf } from '../../workloads/services/run-explanation.ts';
-import { compared, none } from '../../workloads/summaries/compared-values.ts';
+import { type Claim, claim, summaryOf } from '../../course/workloads/services/run-explanation.ts';
+import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
+import { formatCount, formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { maxCalls } from './checker.ts';
 import { summarizeFailure } from './failure-summary.ts';
 import { monolithOperations, operations } from './operations.ts';

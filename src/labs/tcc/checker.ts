@@ -1,22 +1,26 @@
 /** Checks TCC orders for atomicity, duplicate payments, open reservations and conservation of money. */
 
-import { blame } from '../../checkers/core/blame.ts';
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { allOf } from '../../checkers/core/combine-checks.ts';
-import { formatList, formatTimes } from '../../checkers/core/message-formatting.ts';
-import { lastCommandOf, operationsOf } from '../../checkers/core/operations.ts';
-import { lastStates } from '../../checkers/core/row-changes.ts';
-import { checkExactlyOnce } from '../../checkers/messaging/exactly-once.ts';
-import { committed } from '../../checkers/messaging/message-effects.ts';
-import { checkAtomicity, type Transactions, transactionOutcomes } from '../../checkers/transactions/atomicity.ts';
-import { findWrongBalance } from '../../checkers/transactions/final-balances.ts';
-import { checkMoneyConserved } from '../../checkers/transactions/money-conservation.ts';
-import { formatDuration } from '../../protocol/duration.ts';
-import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { requireCompleted } from '../../workloads/orders/order-checker.ts';
-import { shopServices } from '../../workloads/orders/shop-databases.ts';
-import { rowOf } from '../../workloads/services/table-rows.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { requireCompleted } from '../../course/workloads/orders/order-checker.ts';
+import { shopServices } from '../../course/workloads/orders/shop-databases.ts';
+import { rowOf } from '../../course/workloads/services/table-rows.ts';
+import { blame } from '../../engine/checkers/core/blame.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { allOf } from '../../engine/checkers/core/combine-checks.ts';
+import { formatList, formatTimes } from '../../engine/checkers/core/message-formatting.ts';
+import { lastCommandOf, operationsOf } from '../../engine/checkers/core/operations.ts';
+import { lastStates } from '../../engine/checkers/core/row-changes.ts';
+import { checkExactlyOnce } from '../../engine/checkers/messaging/exactly-once.ts';
+import { committed } from '../../engine/checkers/messaging/message-effects.ts';
+import {
+  checkAtomicity,
+  type Transactions,
+  transactionOutcomes,
+} from '../../engine/checkers/transactions/atomicity.ts';
+import { findWrongBalance } from '../../engine/checkers/transactions/final-balances.ts';
+import { checkMoneyConserved } from '../../engine/checkers/transactions/money-conservation.ts';
 import { branchOf, checkOpenReservations, checkReservations, moneyIn, servedBy } from './reservation-checker.ts';
 
 interface OrderRow {

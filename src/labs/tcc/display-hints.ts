@@ -2,7 +2,7 @@
  * Annotations that the panel uses to display this lab's rows. If a service writes no fence rows, the panel infers each
  * branch's state from the service's reservations and payments.
  */
-import type { DataAnnotations } from '../../protocol/lab-data-annotations.ts';
+import type { DataAnnotations } from '../../common/protocol/lab-data-annotations.ts';
 
 export const meanings: DataAnnotations = {
   money: ['amount', 'balance', 'account.reserved'],

@@ -1,12 +1,12 @@
+import { text } from '../../common/protocol/text.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { order, recover, restartAndRecover } from '../../course/workloads/orders/coordinator-requests.ts';
+import { shopDatabases } from '../../course/workloads/orders/shop-databases.ts';
+import { waitForCompletion, waitUntilBlocked } from '../../course/workloads/services/wait-for-events.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import type { CrashPointFilter } from '../../engine/stage/crash-point.ts';
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
-import { text } from '../../protocol/text.ts';
-import { order, recover, restartAndRecover } from '../../workloads/orders/coordinator-requests.ts';
-import { shopDatabases } from '../../workloads/orders/shop-databases.ts';
-import { waitForCompletion, waitUntilBlocked } from '../../workloads/services/wait-for-events.ts';
 import { checkOrderCompleted, checkOrders } from './checker.ts';
 import { meanings } from './display-hints.ts';
 import { tccSearch } from './search.ts';

@@ -1,15 +1,15 @@
 /** Checks that only reserved money is paid or released, and that every reservation is eventually resolved. */
 
-import { blame, blameCommands } from '../../checkers/core/blame.ts';
-import { type CheckResult, passed } from '../../checkers/core/check-result.ts';
-import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../checkers/core/operations.ts';
-import { type Change, changesOf, commandOf, operationOf } from '../../checkers/core/row-changes.ts';
-import { checkUnfinished, findUnfinished, type OpenItem } from '../../checkers/transactions/unfinished-work.ts';
-import { formatDuration } from '../../protocol/duration.ts';
-import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
-import { formatMoney } from '../../protocol/money.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { rowOf } from '../../workloads/services/table-rows.ts';
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
+import { formatMoney } from '../../common/protocol/money.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { rowOf } from '../../course/workloads/services/table-rows.ts';
+import { blame, blameCommands } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
+import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
+import { type Change, changesOf, commandOf, operationOf } from '../../engine/checkers/core/row-changes.ts';
+import { checkUnfinished, findUnfinished, type OpenItem } from '../../engine/checkers/transactions/unfinished-work.ts';
 
 /** Money is in cents. */
 interface Account {

@@ -1,16 +1,16 @@
 /** The fault search for TCC account services. */
 
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { operationsOf, type Operation as RecordedOperation } from '../../checkers/core/operations.ts';
-import { lastStates } from '../../checkers/core/row-changes.ts';
+import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
+import { orderInputs, orderServed, type ShopOrder, withFullStock } from '../../course/workloads/orders/order-inputs.ts';
+import { openKeys, recoverUntilClosed, stillInProgress } from '../../course/workloads/services/service-search.ts';
+import { rowOf } from '../../course/workloads/services/table-rows.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { operationsOf, type Operation as RecordedOperation } from '../../engine/checkers/core/operations.ts';
+import { lastStates } from '../../engine/checkers/core/row-changes.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { succeeds } from '../../engine/search/workload/process-tracker.ts';
 import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
-import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
-import { orderInputs, orderServed, type ShopOrder, withFullStock } from '../../workloads/orders/order-inputs.ts';
-import { openKeys, recoverUntilClosed, stillInProgress } from '../../workloads/services/service-search.ts';
-import { rowOf } from '../../workloads/services/table-rows.ts';
 import { checkOrders } from './checker.ts';
 import { branchOf, checkReservations } from './reservation-checker.ts';
 

@@ -1,10 +1,10 @@
 /** Summarizes a TCC run in terms of orders, payments and reserved money. */
-import { formatTimes } from '../../checkers/core/message-formatting.ts';
+
+import { formatMoney } from '../../common/protocol/money.ts';
+import type { ComparedValue, RunSummary } from '../../common/protocol/run-summary.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import type { Summarizer } from '../../course/summarize-run.ts';
-import { formatMoney } from '../../protocol/money.ts';
-import type { ComparedValue, RunSummary } from '../../protocol/run-summary.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import { isPaid, isPlaced, numberIn, type Order, statusOf } from '../../workloads/orders/summary/order-run.ts';
+import { isPaid, isPlaced, numberIn, type Order, statusOf } from '../../course/workloads/orders/summary/order-run.ts';
 import {
   buildSummary,
   checkerFinding,
@@ -13,7 +13,7 @@ import {
   type Finding,
   firstFinding,
   wrongResponse,
-} from '../../workloads/orders/summary/order-summary.ts';
+} from '../../course/workloads/orders/summary/order-summary.ts';
 import {
   balanceRow,
   moneyRow,
@@ -21,8 +21,9 @@ import {
   orderTable,
   pending,
   type Unresolved,
-} from '../../workloads/orders/summary/order-values.ts';
-import { compared } from '../../workloads/summaries/compared-values.ts';
+} from '../../course/workloads/orders/summary/order-values.ts';
+import { compared } from '../../course/workloads/summaries/compared-values.ts';
+import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import { branchOf, firstOverdraw } from './reservation-checker.ts';
 import { failureRules } from './summary/failures.ts';
 import { protections } from './summary/protections.ts';

@@ -1,13 +1,13 @@
+import { text } from '../../common/protocol/text.ts';
 import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { recover, restartAndRecover } from '../../course/workloads/orders/coordinator-requests.ts';
+import { orderChecker } from '../../course/workloads/orders/order-checker.ts';
+import { shop } from '../../course/workloads/orders/shop-databases.ts';
+import { trackPrepared, twoPhaseSearch } from '../../course/workloads/orders/two-phase-commit-search.ts';
+import { waitUntilBlocked } from '../../course/workloads/services/wait-for-events.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
-import { text } from '../../protocol/text.ts';
-import { recover, restartAndRecover } from '../../workloads/orders/coordinator-requests.ts';
-import { orderChecker } from '../../workloads/orders/order-checker.ts';
-import { shop } from '../../workloads/orders/shop-databases.ts';
-import { trackPrepared, twoPhaseSearch } from '../../workloads/orders/two-phase-commit-search.ts';
-import { waitUntilBlocked } from '../../workloads/services/wait-for-events.ts';
 import { tables } from './tables.ts';
 
 const databases = ['orders', 'accounts'] as const;

@@ -1,7 +1,7 @@
 /** The schema and initial data for this lab's two databases. Money is in cents. */
 
-import { shop } from '../../workloads/orders/shop-databases.ts';
-import { tablesWithJournal } from '../../workloads/services/mariadb-journal.ts';
+import { shop } from '../../course/workloads/orders/shop-databases.ts';
+import { tablesWithJournal } from '../../course/workloads/services/mariadb-journal.ts';
 
 const name = 'varchar(64)';
 

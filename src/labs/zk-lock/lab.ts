@@ -1,13 +1,13 @@
-import { inSequence } from '../../checkers/core/combine-checks.ts';
-import { checkExclusion } from '../../checkers/locks/exclusion/mutual-exclusion.ts';
-import { checkLock } from '../../checkers/locks/granted-and-released.ts';
-import { checkSessionExpiry } from '../../checkers/locks/sessions/released-on-expiry.ts';
-import { checkThunderingHerd } from '../../checkers/locks/waiting/thundering-herd.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
+import { inSequence } from '../../engine/checkers/core/combine-checks.ts';
+import { checkExclusion } from '../../engine/checkers/locks/exclusion/mutual-exclusion.ts';
+import { checkLock } from '../../engine/checkers/locks/granted-and-released.ts';
+import { checkSessionExpiry } from '../../engine/checkers/locks/sessions/released-on-expiry.ts';
+import { checkThunderingHerd } from '../../engine/checkers/locks/waiting/thundering-herd.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
 import { isCompletion, type Operation, type Stage } from '../../engine/stage/stage.ts';
-import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 const key = '/order-42';
 /** Session timeout in milliseconds (three ZooKeeper ticks). */

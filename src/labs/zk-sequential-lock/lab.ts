@@ -1,14 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { inSequence } from '../../checkers/core/combine-checks.ts';
-import { checkExclusion } from '../../checkers/locks/exclusion/mutual-exclusion.ts';
-import { checkLock } from '../../checkers/locks/granted-and-released.ts';
-import { checkOrphanNode } from '../../checkers/locks/sessions/orphan-znode.ts';
-import { checkFifoOrder } from '../../checkers/locks/waiting/fifo-order.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
+import { inSequence } from '../../engine/checkers/core/combine-checks.ts';
+import { checkExclusion } from '../../engine/checkers/locks/exclusion/mutual-exclusion.ts';
+import { checkLock } from '../../engine/checkers/locks/granted-and-released.ts';
+import { checkOrphanNode } from '../../engine/checkers/locks/sessions/orphan-znode.ts';
+import { checkFifoOrder } from '../../engine/checkers/locks/waiting/fifo-order.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
 import type { ClientHandle, Operation, Stage } from '../../engine/stage/stage.ts';
-import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 const key = '/order-42';
 /** Session timeout in milliseconds (three ZooKeeper ticks). */

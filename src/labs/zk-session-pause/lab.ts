@@ -1,20 +1,20 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { CheckResult } from '../../checkers/core/check-result.ts';
-import { inSequence } from '../../checkers/core/combine-checks.ts';
-import { checkExclusion } from '../../checkers/locks/exclusion/mutual-exclusion.ts';
-import { checkWrites } from '../../checkers/locks/fencing/stale-writes.ts';
-import { checkLock } from '../../checkers/locks/granted-and-released.ts';
-import { checkKeptAfterReconnect } from '../../checkers/locks/sessions/kept-after-reconnect.ts';
-import { checkStoppedBeforeExpiry } from '../../checkers/locks/sessions/stopped-before-expiry.ts';
-import { checkStoppedWhenSuspended } from '../../checkers/locks/sessions/stopped-when-suspended.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { text } from '../../common/protocol/text.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
+import { clientPair, freezeDuringWork, freezeDuringWrite } from '../../course/workloads/locks/frozen-holder-scenes.ts';
+import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
+import { order, orderServer, orderTables, protectedOrder } from '../../course/workloads/locks/protected-store.ts';
+import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { inSequence } from '../../engine/checkers/core/combine-checks.ts';
+import { checkExclusion } from '../../engine/checkers/locks/exclusion/mutual-exclusion.ts';
+import { checkWrites } from '../../engine/checkers/locks/fencing/stale-writes.ts';
+import { checkLock } from '../../engine/checkers/locks/granted-and-released.ts';
+import { checkKeptAfterReconnect } from '../../engine/checkers/locks/sessions/kept-after-reconnect.ts';
+import { checkStoppedBeforeExpiry } from '../../engine/checkers/locks/sessions/stopped-before-expiry.ts';
+import { checkStoppedWhenSuspended } from '../../engine/checkers/locks/sessions/stopped-when-suspended.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
-import { clientPair, freezeDuringWork, freezeDuringWrite } from '../../workloads/locks/frozen-holder-scenes.ts';
-import { lockSearch } from '../../workloads/locks/lock-search.ts';
-import { order, orderServer, orderTables, protectedOrder } from '../../workloads/locks/protected-store.ts';
 
 /** Parent znode of the lock queue that protects the order. */
 const key = `/${order}`;

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { retryUntilReady } from '../../platform/timeouts.ts';
+import { retryUntilReady } from '../../common/platform/timeouts.ts';
 import type { Endpoint, ServerAdmin } from '../core/admin.ts';
 import { readClusterRole } from './cluster-role.ts';
 import { requestConsul, retryDuringElection } from './http-api.ts';

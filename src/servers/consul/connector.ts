@@ -1,8 +1,8 @@
 /** The Consul HTTP client passed to the code under test. Every request is traced and is never retried. */
 
-import type { Tracer } from '../../instrumentation/tracer.ts';
-import type { Consul, ConsulFailure, ConsulReply } from '../../learner-api/api.ts';
-import type { ClientLink } from '../../protocol/client-messages.ts';
+import type { Consul, ConsulFailure, ConsulReply } from '../../common/learner-api/api.ts';
+import type { ClientLink } from '../../common/protocol/client-messages.ts';
+import type { Tracer } from '../instrumentation/tracer.ts';
 
 // An `import` of node:http would eagerly load every export, including WebSocket. Loading those exports would more than
 // double the client's startup time.

@@ -7,9 +7,9 @@ import {
   notInstalled,
   onPath,
   outputOf,
-} from '../../platform/executables/find-executable.ts';
-import type { InstallSource } from '../../platform/executables/install-hints.ts';
-import { cacheFolder } from '../../platform/files/cache-folder.ts';
+} from '../../common/platform/executables/find-executable.ts';
+import type { InstallSource } from '../../common/platform/executables/install-hints.ts';
+import { cacheFolder } from '../../common/platform/files/cache-folder.ts';
 import type { ContainerPeers } from '../core/container.ts';
 import type { ServerExecutable } from '../core/executable.ts';
 import { addressHeader } from './cluster-role.ts';

@@ -1,6 +1,6 @@
 /** Observes one Consul server's local view of the service catalog, using blocking queries. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { serialQueue } from '../../platform/serial-queue.ts';
+import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { ConnectionListener, Endpoint, Observation, Observe, ObservedState } from '../core/admin.ts';
 import { withClusterRole } from '../core/cluster-role.ts';
 import { readWithRetries } from '../core/polling.ts';

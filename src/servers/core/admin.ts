@@ -1,7 +1,8 @@
 /** Server operations that are the same in every runtime: checking readiness, resetting, reading and observing. */
-import type { Address } from '../../network/link.ts';
-import type { ServerState, Unrecorded } from '../../protocol/history.ts';
-import type { ServerKind } from '../../protocol/server-kinds.ts';
+
+import type { ServerState, Unrecorded } from '../../common/protocol/history.ts';
+import type { ServerKind } from '../../common/protocol/server-kinds.ts';
+import type { Address } from '../network/link.ts';
 
 /**
  * A server's address and credentials, provided by a runtime. `host` is usually a loopback address. The exceptions are

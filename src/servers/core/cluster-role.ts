@@ -1,6 +1,6 @@
 /** Reports a server's role in its cluster. Servers do not announce elections, so the role is polled. */
 
-import { closeOnError } from '../../platform/close-resource.ts';
+import { closeOnError } from '../../common/platform/close-resource.ts';
 import type { ClusterRole, Endpoint, Observation, Observe, ObservedState } from './admin.ts';
 import { readWithRetries, repeatUntilAborted } from './polling.ts';
 

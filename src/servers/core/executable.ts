@@ -1,6 +1,7 @@
 /** Types for finding and launching a locally installed server. */
-import type { Address } from '../../network/link.ts';
-import type { InstallSource } from '../../platform/executables/install-hints.ts';
+
+import type { InstallSource } from '../../common/platform/executables/install-hints.ts';
+import type { Address } from '../network/link.ts';
 import type { Endpoint } from './admin.ts';
 
 /** The OS account to use for a server that refuses to run as the current user. */

@@ -1,7 +1,7 @@
 /** Shared code for claiming an external server, which reserves it for one editor window. */
-import { HumanError } from '../../protocol/errors.ts';
-import { hostAndPort } from '../../protocol/inspector/server-url.ts';
-import { text } from '../../protocol/text.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { hostAndPort } from '../../common/protocol/inspector/server-url.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { Endpoint } from './admin.ts';
 
 /** Prefix of the keys, znodes and connection names that Distributed Lab uses for itself. */

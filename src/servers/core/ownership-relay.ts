@@ -4,9 +4,9 @@
  */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
-import type { Address } from '../../network/link.ts';
-import { listenOnLoopback } from '../../network/listen.ts';
-import { within } from '../../platform/timeouts.ts';
+import { within } from '../../common/platform/timeouts.ts';
+import type { Address } from '../network/link.ts';
+import { listenOnLoopback } from '../network/listen.ts';
 
 /** Callbacks that inspect the traffic on one connection. If a callback throws, the connection is closed. */
 export interface Tap {

@@ -1,6 +1,6 @@
 /** Polls for server state when change notifications are not available. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { NoResponseError } from '../../platform/timeouts.ts';
+import { NoResponseError } from '../../common/platform/timeouts.ts';
 import type { ConnectionListener, Observation } from './admin.ts';
 import { reconnectPauseMs, reconnectTimeoutMs } from './reconnecting-observer.ts';
 

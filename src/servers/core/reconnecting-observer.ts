@@ -3,7 +3,7 @@
  * change.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { NoResponseError, within } from '../../platform/timeouts.ts';
+import { NoResponseError, within } from '../../common/platform/timeouts.ts';
 import type { ConnectionListener, Endpoint, Observation, Observe, ObservedState } from './admin.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** A sampler reads one server over its own connection and never changes anything on it. */
-import type { Text } from '../../protocol/text.ts';
+import type { Text } from '../../common/protocol/text.ts';
 import type { Sample, SampleScope } from './sample-types.ts';
 import type { StatementGuard } from './statement-guard.ts';
 import type { SecureEndpoint } from './tls-socket.ts';

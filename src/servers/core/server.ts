@@ -1,4 +1,4 @@
-import type { Text } from '../../protocol/text.ts';
+import type { Text } from '../../common/protocol/text.ts';
 import type { ServerAdmin } from './admin.ts';
 import type { ContainerFactory } from './container.ts';
 import type { ServerExecutable } from './executable.ts';

@@ -6,11 +6,11 @@
 import { randomBytes } from 'node:crypto';
 import { chown, cp, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cacheFolder } from '../../platform/files/cache-folder.ts';
-import { removeFolder, temporaryFolder } from '../../platform/processes/owned-resources.ts';
-import { runCommand } from '../../platform/processes/run-command.ts';
-import { HumanError } from '../../protocol/errors.ts';
-import { text } from '../../protocol/text.ts';
+import { cacheFolder } from '../../common/platform/files/cache-folder.ts';
+import { removeFolder, temporaryFolder } from '../../common/platform/processes/owned-resources.ts';
+import { runCommand } from '../../common/platform/processes/run-command.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { Account } from './executable.ts';
 
 /** Instructions for building and loading a template. */

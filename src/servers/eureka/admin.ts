@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
-import { retryUntilReady } from '../../platform/timeouts.ts';
+import { retryUntilReady } from '../../common/platform/timeouts.ts';
 import type { Endpoint, ServerAdmin } from '../core/admin.ts';
 import { poll } from '../core/polling.ts';
 import { cancelAll, type EurekaTarget, type Instance, instancesOf, requestEureka } from './http-api.ts';

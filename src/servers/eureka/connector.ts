@@ -1,8 +1,8 @@
 /** The Eureka client passed to the code under test. Every request is traced and is never retried. */
 import { randomBytes } from 'node:crypto';
-import type { Tracer } from '../../instrumentation/tracer.ts';
-import type { Eureka } from '../../learner-api/api.ts';
-import type { ClientLink } from '../../protocol/client-messages.ts';
+import type { Eureka } from '../../common/learner-api/api.ts';
+import type { ClientLink } from '../../common/protocol/client-messages.ts';
+import type { Tracer } from '../instrumentation/tracer.ts';
 import { type EurekaTarget, instancesOf, register, requestEureka } from './http-api.ts';
 
 /** Request timeout in milliseconds. */

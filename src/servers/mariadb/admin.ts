@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Connection } from 'mysql2/promise';
-import { retryUntilReady } from '../../platform/timeouts.ts';
+import { retryUntilReady } from '../../common/platform/timeouts.ts';
 import type { Endpoint, ServerAdmin } from '../core/admin.ts';
 import { accessDenied } from '../core/external-claim.ts';
 import { rowsOf, withMariaDb } from './connection.ts';

@@ -1,6 +1,7 @@
 /** Makes MariaDB statements see skipped time. No stored data changes. */
-import { skippedTime } from '../../instrumentation/skipped-time.ts';
-import type { TimeUse } from '../../protocol/time-skips.ts';
+
+import type { TimeUse } from '../../common/protocol/time-skips.ts';
+import { skippedTime } from '../instrumentation/skipped-time.ts';
 
 export function mariaDbTimeUse(statement: string): TimeUse | undefined {
   if (/\bsysdate\s*\(|\btrx_started\b/i.test(statement)) return 'fixed-clock';

@@ -1,8 +1,8 @@
 /** MariaDB connections with timeouts, for Distributed Lab's own queries. */
 import { connect, type Socket } from 'node:net';
 import type { Connection, ConnectionOptions, RowDataPacket } from 'mysql2/promise';
-import { withResource } from '../../platform/close-resource.ts';
-import { within } from '../../platform/timeouts.ts';
+import { withResource } from '../../common/platform/close-resource.ts';
+import { within } from '../../common/platform/timeouts.ts';
 import type { Endpoint } from '../core/admin.ts';
 import type { SecureEndpoint, TlsSettings } from '../core/tls-socket.ts';
 

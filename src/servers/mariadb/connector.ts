@@ -1,15 +1,15 @@
 /** The `mysql2`-based MariaDB client passed to the code under test. Every statement is traced and is never retried. */
 import type { Connection, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
+import type { Database } from '../../common/learner-api/api.ts';
+import type { ClientLink } from '../../common/protocol/client-messages.ts';
 import {
   connectDatabase,
   type QueryContext,
   recordedRows,
   type SqlDriver,
   type StatementResult,
-} from '../../instrumentation/sql-database.ts';
-import type { Tracer } from '../../instrumentation/tracer.ts';
-import type { Database } from '../../learner-api/api.ts';
-import type { ClientLink } from '../../protocol/client-messages.ts';
+} from '../instrumentation/sql-database.ts';
+import type { Tracer } from '../instrumentation/tracer.ts';
 import { clientTag, setClientName } from './client-name.ts';
 import { withSkippedTime } from './clock.ts';
 import { statusFlags } from './connector/packets.ts';

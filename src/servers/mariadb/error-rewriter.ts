@@ -2,12 +2,13 @@
  * Makes MariaDB reject a statement, by replacing it with a KILL for the session's own query or connection. Responses
  * are not changed.
  */
-import { lengthPrefixed, MessageRewriter } from '../../network/message-rewriter.ts';
-import { verbOf } from '../../protocol/command-classification.ts';
-import { serverErrors } from '../../protocol/server-errors.ts';
-import { mariaDbErrors } from '../../protocol/sql-error-rules.ts';
-import { statementPhrase } from '../../protocol/sql-statements.ts';
+
+import { verbOf } from '../../common/protocol/command-classification.ts';
+import { serverErrors } from '../../common/protocol/server-errors.ts';
+import { mariaDbErrors } from '../../common/protocol/sql-error-rules.ts';
+import { statementPhrase } from '../../common/protocol/sql-statements.ts';
 import type { ErrorRewriter, TakeError } from '../core/error-injector.ts';
+import { lengthPrefixed, MessageRewriter } from '../network/message-rewriter.ts';
 import { clientTagPattern } from './client-name.ts';
 import { MariaDbDecoder } from './connector/decoder.ts';
 import { commandPacket, commands, framing, headerLength, maxPayload, queryPacket } from './connector/packets.ts';

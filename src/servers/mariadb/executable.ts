@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { chown, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { firstExecutable, notInstalled, onPath, outputOf } from '../../platform/executables/find-executable.ts';
-import type { InstallSource } from '../../platform/executables/install-hints.ts';
-import { runCommand } from '../../platform/processes/run-command.ts';
-import { unlessAborted } from '../../platform/timeouts.ts';
+import { firstExecutable, notInstalled, onPath, outputOf } from '../../common/platform/executables/find-executable.ts';
+import type { InstallSource } from '../../common/platform/executables/install-hints.ts';
+import { runCommand } from '../../common/platform/processes/run-command.ts';
+import { unlessAborted } from '../../common/platform/timeouts.ts';
 import type { Account, Purpose, ServerExecutable } from '../core/executable.ts';
 import { accountFor } from '../core/os-account.ts';
 import { cachedTemplate, copyTree, templateError } from '../core/template-cache.ts';

@@ -1,7 +1,7 @@
 /** Platform-specific installation paths and options for MariaDB. */
 import { realpath } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { inHomebrew, inProgramFiles } from '../../platform/executables/find-executable.ts';
+import { inHomebrew, inProgramFiles } from '../../common/platform/executables/find-executable.ts';
 
 /**
  * Returns the paths to try if a program is not on the PATH. The MSI installer and versioned Homebrew formulas do not

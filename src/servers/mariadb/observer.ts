@@ -1,7 +1,7 @@
 /** Polls MariaDB for table rows, prepared branches and lock waits. The server has no change notifications. */
 import type { Connection } from 'mysql2/promise';
-import { closeOnError } from '../../platform/close-resource.ts';
-import { serialQueue } from '../../platform/serial-queue.ts';
+import { closeOnError } from '../../common/platform/close-resource.ts';
+import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { Observation, Observe, ObservedState } from '../core/admin.ts';
 import { repeatUntilAborted } from '../core/polling.ts';
 import { reconnecting } from '../core/reconnecting-observer.ts';

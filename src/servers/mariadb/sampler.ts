@@ -1,8 +1,8 @@
 /** Samples a MariaDB server's InnoDB transactions, lock waits and prepared XA branches. */
 import type { Connection } from 'mysql2/promise';
-import { HumanError } from '../../protocol/errors.ts';
-import { listedBlockers } from '../../protocol/inspector/wait-graph.ts';
-import { text } from '../../protocol/text.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { listedBlockers } from '../../common/protocol/inspector/wait-graph.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { SampledPrepared, SampledSession, SqlSample } from '../core/sample-types.ts';
 import { type Limitation, maxStatementLength, type Sampler, type SamplerOptions } from '../core/sampler.ts';
 import { type StatementGuard, samplerTagPrefix, statementLimitMs } from '../core/statement-guard.ts';

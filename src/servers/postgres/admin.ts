@@ -1,4 +1,4 @@
-import { retryUntilReady } from '../../platform/timeouts.ts';
+import { retryUntilReady } from '../../common/platform/timeouts.ts';
 import type { ClaimableAdmin, Endpoint, Login } from '../core/admin.ts';
 import { accessDenied } from '../core/external-claim.ts';
 import { serverVersion, withPooledPostgres, withPostgres } from './connection.ts';

@@ -2,8 +2,9 @@
  * Makes Postgres statements see skipped time by adding an offset wherever they read the clock. No row changes, so a skip
  * never waits for a lock and never appears as a write.
  */
-import { realNow, skippedTime } from '../../instrumentation/skipped-time.ts';
-import type { TimeUse } from '../../protocol/time-skips.ts';
+
+import type { TimeUse } from '../../common/protocol/time-skips.ts';
+import { realNow, skippedTime } from '../instrumentation/skipped-time.ts';
 
 export const clockSchema = 'distributed_lab_time';
 /** Holds the skipped milliseconds for stored expressions. Unlike a row, a sequence is current in every snapshot. */

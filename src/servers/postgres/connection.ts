@@ -1,7 +1,7 @@
 /** Postgres connections with timeouts, for Distributed Lab's own queries. */
 import type { Client, ClientConfig, Pool, PoolClient } from 'pg';
-import { closeOnError, withResource } from '../../platform/close-resource.ts';
-import { within } from '../../platform/timeouts.ts';
+import { closeOnError, withResource } from '../../common/platform/close-resource.ts';
+import { within } from '../../common/platform/timeouts.ts';
 import type { Endpoint } from '../core/admin.ts';
 import { claimMark } from '../core/external-claim.ts';
 import { type SecureEndpoint, tlsOptions } from '../core/tls-socket.ts';

@@ -1,15 +1,15 @@
 /** The `pg`-based Postgres client passed to the code under test. Every statement is traced and is never retried. */
 import type { Client, QueryResult } from 'pg';
+import type { Database, Postgres } from '../../common/learner-api/api.ts';
+import type { ClientLink } from '../../common/protocol/client-messages.ts';
 import {
   connectDatabase,
   type QueryContext,
   recordedRows,
   type SqlDriver,
   type StatementResult,
-} from '../../instrumentation/sql-database.ts';
-import { isRefusal, type Tracer } from '../../instrumentation/tracer.ts';
-import type { Database, Postgres } from '../../learner-api/api.ts';
-import type { ClientLink } from '../../protocol/client-messages.ts';
+} from '../instrumentation/sql-database.ts';
+import { isRefusal, type Tracer } from '../instrumentation/tracer.ts';
 import { withSkippedTime } from './clock.ts';
 
 /**

@@ -3,12 +3,13 @@
  * the transaction and skips the rest of the pipeline. Only the code and text of the server's error are then changed.
  * For 57P01, the backend terminates itself. Source: https://www.postgresql.org/docs/current/protocol-flow.html
  */
-import { FieldReader } from '../../instrumentation/wire/field-reader.ts';
-import { lengthPrefixed, MessageRewriter } from '../../network/message-rewriter.ts';
-import { verbOf } from '../../protocol/command-classification.ts';
-import { isCommit, newSession, postgresErrors, sessionAfter } from '../../protocol/sql-error-rules.ts';
-import { statementPhrase } from '../../protocol/sql-statements.ts';
+
+import { verbOf } from '../../common/protocol/command-classification.ts';
+import { isCommit, newSession, postgresErrors, sessionAfter } from '../../common/protocol/sql-error-rules.ts';
+import { statementPhrase } from '../../common/protocol/sql-statements.ts';
 import { type ErrorRewriter, marker, type TakeError } from '../core/error-injector.ts';
+import { FieldReader } from '../instrumentation/wire/field-reader.ts';
+import { lengthPrefixed, MessageRewriter } from '../network/message-rewriter.ts';
 import { framing, headerLength, readError, startupCodes } from './connector/messages.ts';
 
 const messages: Readonly<Record<string, string>> = {

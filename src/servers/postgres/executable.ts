@@ -9,9 +9,9 @@ import {
   notInstalled,
   onPath,
   outputOf,
-} from '../../platform/executables/find-executable.ts';
-import type { InstallSource } from '../../platform/executables/install-hints.ts';
-import { unlessAborted } from '../../platform/timeouts.ts';
+} from '../../common/platform/executables/find-executable.ts';
+import type { InstallSource } from '../../common/platform/executables/install-hints.ts';
+import { unlessAborted } from '../../common/platform/timeouts.ts';
 import type { Purpose, ServerExecutable } from '../core/executable.ts';
 import { accountFor } from '../core/os-account.ts';
 import { postgresEnvironment, preparedData } from './initdb.ts';

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { chown, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { runCommand } from '../../platform/processes/run-command.ts';
+import { runCommand } from '../../common/platform/processes/run-command.ts';
 import type { Account } from '../core/executable.ts';
 import { cachedTemplate, templateError } from '../core/template-cache.ts';
 

@@ -1,7 +1,7 @@
 /** Observes table rows, prepared transactions and lock waits in Postgres. */
 import type { Notification, PoolClient } from 'pg';
-import { closeOnError } from '../../platform/close-resource.ts';
-import { serialQueue } from '../../platform/serial-queue.ts';
+import { closeOnError } from '../../common/platform/close-resource.ts';
+import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { Observation, Observe, ObservedState } from '../core/admin.ts';
 import { repeatUntilAborted } from '../core/polling.ts';
 import { reconnecting } from '../core/reconnecting-observer.ts';

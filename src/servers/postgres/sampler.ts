@@ -1,8 +1,8 @@
 /** Samples the transactions and locks in all databases of a Postgres server. It reads only system views and catalogs. */
 import type { Client } from 'pg';
-import { HumanError } from '../../protocol/errors.ts';
-import { mentionsTable } from '../../protocol/sql-statements.ts';
-import { text } from '../../protocol/text.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { mentionsTable } from '../../common/protocol/sql-statements.ts';
+import { text } from '../../common/protocol/text.ts';
 import type { SampledSession, SqlSample } from '../core/sample-types.ts';
 import type { Limitation, Sampler, SamplerOptions } from '../core/sampler.ts';
 import type { StatementGuard } from '../core/statement-guard.ts';

@@ -8,8 +8,8 @@ import { randomBytes } from 'node:crypto';
 import type { Dirent } from 'node:fs';
 import { lstat, mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { runCommand } from '../../platform/processes/run-command.ts';
-import { serialQueue } from '../../platform/serial-queue.ts';
+import { runCommand } from '../../common/platform/processes/run-command.ts';
+import { serialQueue } from '../../common/platform/serial-queue.ts';
 import { copyTree } from '../core/template-cache.ts';
 import type { PreparedData } from './initdb.ts';
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { retryUntilReady } from '../../platform/timeouts.ts';
+import { retryUntilReady } from '../../common/platform/timeouts.ts';
 import type { ClaimableAdmin, Endpoint } from '../core/admin.ts';
 import { accessDenied } from '../core/external-claim.ts';
 import { scanKeys, withRedis } from './connection.ts';

@@ -1,5 +1,5 @@
 /** Recognizes code that depends on Redis's wall clock, which a time skip cannot advance. */
-import type { TimeUse } from '../../protocol/time-skips.ts';
+import type { TimeUse } from '../../common/protocol/time-skips.ts';
 
 const absoluteTime = 'p?expire_?at|p?expiretime|[pe]xat|minid';
 const absoluteWord = new RegExp(`^(${absoluteTime})$`, 'i');

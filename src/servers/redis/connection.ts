@@ -1,7 +1,7 @@
 /** Redis connections for Distributed Lab's own commands. They have timeouts, and never queue or resend a command. */
 import type { Redis } from 'ioredis';
-import { withResource } from '../../platform/close-resource.ts';
-import { within } from '../../platform/timeouts.ts';
+import { withResource } from '../../common/platform/close-resource.ts';
+import { within } from '../../common/platform/timeouts.ts';
 import type { Endpoint } from '../core/admin.ts';
 import { type SecureEndpoint, tlsOptions } from '../core/tls-socket.ts';
 

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Command, Redis, type RedisOptions } from 'ioredis';
-import { isRefusal, type Tracer } from '../../instrumentation/tracer.ts';
-import type { ClientLink } from '../../protocol/client-messages.ts';
+import type { ClientLink } from '../../common/protocol/client-messages.ts';
+import { isRefusal, type Tracer } from '../instrumentation/tracer.ts';
 
 /** Milliseconds to wait before reconnecting. */
 const retry = 20;

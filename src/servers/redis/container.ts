@@ -1,5 +1,5 @@
-import type { Address } from '../../network/link.ts';
 import type { ContainerFactory, ContainerPeers } from '../core/container.ts';
+import type { Address } from '../network/link.ts';
 import { redisConfiguration, replicationSettings } from './executable.ts';
 
 const port = 6379;

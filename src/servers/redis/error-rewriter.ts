@@ -3,9 +3,15 @@
  * and aborts an open MULTI. Only the text of the server's error is then changed. A script runs in read-only mode
  * instead, so that it fails only if it reaches a write.
  */
-import { MessageRewriter, type Scanner } from '../../network/message-rewriter.ts';
-import { isScriptCall, type RedisQueue, redisErrors, redisQueueAfter } from '../../protocol/redis-error-rules.ts';
+
+import {
+  isScriptCall,
+  type RedisQueue,
+  redisErrors,
+  redisQueueAfter,
+} from '../../common/protocol/redis-error-rules.ts';
 import { type ErrorRewriter, marker, type TakeError } from '../core/error-injector.ts';
+import { MessageRewriter, type Scanner } from '../network/message-rewriter.ts';
 import { pushType, RespParser, readMessage } from './connector/resp.ts';
 
 const messages: Readonly<Record<string, string>> = {

@@ -1,15 +1,15 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Address } from '../../network/link.ts';
 import {
   firstExecutable,
   inHomebrew,
   notInstalled,
   onPath,
   outputOf,
-} from '../../platform/executables/find-executable.ts';
-import type { InstallSource } from '../../platform/executables/install-hints.ts';
+} from '../../common/platform/executables/find-executable.ts';
+import type { InstallSource } from '../../common/platform/executables/install-hints.ts';
 import type { Peers, ServerExecutable } from '../core/executable.ts';
+import type { Address } from '../network/link.ts';
 
 /**
  * Returns the configuration file for a Redis server that runs as a local process or in a container. The password goes

@@ -3,8 +3,8 @@
  * Source: https://redis.io/docs/latest/develop/pubsub/keyspace-notifications/
  */
 import type { Redis } from 'ioredis';
-import { closeOnError } from '../../platform/close-resource.ts';
-import { serialQueue } from '../../platform/serial-queue.ts';
+import { closeOnError } from '../../common/platform/close-resource.ts';
+import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { Endpoint, Observation, Observe, ObservedState } from '../core/admin.ts';
 import { repeatUntilAborted } from '../core/polling.ts';
 import { reconnecting } from '../core/reconnecting-observer.ts';

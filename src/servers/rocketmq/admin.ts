@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { closeOnError } from '../../platform/close-resource.ts';
-import { retryUntilReady } from '../../platform/timeouts.ts';
+import { closeOnError } from '../../common/platform/close-resource.ts';
+import { retryUntilReady } from '../../common/platform/timeouts.ts';
 import type { Endpoint, ObservedState, ServerAdmin } from '../core/admin.ts';
 import { poll } from '../core/polling.ts';
 import { Remoting } from './remoting.ts';

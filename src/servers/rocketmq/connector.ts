@@ -1,8 +1,8 @@
 /** The RocketMQ client passed to the code under test. Every request is traced and is never retried. */
 
-import type { Tracer } from '../../instrumentation/tracer.ts';
-import type { RocketMq, RocketMqMessage } from '../../learner-api/api.ts';
-import type { ClientLink } from '../../protocol/client-messages.ts';
+import type { RocketMq, RocketMqMessage } from '../../common/learner-api/api.ts';
+import type { ClientLink } from '../../common/protocol/client-messages.ts';
+import type { Tracer } from '../instrumentation/tracer.ts';
 import { Remoting, requests } from './remoting.ts';
 import { reader } from './stored-data.ts';
 import {

@@ -4,7 +4,7 @@
  * Source: RemotingCommand.java and RequestCode.java in github.com/apache/rocketmq, 5.3.3
  */
 import { connect, type Socket } from 'node:net';
-import type { Address } from '../../network/link.ts';
+import type { Address } from '../network/link.ts';
 
 export const requests = {
   pull: 11,

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { withResource } from '../../platform/close-resource.ts';
-import { retryUntilReady } from '../../platform/timeouts.ts';
+import { withResource } from '../../common/platform/close-resource.ts';
+import { retryUntilReady } from '../../common/platform/timeouts.ts';
 import type { ClaimableAdmin, Endpoint } from '../core/admin.ts';
 import { readClusterRole } from './cluster-role.ts';
 import { ZooKeeperSession } from './connection.ts';

@@ -1,10 +1,10 @@
 /** The ZooKeeper client passed to the code under test. Every request and watch event is traced. */
 
 import { AsyncResource } from 'node:async_hooks';
-import { skippedTime } from '../../instrumentation/skipped-time.ts';
-import type { Tracer, WatchListener } from '../../instrumentation/tracer.ts';
-import type { NodeStat, Watch, ZooKeeper } from '../../learner-api/api.ts';
-import type { ClientLink } from '../../protocol/client-messages.ts';
+import type { NodeStat, Watch, ZooKeeper } from '../../common/learner-api/api.ts';
+import type { ClientLink } from '../../common/protocol/client-messages.ts';
+import { skippedTime } from '../instrumentation/skipped-time.ts';
+import type { Tracer, WatchListener } from '../instrumentation/tracer.ts';
 import type { ZooKeeperError } from './connector/errors.ts';
 import { openZooKeeper } from './connector/open-session.ts';
 import { defaultSessionTimeout } from './connector/protocol.ts';

@@ -3,7 +3,7 @@
  * session.
  */
 import { createConnection } from 'node:net';
-import { NoResponseError } from '../../platform/timeouts.ts';
+import { NoResponseError } from '../../common/platform/timeouts.ts';
 import type { Endpoint } from '../core/admin.ts';
 
 const timeoutMs = 10_000;

@@ -8,10 +8,10 @@ import {
   notInstalled,
   onPath,
   outputOf,
-} from '../../platform/executables/find-executable.ts';
-import { findJava } from '../../platform/executables/find-java.ts';
-import type { InstallSource } from '../../platform/executables/install-hints.ts';
-import { freePort } from '../../platform/free-port.ts';
+} from '../../common/platform/executables/find-executable.ts';
+import { findJava } from '../../common/platform/executables/find-java.ts';
+import type { InstallSource } from '../../common/platform/executables/install-hints.ts';
+import { freePort } from '../../common/platform/free-port.ts';
 import type { Peers, ServerExecutable } from '../core/executable.ts';
 import { quickStart } from '../core/jar-server.ts';
 

@@ -1,6 +1,6 @@
 /** ZooKeeper's four-letter commands, each of which uses its own connection. Source: ZooKeeper Administrator's Guide. */
 
-import { NoResponseError } from '../../platform/timeouts.ts';
+import { NoResponseError } from '../../common/platform/timeouts.ts';
 import { openSocket, type SecureEndpoint } from '../core/tls-socket.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** Observes znodes using watches. Source: ZooKeeper Programmer's Guide, "ZooKeeper Watches". */
 
-import { closeOnError } from '../../platform/close-resource.ts';
-import { serialQueue } from '../../platform/serial-queue.ts';
+import { closeOnError } from '../../common/platform/close-resource.ts';
+import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { Endpoint, Observation, Observe, ObservedState } from '../core/admin.ts';
 import { withClusterRole } from '../core/cluster-role.ts';
 import { reconnecting } from '../core/reconnecting-observer.ts';

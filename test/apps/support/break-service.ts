@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { root } from '../../../scripts/setup/project-paths.ts';
-import type { SourceLine } from '../../../src/protocol/history.ts';
+import type { SourceLine } from '../../../src/common/protocol/history.ts';
 
 /** The time limit for one command, in milliseconds. */
 const commandTimeout = 20 * 60_000;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Connection } from 'mysql2/promise';
-import type { TransactionRecord } from '../../../src/protocol/inspector/records.ts';
+import type { TransactionRecord } from '../../../src/common/protocol/inspector/records.ts';
 import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { connectMariaDb, disconnect, rowsOf } from '../../../src/servers/mariadb/connection.ts';
 import {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { Client } from 'pg';
-import { retryUntilReady } from '../../../src/platform/timeouts.ts';
+import { retryUntilReady } from '../../../src/common/platform/timeouts.ts';
 import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { connectPostgres, disconnect } from '../../../src/servers/postgres/connection.ts';
 import { samplerName } from '../../../src/servers/postgres/sampler-query.ts';

@@ -5,7 +5,7 @@ import { appendFile, readFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
-import { freePort } from '../../../src/platform/free-port.ts';
+import { freePort } from '../../../src/common/platform/free-port.ts';
 import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { inBatches } from '../../../src/servers/core/sampler.ts';
 import { ZooKeeperSession } from '../../../src/servers/zookeeper/connection.ts';

@@ -7,9 +7,9 @@ import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import mysql from 'mysql2/promise';
 import { root } from '../../../scripts/setup/project-paths.ts';
-import type { Snapshot, TransactionRecord } from '../../../src/protocol/inspector/records.ts';
-import { changeOf } from '../../../src/protocol/inspector/state.ts';
-import { waitTrees } from '../../../src/protocol/inspector/wait-graph.ts';
+import type { Snapshot, TransactionRecord } from '../../../src/common/protocol/inspector/records.ts';
+import { changeOf } from '../../../src/common/protocol/inspector/state.ts';
+import { waitTrees } from '../../../src/common/protocol/inspector/wait-graph.ts';
 import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
 
 describe('MariaDB transactions in the Inspector', () => {

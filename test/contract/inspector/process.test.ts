@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { root } from '../../../scripts/setup/project-paths.ts';
-import { InspectorSession } from '../../../src/host/inspector/session.ts';
-import { forkOptions } from '../../../src/host/processes/fork-options.ts';
-import { sandboxAccess } from '../../../src/protocol/inspector/process-messages.ts';
+import { sandboxAccess } from '../../../src/common/protocol/inspector/process-messages.ts';
+import { InspectorSession } from '../../../src/extension/inspector/session.ts';
+import { forkOptions } from '../../../src/extension/processes/fork-options.ts';
 import { redisCli } from '../../support/inspector-editor.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../../support/processes.ts';
 
@@ -19,7 +19,7 @@ describe('the inspector process', function () {
   const session = new InspectorSession(
     'sandbox',
     () => {
-      child = fork(join(root, 'src/inspector-process/main.ts'), [], forkOptions(root, `test-${process.pid}`));
+      child = fork(join(root, 'src/inspector/process/main.ts'), [], forkOptions(root, `test-${process.pid}`));
       return child;
     },
     (_level, line) => log.push(line),

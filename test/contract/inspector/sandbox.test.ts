@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Redis } from 'ioredis';
 import pg from 'pg';
-import { inspectedKinds, type LockRecord } from '../../../src/protocol/inspector/records.ts';
-import { releaseAll } from '../../../src/runtimes/cleanup/sweep.ts';
+import { inspectedKinds, type LockRecord } from '../../../src/common/protocol/inspector/records.ts';
+import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
 import { faultsOf, query, sandboxContract, withZooKeeper } from '../../support/sandbox-contract.ts';
 

@@ -12,9 +12,9 @@ import { promisify } from 'node:util';
 import { build, transform } from 'esbuild';
 import { root } from '../../../scripts/setup/project-paths.ts';
 import { sampleWorkspace } from '../../../scripts/setup/sample-workspace.ts';
+import type { SourceLine } from '../../../src/common/protocol/history.ts';
+import type { LockRecord, Snapshot, WarningRecord } from '../../../src/common/protocol/inspector/records.ts';
 import type { Command } from '../../../src/inspector/traffic.ts';
-import type { SourceLine } from '../../../src/protocol/history.ts';
-import type { LockRecord, Snapshot, WarningRecord } from '../../../src/protocol/inspector/records.ts';
 import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
 
 const fixture = (name: string): string => join(root, 'test', 'fixtures', 'source-lines', name);

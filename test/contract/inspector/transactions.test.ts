@@ -6,10 +6,10 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import mysql from 'mysql2/promise';
+import type { Snapshot } from '../../../src/common/protocol/inspector/records.ts';
+import { changeOf } from '../../../src/common/protocol/inspector/state.ts';
+import { waitTrees } from '../../../src/common/protocol/inspector/wait-graph.ts';
 import { attach } from '../../../src/inspector/attach.ts';
-import type { Snapshot } from '../../../src/protocol/inspector/records.ts';
-import { changeOf } from '../../../src/protocol/inspector/state.ts';
-import { waitTrees } from '../../../src/protocol/inspector/wait-graph.ts';
 import { remoteClient } from '../../support/remote-client.ts';
 import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
 

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Database, Delivery, Notice, Session } from '../../../src/patterns/best-effort-notification.ts';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
+import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { Commands } from '../../support/command-boundaries.ts';
 import { type Around, TestDatabase } from '../../support/databases.ts';
 import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';

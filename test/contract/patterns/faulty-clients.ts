@@ -2,9 +2,9 @@
 import type { EventEmitter } from 'node:events';
 import { type Cluster, Redis } from 'ioredis';
 import pg from 'pg';
-import type { ZooKeeper } from '../../../src/learner-api/api.ts';
-import { Link } from '../../../src/network/link.ts';
+import type { ZooKeeper } from '../../../src/common/learner-api/api.ts';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
+import { Link } from '../../../src/servers/network/link.ts';
 import type { Library } from '../../../src/servers/zookeeper/connector/driver.ts';
 import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open-session.ts';
 import type { RedisCluster } from '../support/redis-cluster.ts';

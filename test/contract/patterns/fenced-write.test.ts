@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import pg from 'pg';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
+import { order as orderId, orderSchema } from '../../../src/course/workloads/locks/protected-store.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
-import { order as orderId, orderSchema } from '../../../src/workloads/locks/protected-store.ts';
+import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 

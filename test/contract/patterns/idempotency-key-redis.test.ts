@@ -10,8 +10,8 @@ import type {
   RedisIdempotencyKeyOptions,
   RedisIdempotencyKeys,
 } from '../../../src/patterns/idempotency-key-redis.ts';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
+import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 import { type Fate, Mortal } from './crashable-process.ts';

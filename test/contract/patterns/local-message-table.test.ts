@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
+import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 import { until } from './conditions/support/until.ts';

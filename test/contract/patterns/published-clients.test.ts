@@ -14,10 +14,10 @@
  */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ZooKeeper } from '../../../src/learner-api/api.ts';
+import type { ZooKeeper } from '../../../src/common/learner-api/api.ts';
 import { databaseOfClient, databaseOfPool } from '../../../src/patterns/postgres.ts';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
+import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { isFullSuite } from '../../support/full-suite.ts';
 import { RedisCluster } from '../support/redis-cluster.ts';
 import { processesRuntime, startOptions, type TestRuntime, uniqueId } from '../support/runtimes.ts';

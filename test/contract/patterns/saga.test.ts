@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Call, SagaState, SagaStep } from '../../../src/patterns/saga.ts';
 import type { StepId } from '../../../src/patterns/saga-step.ts';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
+import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { Commands } from '../../support/command-boundaries.ts';
 import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';

@@ -7,8 +7,8 @@ import type { Call, Json } from '../../../src/patterns/tcc-coordinator.ts';
 import { tccLog } from '../../../src/patterns/tcc-coordinator.ts';
 import type { Resource } from '../../../src/patterns/tcc-participant.ts';
 import { TccRefused, tccFence } from '../../../src/patterns/tcc-participant.ts';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
+import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { type Around, TestDatabase } from '../../support/databases.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 

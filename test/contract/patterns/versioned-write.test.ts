@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { Write } from '../../../src/patterns/versioned-write.ts';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
+import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { TestDatabase } from '../../support/databases.ts';
 import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';

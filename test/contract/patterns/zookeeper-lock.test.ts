@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import type { ZooKeeper } from '../../../src/learner-api/api.ts';
-import type { Link } from '../../../src/network/link.ts';
+import type { ZooKeeper } from '../../../src/common/learner-api/api.ts';
+import type { Link } from '../../../src/servers/network/link.ts';
 import type { Library } from '../../../src/servers/zookeeper/connector/driver.ts';
 import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
 import { Ensemble, libraries, soon, until } from '../support/zookeeper.ts';

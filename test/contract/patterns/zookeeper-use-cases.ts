@@ -1,6 +1,6 @@
 /** A typical use of the ZooKeeper lock. */
 import assert from 'node:assert/strict';
-import type { ZooKeeper } from '../../../src/learner-api/api.ts';
+import type { ZooKeeper } from '../../../src/common/learner-api/api.ts';
 import { acquireZooKeeperLock } from '../../../src/patterns/zookeeper-lock.ts';
 import type { Use } from './use-cases.ts';
 

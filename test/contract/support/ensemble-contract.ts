@@ -1,10 +1,10 @@
 /** Contract tests for ZooKeeper and Consul ensembles under server faults, as processes and in containers. */
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
-import { releaseAll } from '../../../src/runtimes/cleanup/sweep.ts';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import type { Observation } from '../../../src/servers/core/admin.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
+import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
+import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { isFullSuite, itInFullSuite } from '../../support/full-suite.ts';
 import { untilNone } from '../../support/processes.ts';
 import { agreed, type EnsembleKind, Journal, ledgers, roleOf, until, whole } from './ensemble.ts';

@@ -1,10 +1,10 @@
 /** Helpers for ensemble tests: finding the leader, writing in the background and checking convergence. */
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import { ifNotFound, requestConsul } from '../../../src/servers/consul/http-api.ts';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
+import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { errorName, ZooKeeperSession } from '../../../src/servers/zookeeper/connection.ts';
 import { zooKeeper } from './server-operations.ts';
 

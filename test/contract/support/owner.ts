@@ -4,10 +4,10 @@
  */
 
 import { spawn } from 'node:child_process';
-import { recordProcess } from '../../../src/platform/processes/owned-resources.ts';
-import type { ServerKind } from '../../../src/protocol/server-kinds.ts';
-import { ContainerRuntime } from '../../../src/runtimes/containers/container-runtime.ts';
-import { ProcessRuntime } from '../../../src/runtimes/processes/process-runtime.ts';
+import { recordProcess } from '../../../src/common/platform/processes/owned-resources.ts';
+import type { ServerKind } from '../../../src/common/protocol/server-kinds.ts';
+import { ContainerRuntime } from '../../../src/servers/runtimes/containers/container-runtime.ts';
+import { ProcessRuntime } from '../../../src/servers/runtimes/processes/process-runtime.ts';
 import { settingsFor, startOptions, uniqueId } from './runtimes.ts';
 
 /** The resources reported to the parent process. */

@@ -1,9 +1,9 @@
 /** The contract that every observer must satisfy when it loses its connection. */
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
-import { Link } from '../../../src/network/link.ts';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
+import { Link } from '../../../src/servers/network/link.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
+import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { Observations } from './observations.ts';
 
 /**

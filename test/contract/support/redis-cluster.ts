@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Cluster, Redis } from 'ioredis';
-import type { Link } from '../../../src/network/link.ts';
-import { freePort } from '../../../src/platform/free-port.ts';
+import { freePort } from '../../../src/common/platform/free-port.ts';
+import type { Link } from '../../../src/servers/network/link.ts';
 import { redisExecutable } from '../../../src/servers/redis/executable.ts';
 
 const slots = 16_384;

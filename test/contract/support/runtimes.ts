@@ -1,13 +1,13 @@
 /** The runtimes on which the server contract tests run. */
 import { randomBytes } from 'node:crypto';
-import type { ServerKind } from '../../../src/protocol/server-kinds.ts';
-import type { Settings } from '../../../src/protocol/settings.ts';
-import { parseSettings } from '../../../src/protocol/settings.ts';
-import { ContainerRuntime } from '../../../src/runtimes/containers/container-runtime.ts';
-import { ExternalRuntime } from '../../../src/runtimes/external/external-runtime.ts';
-import { ProcessRuntime } from '../../../src/runtimes/processes/process-runtime.ts';
-import type { Runtime, ServerNode, StartOptions } from '../../../src/runtimes/runtime.ts';
+import type { ServerKind } from '../../../src/common/protocol/server-kinds.ts';
+import type { Settings } from '../../../src/common/protocol/settings.ts';
+import { parseSettings } from '../../../src/common/protocol/settings.ts';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
+import { ContainerRuntime } from '../../../src/servers/runtimes/containers/container-runtime.ts';
+import { ExternalRuntime } from '../../../src/servers/runtimes/external/external-runtime.ts';
+import { ProcessRuntime } from '../../../src/servers/runtimes/processes/process-runtime.ts';
+import type { Runtime, ServerNode, StartOptions } from '../../../src/servers/runtimes/runtime.ts';
 import { standInImages } from '../../support/images.ts';
 import { containersOf, endContainer, networksOf, pidListeningOn } from './system-probes.ts';
 

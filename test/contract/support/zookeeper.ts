@@ -3,10 +3,10 @@
  */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ZooKeeper } from '../../../src/learner-api/api.ts';
-import { Link } from '../../../src/network/link.ts';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
+import type { ZooKeeper } from '../../../src/common/learner-api/api.ts';
+import { Link } from '../../../src/servers/network/link.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
+import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import type { Library } from '../../../src/servers/zookeeper/connector/driver.ts';
 import { javascriptLibrary } from '../../../src/servers/zookeeper/connector/javascript-driver.ts';
 import { nativeLibrary } from '../../../src/servers/zookeeper/connector/native-driver.ts';

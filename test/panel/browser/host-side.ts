@@ -1,5 +1,5 @@
 /** Runs in the page before the panel's script. Stubs the VS Code webview API and exposes test helpers as `host`. */
-import type { FromPanel } from '../../../src/protocol/panel-messages.ts';
+import type { FromPanel } from '../../../src/common/protocol/panel-messages.ts';
 
 interface Theme {
   readonly kind: string;

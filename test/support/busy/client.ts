@@ -1,5 +1,5 @@
 /** Writes to Redis every 30 ms for `ttl` ms. The writes and their state changes produce 100 events per second. */
-import type { LockFactory } from '../../../src/learner-api/api.ts';
+import type { LockFactory } from '../../../src/common/learner-api/api.ts';
 
 const lock: LockFactory = ({ redis, name, pause }) => ({
   async acquire(key, ttl) {

@@ -1,5 +1,5 @@
 import { catalogueOf } from '../../../src/course/catalogue.ts';
-import { serve } from '../../../src/lab-process/serve.ts';
+import { serve } from '../../../src/course/process/serve.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { busy, busyInfo } from './lab.ts';
 

@@ -1,9 +1,10 @@
 /** A benchmark lab with ten clients, which together produce 1,000 events per second. */
+
+import type { LabInfo } from '../../../src/common/protocol/catalogue.ts';
+import { text } from '../../../src/common/protocol/text.ts';
 import type { Lab } from '../../../src/course/lab.ts';
 import { clients } from '../../../src/engine/processes/process-spec.ts';
 import type { Stage } from '../../../src/engine/stage/stage.ts';
-import type { LabInfo } from '../../../src/protocol/catalogue.ts';
-import { text } from '../../../src/protocol/text.ts';
 
 const names = ['A', 'B', 'C', 'D', 'E', 'F', 'G', 'H', 'I', 'J'];
 const label = text('busy', '繁忙');

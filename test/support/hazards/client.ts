@@ -1,6 +1,6 @@
 /** A client that simulates hostile or broken code. The key passed to `acquire` selects its behavior. */
 import { constants, setPriority } from 'node:os';
-import type { RedisTools, WritingLockFactory } from '../../../src/learner-api/api.ts';
+import type { RedisTools, WritingLockFactory } from '../../../src/common/learner-api/api.ts';
 
 const lock: WritingLockFactory<RedisTools> = ({ redis, name }) => ({
   async acquire(key, ttl) {

@@ -4,7 +4,7 @@
  */
 import { fork } from 'node:child_process';
 import { join } from 'node:path';
-import { LabProcess } from '../../../src/host/processes/lab-process.ts';
+import { LabProcess } from '../../../src/extension/processes/lab-process.ts';
 
 const [settings = '{}', window = 'test'] = process.argv.slice(2);
 const lab = new LabProcess(

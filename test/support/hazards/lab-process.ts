@@ -1,4 +1,4 @@
-import { serve } from '../../../src/lab-process/serve.ts';
+import { serve } from '../../../src/course/process/serve.ts';
 import { hazards, hazardsInfo } from './lab.ts';
 
 await serve([hazards], [hazardsInfo]);

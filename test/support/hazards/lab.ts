@@ -1,9 +1,10 @@
 /** A lab for engine tests, with an endless ten-client scene. Three clients loop forever, and three more are frozen. */
+
+import type { LabInfo } from '../../../src/common/protocol/catalogue.ts';
+import { text } from '../../../src/common/protocol/text.ts';
 import type { Lab } from '../../../src/course/lab.ts';
 import { clients } from '../../../src/engine/processes/process-spec.ts';
 import type { Stage } from '../../../src/engine/stage/stage.ts';
-import type { LabInfo } from '../../../src/protocol/catalogue.ts';
-import { text } from '../../../src/protocol/text.ts';
 
 const names = ['C0', 'C1', 'C2', 'C3', 'C4', 'C5', 'C6', 'C7', 'C8', 'C9'] as const;
 const label = text('hazards', '险情');

@@ -1,12 +1,13 @@
 /** A small service lab that transfers money between two banks. */
+
+import { readHistory } from '../../../src/common/history/read.ts';
+import type { HistoryEvent, RunHeader, Verdict } from '../../../src/common/protocol/history.ts';
+import { text } from '../../../src/common/protocol/text.ts';
 import type { Lab, Scene } from '../../../src/course/lab.ts';
 import type { LabSearch } from '../../../src/course/lab-search.ts';
 import type { LabSession } from '../../../src/course/session/lab-session.ts';
+import { postgresJournal } from '../../../src/course/workloads/services/postgres-journal.ts';
 import { part } from '../../../src/engine/processes/process-spec.ts';
-import { readHistory } from '../../../src/history/read.ts';
-import type { HistoryEvent, RunHeader, Verdict } from '../../../src/protocol/history.ts';
-import { text } from '../../../src/protocol/text.ts';
-import { postgresJournal } from '../../../src/workloads/services/postgres-journal.ts';
 import { testLabSession } from '../lab-session.ts';
 import { redisLockInfo } from '../panel-views.ts';
 

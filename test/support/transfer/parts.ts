@@ -1,5 +1,5 @@
 /** Two banks with separate databases, and a transfer service that omits error handling so that faults are visible. */
-import type { PartTools, ServiceTools } from '../../../src/learner-api/api.ts';
+import type { PartTools, ServiceTools } from '../../../src/common/learner-api/api.ts';
 
 interface Amount {
   readonly id: string;

@@ -8,11 +8,15 @@ import { maxReleasesPerReport } from '../../../src/cli/inspector/changes.ts';
 import { jsonDisplay, logDisplay, terminalDisplay } from '../../../src/cli/inspector/displays.ts';
 import { Reporter } from '../../../src/cli/inspector/reporter.ts';
 import { wrap } from '../../../src/cli/wrap-text.ts';
+import {
+  inspectionReport,
+  type ReportInput,
+  type ReportLine,
+} from '../../../src/common/protocol/inspector/json-report.ts';
+import type { LockRecord } from '../../../src/common/protocol/inspector/records.ts';
+import { text } from '../../../src/common/protocol/text.ts';
+import { printable } from '../../../src/common/redaction/control-characters.ts';
 import { EventLog } from '../../../src/inspector/event-log.ts';
-import { inspectionReport, type ReportInput, type ReportLine } from '../../../src/protocol/inspector/json-report.ts';
-import type { LockRecord } from '../../../src/protocol/inspector/records.ts';
-import { text } from '../../../src/protocol/text.ts';
-import { printable } from '../../../src/redaction/control-characters.ts';
 
 const seeded = { seed: 1 };
 const lock: LockRecord = {

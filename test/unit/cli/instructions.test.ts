@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { commandNames } from '../../../src/cli/arguments/command-definitions.ts';
+import { pointResult } from '../../../src/common/protocol/injection-results.ts';
 import { claims } from '../../../src/course/verification/claim.ts';
-import { pointResult } from '../../../src/protocol/injection-results.ts';
 
 const root = join(import.meta.dirname, '../../..');
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');

@@ -3,6 +3,9 @@ import assert from 'node:assert/strict';
 import { sceneGrade } from '../../../scripts/grading/grade-solution.ts';
 import { formatScene } from '../../../src/cli/output/scene-result.ts';
 import { formatSearch } from '../../../src/cli/output/search-result.ts';
+import type { HistoryEvent, RunHeader, Verdict } from '../../../src/common/protocol/history.ts';
+import { isComplete, type SearchExtent, type SearchResult } from '../../../src/common/protocol/search-result.ts';
+import { text } from '../../../src/common/protocol/text.ts';
 import { withSearch, withVerdict } from '../../../src/course/exercises/revision-results.ts';
 import { searchPlanOf } from '../../../src/course/lab-plan.ts';
 import { codeOf } from '../../../src/course/lookup.ts';
@@ -11,11 +14,8 @@ import { confirmFailure, loadCanExplain } from '../../../src/engine/run/confirma
 import { measureLoad } from '../../../src/engine/scheduling/machine-load.ts';
 import { runSearch, type SearchReport } from '../../../src/engine/search/run-search.ts';
 import { searchLoop } from '../../../src/engine/search/search-loop.ts';
-import { testOutcome } from '../../../src/host/test-explorer/test-outcome.ts';
+import { testOutcome } from '../../../src/extension/test-explorer/test-outcome.ts';
 import { redisLock } from '../../../src/labs/redis-lock/lab.ts';
-import type { HistoryEvent, RunHeader, Verdict } from '../../../src/protocol/history.ts';
-import { isComplete, type SearchExtent, type SearchResult } from '../../../src/protocol/search-result.ts';
-import { text } from '../../../src/protocol/text.ts';
 
 const sentence = text('It went wrong.', '出错了。');
 const base = { type: 'verdict', index: 0, time: 0, expected: false, sentence, operations: [] as number[] } as const;

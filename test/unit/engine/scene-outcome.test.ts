@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import type { CheckResult } from '../../../src/checkers/core/check-result.ts';
+import { HumanError } from '../../../src/common/protocol/errors.ts';
+import { text } from '../../../src/common/protocol/text.ts';
+import type { CheckResult } from '../../../src/engine/checkers/core/check-result.ts';
 import { outcomeOf } from '../../../src/engine/run/outcome.ts';
 import { localMessageTable } from '../../../src/labs/local-message-table/lab.ts';
-import { HumanError } from '../../../src/protocol/errors.ts';
-import { text } from '../../../src/protocol/text.ts';
 import { rechecked } from '../../support/recheck-recording.ts';
 
 const sentence = text('Text.', '文本。');

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { describeTimeSkip } from '../../../src/protocol/time-skips.ts';
+import { describeTimeSkip } from '../../../src/common/protocol/time-skips.ts';
+import { postgresJournal } from '../../../src/course/workloads/services/postgres-journal.ts';
 import { postgresTimeUse, setupWithSkippedTime } from '../../../src/servers/postgres/clock.ts';
 import { mentionsRedisClock } from '../../../src/servers/redis/clock.ts';
-import { postgresJournal } from '../../../src/workloads/services/postgres-journal.ts';
 
 describe('time skip text and statement analysis', () => {
   it('describes a skip in both languages', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
+import type { EventBatch } from '../../../src/common/protocol/inspector/process-messages.ts';
+import { InspectionState } from '../../../src/common/protocol/inspector/state.ts';
 import { Inspector } from '../../../src/inspector/inspector.ts';
-import { EventFeed, feedLimits } from '../../../src/inspector-process/event-feed.ts';
-import type { EventBatch } from '../../../src/protocol/inspector/process-messages.ts';
-import { InspectionState } from '../../../src/protocol/inspector/state.ts';
+import { EventFeed, feedLimits } from '../../../src/inspector/process/event-feed.ts';
 
 describe('the event feed of the inspector process', () => {
   const eventSize = 50_000;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
+import { windowLimits } from '../../../src/common/protocol/inspector/event-window.ts';
+import { InspectionState } from '../../../src/common/protocol/inspector/state.ts';
 import { abbreviate } from '../../../src/inspector/abbreviate.ts';
 import { EventLog } from '../../../src/inspector/event-log.ts';
-import { windowLimits } from '../../../src/protocol/inspector/event-window.ts';
-import { InspectionState } from '../../../src/protocol/inspector/state.ts';
 
 const client = (id: string, connections: number) => ({
   id,

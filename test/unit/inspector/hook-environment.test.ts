@@ -5,11 +5,11 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { channelVariable } from '../../../src/driver-hooks/channel.ts';
 import { actorOf } from '../../../src/inspector/locks/actors.ts';
 import { SourceLines } from '../../../src/inspector/origins/source-lines.ts';
 import type { Command } from '../../../src/inspector/traffic.ts';
-import { listenOnLoopback } from '../../../src/network/listen.ts';
+import { channelVariable } from '../../../src/servers/driver-hooks/channel.ts';
+import { listenOnLoopback } from '../../../src/servers/network/listen.ts';
 
 describe("the sandbox's hooks for Java and Python", () => {
   const { DISTRIBUTED_LAB_MAVEN: configured } = process.env;

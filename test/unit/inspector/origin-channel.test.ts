@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { crc32 } from 'node:zlib';
 import fc from 'fast-check';
-import { channelVariable, maxRecordBytes, segmentBytes } from '../../../src/driver-hooks/channel.ts';
-import { OriginWriter } from '../../../src/driver-hooks/node/origin-writer.ts';
-import { budget } from '../../../src/driver-hooks/node/token-bucket.ts';
-import { OriginReader } from '../../../src/driver-hooks/origin-reader.ts';
+import { checksumBytes } from '../../../src/common/protocol/statement-position.ts';
 import { SourceLines } from '../../../src/inspector/origins/source-lines.ts';
-import { checksumBytes } from '../../../src/protocol/statement-position.ts';
+import { channelVariable, maxRecordBytes, segmentBytes } from '../../../src/servers/driver-hooks/channel.ts';
+import { OriginWriter } from '../../../src/servers/driver-hooks/node/origin-writer.ts';
+import { budget } from '../../../src/servers/driver-hooks/node/token-bucket.ts';
+import { OriginReader } from '../../../src/servers/driver-hooks/origin-reader.ts';
 import { PostgresDecoder } from '../../../src/servers/postgres/connector/decoder.ts';
 import { message } from '../../support/postgres-messages.ts';
 

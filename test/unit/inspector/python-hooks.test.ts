@@ -6,10 +6,10 @@ import { createServer } from 'node:http';
 import { createServer as createTcpServer, type Server, type Socket } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
-import { channelVariable } from '../../../src/driver-hooks/channel.ts';
-import { type CommandOrigin, OriginReader } from '../../../src/driver-hooks/origin-reader.ts';
-import { installPythonHooks, withPythonHooks } from '../../../src/driver-hooks/python/install.ts';
-import { listenOnLoopback } from '../../../src/network/listen.ts';
+import { channelVariable } from '../../../src/servers/driver-hooks/channel.ts';
+import { type CommandOrigin, OriginReader } from '../../../src/servers/driver-hooks/origin-reader.ts';
+import { installPythonHooks, withPythonHooks } from '../../../src/servers/driver-hooks/python/install.ts';
+import { listenOnLoopback } from '../../../src/servers/network/listen.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 
 describe('Python hooks', function () {

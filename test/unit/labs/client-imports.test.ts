@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
+import { labsFolder } from '../../../src/common/platform/package-paths.ts';
 import { labs } from '../../../src/labs/index.ts';
-import { labsFolder } from '../../../src/platform/package-paths.ts';
 
 /** Every file that a lab starts in a client process, relative to the labs folder. */
 const clientFiles = labs.flatMap(({ clients, exercise, scenes, search }) => {

@@ -1,10 +1,10 @@
 /** Tests the parts of the messaging exercises that the fault search checks on every run. */
 
 import assert from 'node:assert/strict';
+import { type Order, order } from '../../../src/course/workloads/messaging/stock-withdrawals.ts';
 import { abandonedOrders, checkRetries } from '../../../src/labs/best-effort-notification/retry-checker.ts';
 import { checkConsumer } from '../../../src/labs/local-message-table/consumer-checker.ts';
-import { type Order, order } from '../../../src/workloads/messaging/stock-withdrawals.ts';
-import { ServicesScript } from '../checkers/support/service-history-builder.ts';
+import { ServicesScript } from '../engine/checkers/support/service-history-builder.ts';
 
 describe('the outbox consumer checker', () => {
   const inserted = { cause: 'insert' };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
-import { parseHistory } from '../../../src/history/read.ts';
+import { parseHistory } from '../../../src/common/history/read.ts';
 import { checkNotifications } from '../../../src/labs/best-effort-notification/checker.ts';
 import { checkRetries } from '../../../src/labs/best-effort-notification/retry-checker.ts';
 import { recorded } from '../../support/read-recording.ts';

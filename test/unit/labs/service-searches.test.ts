@@ -1,7 +1,8 @@
 /** Tests the verdicts of the service labs' searches. Messages are drained before a history is checked. */
 
 import assert from 'node:assert/strict';
-import { checkContract } from '../../../src/checkers/core/contract.ts';
+import type { Unrecorded } from '../../../src/common/protocol/history.ts';
+import { checkContract } from '../../../src/engine/checkers/core/contract.ts';
 import { capConsul } from '../../../src/labs/cap-consul/lab.ts';
 import { paymentSearch } from '../../../src/labs/idempotency/search.ts';
 import { messageTableSearch } from '../../../src/labs/local-message-table/search.ts';
@@ -9,9 +10,8 @@ import { reliableMessageSearch } from '../../../src/labs/reliable-message/search
 import { sagaSearch } from '../../../src/labs/saga/search.ts';
 import { tccSearch } from '../../../src/labs/tcc/search.ts';
 import { twoPhaseCommit } from '../../../src/labs/two-phase-commit/lab.ts';
-import type { Unrecorded } from '../../../src/protocol/history.ts';
 import { scenarioOf } from '../../support/narrow-search.ts';
-import { ServicesScript } from '../checkers/support/service-history-builder.ts';
+import { ServicesScript } from '../engine/checkers/support/service-history-builder.ts';
 
 const base = { processes: [], watch: [] };
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { checkReports } from '../../../src/labs/split-system/checker.ts';
 import type { Line } from '../../../src/labs/split-system/naive.ts';
-import { ServicesScript } from '../checkers/support/service-history-builder.ts';
+import { ServicesScript } from '../engine/checkers/support/service-history-builder.ts';
 
 const where = { order: 3, customer: 'Ada', city: 'Oslo' };
 const dune: Line = { ...where, title: 'Dune', quantity: 1, price: 900, inStock: 12, arriving: 20 };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
 import { checkReports } from '../../../src/labs/split-system/checker.ts';
 import { isCall, reportsOf } from '../../../src/labs/split-system/report-history.ts';
-import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import { recorded, recordedNames } from '../../support/read-recording.ts';
 
 /**

@@ -1,12 +1,12 @@
 /** Tests the checks for promises that code can break while it keeps its lab's main invariant. */
 import assert from 'node:assert/strict';
+import { order } from '../../../src/course/workloads/messaging/stock-withdrawals.ts';
 import { cap } from '../../../src/labs/cap/lab.ts';
 import { idempotency } from '../../../src/labs/idempotency/lab.ts';
 import { checkConsumer } from '../../../src/labs/local-message-table/consumer-checker.ts';
 import { splitSystem } from '../../../src/labs/split-system/lab.ts';
 import { checkOrders } from '../../../src/labs/tcc/checker.ts';
-import { order } from '../../../src/workloads/messaging/stock-withdrawals.ts';
-import { ServicesScript } from '../checkers/support/service-history-builder.ts';
+import { ServicesScript } from '../engine/checkers/support/service-history-builder.ts';
 
 const inserted = { cause: 'insert' };
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { History } from '../../../src/protocol/history.ts';
+import type { History } from '../../../src/common/protocol/history.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';
 import type { Sequence, SequenceRow } from '../../../webview/sequence/model/sequence-types.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { HistoryEvent } from '../../../src/protocol/history.ts';
+import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
 import { eventText } from '../../../webview/descriptions/event-text.ts';
 import { refs, tooltipContent } from '../../../webview/descriptions/tooltip-content.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { HistoryEvent } from '../../../src/protocol/history.ts';
+import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
 import { commandsOf } from '../../../webview/commands/commands-of-run.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { lineAt } from '../../../webview/source/line-at-time.ts';

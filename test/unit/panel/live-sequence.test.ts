@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { HistoryEvent } from '../../../src/protocol/history.ts';
+import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { liveSequenceOf } from '../../../webview/sequence/model/live-sequence.ts';
 import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { HistoryEvent } from '../../../src/protocol/history.ts';
+import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
 import { withMoney } from '../../../webview/model/money.ts';
 
 const fields = ['amount', 'account.reserved'];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
-import { parseHistory } from '../../../src/history/read.ts';
+import { parseHistory } from '../../../src/common/history/read.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { readsAt } from '../../../webview/views/models/registry-reads.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
+import { type Language, text } from '../../../src/common/protocol/text.ts';
 import { labs } from '../../../src/labs/index.ts';
-import type { HistoryEvent } from '../../../src/protocol/history.ts';
-import { type Language, text } from '../../../src/protocol/text.ts';
 import { whatHappened } from '../../../webview/descriptions/event-text.ts';
 import { withMoney } from '../../../webview/model/money.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';

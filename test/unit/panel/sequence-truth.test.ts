@@ -1,8 +1,8 @@
 /** Compares the sequence diagram of every recorded run with its raw history, without using the diagram's own parsers. */
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
+import type { Completion, HistoryEvent, Invoke, ServerState } from '../../../src/common/protocol/history.ts';
 import { labs } from '../../../src/labs/index.ts';
-import type { Completion, HistoryEvent, Invoke, ServerState } from '../../../src/protocol/history.ts';
 import { withMoney } from '../../../webview/model/money.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';

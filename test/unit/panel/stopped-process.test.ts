@@ -1,6 +1,6 @@
 /** Tests how the panel shows a process that stops at a crash point, is killed there and then restarts. */
 import assert from 'node:assert/strict';
-import type { HistoryEvent, RunHeader, Unrecorded } from '../../../src/protocol/history.ts';
+import type { HistoryEvent, RunHeader, Unrecorded } from '../../../src/common/protocol/history.ts';
 import { eventText } from '../../../webview/descriptions/event-text.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { clientAt } from '../../../webview/model/state-at-time.ts';

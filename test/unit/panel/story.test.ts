@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import type { History } from '../../../src/common/protocol/history.ts';
+import { text } from '../../../src/common/protocol/text.ts';
 import { labs } from '../../../src/labs/index.ts';
-import type { History } from '../../../src/protocol/history.ts';
-import { text } from '../../../src/protocol/text.ts';
 import { withMoney } from '../../../webview/model/money.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { stepAt, storyOf } from '../../../webview/story/story.ts';

@@ -1,7 +1,7 @@
 /** Covers the timeline's behavior in situations that the recorded runs do not include. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { HistoryEvent } from '../../../src/protocol/history.ts';
+import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
 import { eventText } from '../../../webview/descriptions/event-text.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { keyAt } from '../../../webview/model/state-at-time.ts';

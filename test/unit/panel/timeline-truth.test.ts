@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { describe, it } from 'mocha';
-import { labFixturesFolder } from '../../../src/platform/package-paths.ts';
-import type { History, Invoke, ServerState } from '../../../src/protocol/history.ts';
+import { labFixturesFolder } from '../../../src/common/platform/package-paths.ts';
+import type { History, Invoke, ServerState } from '../../../src/common/protocol/history.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { type DrawnTimeline, drawTimeline } from '../../support/drawn-timeline.ts';
 import { recorded } from '../../support/read-recording.ts';

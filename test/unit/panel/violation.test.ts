@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { HistoryEvent, Verdict } from '../../../src/protocol/history.ts';
+import type { HistoryEvent, Verdict } from '../../../src/common/protocol/history.ts';
 import { violationText } from '../../../webview/descriptions/violation-label.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { stringsOf } from '../../../webview/strings/strings.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
-import { parseHistory } from '../../../src/history/read.ts';
+import { parseHistory } from '../../../src/common/history/read.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { type QueueState, queuesAt, sessionsAt } from '../../../webview/views/models/znode-queue.ts';
 import { wrongRelease } from '../../support/redis-lock-histories.ts';

@@ -5,8 +5,8 @@ import { dirname, join } from 'node:path';
 import { findSubmissions } from '../../../scripts/grading/find-submissions.ts';
 import { requireStarted, sceneGrade } from '../../../scripts/grading/grade-solution.ts';
 import { appendResult, categoryOf, type Result, readResults } from '../../../scripts/grading/results.ts';
+import type { Verdict } from '../../../src/common/protocol/history.ts';
 import { labs } from '../../../src/labs/index.ts';
-import type { Verdict } from '../../../src/protocol/history.ts';
 import { recordedFailure } from '../../support/search-failures.ts';
 
 describe('batch grading', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Verdict } from '../../../src/protocol/history.ts';
+import type { Verdict } from '../../../src/common/protocol/history.ts';
 import { retryInfrastructureFailures } from '../../support/infrastructure-retry.ts';
 
 const passed = { outcome: 'holds', expected: true } as const;

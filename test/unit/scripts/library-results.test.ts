@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { extraScenesOf } from '../../../scripts/libraries/long-lease-scene.ts';
+import { librariesIn } from '../../../src/common/protocol/library-list.ts';
+import { versionOf } from '../../../src/engine/toolchains/library-files.ts';
 import { labs } from '../../../src/labs/index.ts';
-import { versionOf } from '../../../src/libraries/library-files.ts';
-import { librariesIn } from '../../../src/protocol/library-list.ts';
 import { publishedResults } from '../../fixtures/library-results.ts';
 
 describe('the expected results of libraries', () => {

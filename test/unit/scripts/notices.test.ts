@@ -23,7 +23,7 @@ describe('third-party notices', () => {
     const manifest = { name: '@a/b', license: 'Apache-2.0' };
     const files = { 'LICENSE.txt': 'The terms', NOTICE: 'The attribution', 'lib/LICENSE': 'Vendored terms' };
     const bundled = [
-      'src/extension.ts',
+      'src/extension/main.ts',
       await install('@a/b', manifest, files),
       await install('c/node_modules/@a/b', manifest, files),
       await install('d/node_modules/@a/b', { ...manifest, version: '2.0.0' }, files),

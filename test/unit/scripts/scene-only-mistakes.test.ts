@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { isFailure } from '../../../src/common/protocol/scene-evidence.ts';
 import { labs } from '../../../src/labs/index.ts';
-import { isFailure } from '../../../src/protocol/scene-evidence.ts';
 import { sceneOnlyMistakes } from '../../fixtures/scene-only-mistakes.ts';
 import { codesOf, runsOf } from '../../support/recordings.ts';
 

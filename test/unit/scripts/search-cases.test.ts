@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
+import { labFixturesFolder } from '../../../src/common/platform/package-paths.ts';
 import { labs } from '../../../src/labs/index.ts';
-import { labFixturesFolder } from '../../../src/platform/package-paths.ts';
 import { sampleOfAnswers, searchCasesOf } from '../../support/search-cases.ts';
 
 describe('the cases of the search suite', () => {

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { Decoder, DecoderListener } from '../../../src/instrumentation/wire/decoder.ts';
+import type { Decoder, DecoderListener } from '../../../src/servers/instrumentation/wire/decoder.ts';
 import { PostgresDecoder } from '../../../src/servers/postgres/connector/decoder.ts';
 import { RedisDecoder } from '../../../src/servers/redis/connector/decoder.ts';
 import { readMessage } from '../../../src/servers/redis/connector/resp.ts';

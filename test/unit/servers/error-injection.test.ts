@@ -1,8 +1,13 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { Direction } from '../../../src/network/link.ts';
-import { possibleErrors, type Rejection, serverErrorIn, serverErrors } from '../../../src/protocol/server-errors.ts';
+import {
+  possibleErrors,
+  type Rejection,
+  serverErrorIn,
+  serverErrors,
+} from '../../../src/common/protocol/server-errors.ts';
 import { errorInjectorFor } from '../../../src/servers/error-injectors.ts';
+import type { Direction } from '../../../src/servers/network/link.ts';
 import * as mariaDb from '../../support/mariadb-packets.ts';
 import { message } from '../../support/postgres-messages.ts';
 

@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import fc from 'fast-check';
-import { firstExecutable } from '../../../src/platform/executables/find-executable.ts';
+import { firstExecutable } from '../../../src/common/platform/executables/find-executable.ts';
 import { mariaDbContainer } from '../../../src/servers/mariadb/container.ts';
 import { installArguments, platformArguments, usualPaths } from '../../../src/servers/mariadb/installation.ts';
 import { serverVersion } from '../../../src/servers/redis/version.ts';

@@ -1,13 +1,13 @@
 /** Tests the MariaDB decoder with every combination of capabilities, on input that is split at arbitrary points. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { MessageRewriter } from '../../../src/network/message-rewriter.ts';
 import { MariaDbDecoder } from '../../../src/servers/mariadb/connector/decoder.ts';
 import type { Capabilities } from '../../../src/servers/mariadb/connector/handshake.ts';
 import { ProgramRewriter } from '../../../src/servers/mariadb/connector/program-rewriter.ts';
 import { startsTls } from '../../../src/servers/mariadb/connector/wire.ts';
 import { branchIdIn, withReadableXid } from '../../../src/servers/mariadb/connector/xid.ts';
 import { MariaDbErrorRewriter } from '../../../src/servers/mariadb/error-rewriter.ts';
+import type { MessageRewriter } from '../../../src/servers/network/message-rewriter.ts';
 import {
   compress,
   encoded,

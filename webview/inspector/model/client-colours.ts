@@ -1,6 +1,6 @@
 /** Gives each client a stable color, avoiding the colors of connected clients where possible. */
-import type { HistoryEvent } from '../../../src/protocol/history.ts';
-import { changeOf } from '../../../src/protocol/inspector/state.ts';
+import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
+import { changeOf } from '../../../src/common/protocol/inspector/state.ts';
 import { colours } from '../../timeline/drawing-context.ts';
 
 const rememberedClients = 2000;

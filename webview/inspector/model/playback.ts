@@ -2,8 +2,8 @@
  * Tracks the playhead and the visible time range. Pausing the view copies the recording, so that new events cannot
  * evict the events on screen.
  */
-import type { WarningRecord } from '../../../src/protocol/inspector/records.ts';
-import type { Inspection } from '../../../src/protocol/inspector/state.ts';
+import type { WarningRecord } from '../../../src/common/protocol/inspector/records.ts';
+import type { Inspection } from '../../../src/common/protocol/inspector/state.ts';
 import type { Filter } from './filter.ts';
 import { Recording } from './recording.ts';
 import type { Span } from './spans.ts';

@@ -1,9 +1,9 @@
 /** Stores an inspection's recent events and indexes them as they arrive. */
-import type { HistoryEvent } from '../../../src/protocol/history.ts';
-import { EventWindow } from '../../../src/protocol/inspector/event-window.ts';
-import type { Snapshot } from '../../../src/protocol/inspector/records.ts';
-import type { Inspection, InspectionHeader } from '../../../src/protocol/inspector/state.ts';
-import { type WaitNode, waitTrees } from '../../../src/protocol/inspector/wait-graph.ts';
+import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
+import { EventWindow } from '../../../src/common/protocol/inspector/event-window.ts';
+import type { Snapshot } from '../../../src/common/protocol/inspector/records.ts';
+import type { Inspection, InspectionHeader } from '../../../src/common/protocol/inspector/state.ts';
+import { type WaitNode, waitTrees } from '../../../src/common/protocol/inspector/wait-graph.ts';
 import { ClientColours } from './client-colours.ts';
 import { CommandLog } from './command-log.ts';
 import { SpanIndex } from './spans.ts';

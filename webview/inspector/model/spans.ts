@@ -1,15 +1,15 @@
 /**
  * Converts changes in the Inspector's records into spans. A span is an interval or a single instant on the timeline.
  */
-import type { Fault, HistoryEvent, ServerState, SourceLine } from '../../../src/protocol/history.ts';
+import type { Fault, HistoryEvent, ServerState, SourceLine } from '../../../src/common/protocol/history.ts';
 import type {
   Holder,
   LockRecord,
   TransactionRecord,
   Waiter,
   WarningRecord,
-} from '../../../src/protocol/inspector/records.ts';
-import { changeOf } from '../../../src/protocol/inspector/state.ts';
+} from '../../../src/common/protocol/inspector/records.ts';
+import { changeOf } from '../../../src/common/protocol/inspector/state.ts';
 
 type Subject =
   | { readonly group: 'lock'; readonly record: LockRecord }

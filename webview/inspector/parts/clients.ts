@@ -1,8 +1,8 @@
 /** The clients at the playhead and, in the sandbox, the controls that inject faults into their connections. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { maxDelayMs } from '../../../src/protocol/inspector/controls.ts';
-import { labels } from '../../../src/protocol/inspector/labels.ts';
-import type { ClientRecord } from '../../../src/protocol/inspector/records.ts';
+import { maxDelayMs } from '../../../src/common/protocol/inspector/controls.ts';
+import { labels } from '../../../src/common/protocol/inspector/labels.ts';
+import type { ClientRecord } from '../../../src/common/protocol/inspector/records.ts';
 import type { SessionView } from '../context.ts';
 import type { Row } from '../model/stable-rows.ts';
 import { strings } from '../strings.ts';

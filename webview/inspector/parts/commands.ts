@@ -3,9 +3,9 @@
  * Inspector only samples server state and cannot see commands.
  */
 import { html, nothing, type TemplateResult } from 'lit';
-import { verbOf } from '../../../src/protocol/command-classification.ts';
-import { formatDuration } from '../../../src/protocol/duration.ts';
-import type { Completion, Invoke } from '../../../src/protocol/history.ts';
+import { verbOf } from '../../../src/common/protocol/command-classification.ts';
+import { formatDuration } from '../../../src/common/protocol/duration.ts';
+import type { Completion, Invoke } from '../../../src/common/protocol/history.ts';
 import type { SessionView } from '../context.ts';
 import { clockTime, commandLine, valueText } from '../format.ts';
 import type { LoggedCommand } from '../model/command-log.ts';

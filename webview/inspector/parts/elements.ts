@@ -1,11 +1,11 @@
 /** Small UI elements shared by the Inspector's sections. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { formatDuration } from '../../../src/protocol/duration.ts';
-import type { SourceLine } from '../../../src/protocol/history.ts';
-import type { SandboxFault } from '../../../src/protocol/inspector/controls.ts';
-import { labels } from '../../../src/protocol/inspector/labels.ts';
-import type { Holder } from '../../../src/protocol/inspector/records.ts';
-import type { Text } from '../../../src/protocol/text.ts';
+import { formatDuration } from '../../../src/common/protocol/duration.ts';
+import type { SourceLine } from '../../../src/common/protocol/history.ts';
+import type { SandboxFault } from '../../../src/common/protocol/inspector/controls.ts';
+import { labels } from '../../../src/common/protocol/inspector/labels.ts';
+import type { Holder } from '../../../src/common/protocol/inspector/records.ts';
+import type { Text } from '../../../src/common/protocol/text.ts';
 import { shorten, sourceLineText } from '../../model/format.ts';
 import type { SessionView, View } from '../context.ts';
 import { tickingDuration } from '../format.ts';

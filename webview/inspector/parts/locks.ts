@@ -1,8 +1,14 @@
 /** The locks at the playhead, with their holders, leases and waiters. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { emptyText, expiryText, labels, lockKinds, renewalsText } from '../../../src/protocol/inspector/labels.ts';
-import type { Holder, LockRecord, Waiter } from '../../../src/protocol/inspector/records.ts';
-import { serverName } from '../../../src/protocol/server-kinds.ts';
+import {
+  emptyText,
+  expiryText,
+  labels,
+  lockKinds,
+  renewalsText,
+} from '../../../src/common/protocol/inspector/labels.ts';
+import type { Holder, LockRecord, Waiter } from '../../../src/common/protocol/inspector/records.ts';
+import { serverName } from '../../../src/common/protocol/server-kinds.ts';
 import type { SessionView } from '../context.ts';
 import type { Row } from '../model/stable-rows.ts';
 import { strings } from '../strings.ts';

@@ -1,8 +1,8 @@
 /** Renders the server list, server errors, and notices about data that the Inspector cannot observe. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { serverStates } from '../../../src/protocol/inspector/labels.ts';
-import type { ServerRecord } from '../../../src/protocol/inspector/records.ts';
-import { serverName } from '../../../src/protocol/server-kinds.ts';
+import { serverStates } from '../../../src/common/protocol/inspector/labels.ts';
+import type { ServerRecord } from '../../../src/common/protocol/inspector/records.ts';
+import { serverName } from '../../../src/common/protocol/server-kinds.ts';
 import { icons } from '../../parts/icons.ts';
 import type { SessionView } from '../context.ts';
 import { strings } from '../strings.ts';

@@ -1,8 +1,8 @@
 /** The open transactions at the playhead, with their statements. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { emptyText, labels, transactionText } from '../../../src/protocol/inspector/labels.ts';
-import type { TransactionRecord } from '../../../src/protocol/inspector/records.ts';
-import { serverName } from '../../../src/protocol/server-kinds.ts';
+import { emptyText, labels, transactionText } from '../../../src/common/protocol/inspector/labels.ts';
+import type { TransactionRecord } from '../../../src/common/protocol/inspector/records.ts';
+import { serverName } from '../../../src/common/protocol/server-kinds.ts';
 import type { SessionView } from '../context.ts';
 import { clockTime } from '../format.ts';
 import type { Row } from '../model/stable-rows.ts';

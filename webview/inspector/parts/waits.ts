@@ -2,8 +2,8 @@
  * Renders the wait-for trees for all servers. Each tree starts with the client that is blocking the rest of the tree.
  */
 import { html, nothing, type TemplateResult } from 'lit';
-import { emptyText, labels, partyText } from '../../../src/protocol/inspector/labels.ts';
-import { type Party, serverOf, stateSince, type WaitNode } from '../../../src/protocol/inspector/wait-graph.ts';
+import { emptyText, labels, partyText } from '../../../src/common/protocol/inspector/labels.ts';
+import { type Party, serverOf, stateSince, type WaitNode } from '../../../src/common/protocol/inspector/wait-graph.ts';
 import type { SessionView } from '../context.ts';
 import { strings } from '../strings.ts';
 import { actorName, elapsed, inferredTag, sourceLink, staleTag, tag } from './elements.ts';

@@ -1,7 +1,7 @@
 /** Renders the warnings and their evidence. The list does not depend on the playhead position. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { labels, warningTitles } from '../../../src/protocol/inspector/labels.ts';
-import type { Evidence, WarningRecord } from '../../../src/protocol/inspector/records.ts';
+import { labels, warningTitles } from '../../../src/common/protocol/inspector/labels.ts';
+import type { Evidence, WarningRecord } from '../../../src/common/protocol/inspector/records.ts';
 import { icons } from '../../parts/icons.ts';
 import type { SessionView } from '../context.ts';
 import { clockTime } from '../format.ts';

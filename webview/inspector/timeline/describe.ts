@@ -1,8 +1,8 @@
 /** Text descriptions of the timeline's lanes and spans. */
-import { formatDuration } from '../../../src/protocol/duration.ts';
-import { changeCauses, labels, lockKinds, warningTitles } from '../../../src/protocol/inspector/labels.ts';
-import type { ChangeCause } from '../../../src/protocol/inspector/state.ts';
-import { serverName } from '../../../src/protocol/server-kinds.ts';
+import { formatDuration } from '../../../src/common/protocol/duration.ts';
+import { changeCauses, labels, lockKinds, warningTitles } from '../../../src/common/protocol/inspector/labels.ts';
+import type { ChangeCause } from '../../../src/common/protocol/inspector/state.ts';
+import { serverName } from '../../../src/common/protocol/server-kinds.ts';
 import type { SessionView } from '../context.ts';
 import type { Span } from '../model/spans.ts';
 import { faultNames, strings } from '../strings.ts';

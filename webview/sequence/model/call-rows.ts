@@ -1,6 +1,6 @@
 /** Builds the rows for the workload's requests and for calls between services. */
-import { formatMoney } from '../../../src/protocol/money.ts';
-import { type Text, text } from '../../../src/protocol/text.ts';
+import { formatMoney } from '../../../src/common/protocol/money.ts';
+import { type Text, text } from '../../../src/common/protocol/text.ts';
 import { asRow, fieldOf } from '../../model/json-rows.ts';
 import { formatAmounts } from '../../model/money.ts';
 import { isWrite, sqlOf } from '../../model/parsed-sql.ts';

@@ -1,6 +1,6 @@
 /** Describes changes to rows, keys and messages, such as 'ann: balance 100.00 → 75.00'. */
-import { isDatabase } from '../../../src/protocol/server-kinds.ts';
-import { type Text, text } from '../../../src/protocol/text.ts';
+import { isDatabase } from '../../../src/common/protocol/server-kinds.ts';
+import { type Text, text } from '../../../src/common/protocol/text.ts';
 import type { ObservedChange } from '../../model/cause-matching.ts';
 import { fieldOf, isStreamEntry, parseRow, type Row, rowIdOf, tableOf } from '../../model/json-rows.ts';
 import { weights } from './draft-row.ts';

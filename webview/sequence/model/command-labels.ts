@@ -1,6 +1,6 @@
 /** Decides which commands to brokers, registries and Redis get a row, and labels them. */
-import { isPreparation } from '../../../src/protocol/command-classification.ts';
-import { type Text, text } from '../../../src/protocol/text.ts';
+import { isPreparation } from '../../../src/common/protocol/command-classification.ts';
+import { type Text, text } from '../../../src/common/protocol/text.ts';
 import { commandName } from '../../model/format.ts';
 import { addressOf, argumentsOf, entryIdsIn, fieldOf, parseRow } from '../../model/json-rows.ts';
 import type { Operation } from '../../model/run-types.ts';

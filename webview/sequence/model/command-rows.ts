@@ -1,5 +1,5 @@
 /** Builds the rows for commands sent to servers, with the changes that they caused. */
-import { text } from '../../../src/protocol/text.ts';
+import { text } from '../../../src/common/protocol/text.ts';
 import type { ObservedChange } from '../../model/cause-matching.ts';
 import { argumentsOf } from '../../model/json-rows.ts';
 import { sqlOf } from '../../model/parsed-sql.ts';

@@ -1,6 +1,6 @@
 /** A row under construction. Each request, effect and response starts as its own draft, and drafts are then merged. */
-import type { SourceLine } from '../../../src/protocol/history.ts';
-import type { Text } from '../../../src/protocol/text.ts';
+import type { SourceLine } from '../../../src/common/protocol/history.ts';
+import type { Text } from '../../../src/common/protocol/text.ts';
 import type { ObservedChange } from '../../model/cause-matching.ts';
 import type { SequenceRow } from './sequence-types.ts';
 

@@ -1,9 +1,9 @@
 /** Describes the start and the end of a fault. */
-import { isStatement } from '../../../src/protocol/command-classification.ts';
-import { formatDuration } from '../../../src/protocol/duration.ts';
-import { faultBehavior } from '../../../src/protocol/faults.ts';
-import type { CommandBoundary } from '../../../src/protocol/history.ts';
-import { type Text, text } from '../../../src/protocol/text.ts';
+import { isStatement } from '../../../src/common/protocol/command-classification.ts';
+import { formatDuration } from '../../../src/common/protocol/duration.ts';
+import { faultBehavior } from '../../../src/common/protocol/faults.ts';
+import type { CommandBoundary } from '../../../src/common/protocol/history.ts';
+import { type Text, text } from '../../../src/common/protocol/text.ts';
 import { commandName } from '../../model/format.ts';
 import { parseSql } from '../../model/parsed-sql.ts';
 import type { FaultSpan } from '../../model/run-types.ts';

@@ -1,5 +1,5 @@
 /** Builds the rows for faults and recoveries. */
-import { isAppRun } from '../../../src/protocol/app/lab-info.ts';
+import { isAppRun } from '../../../src/common/protocol/app/lab-info.ts';
 import type { FaultSpan } from '../../model/run-types.ts';
 import { lastIndex } from '../../model/sorted-lists.ts';
 import { covers } from '../../model/state-at-time.ts';

@@ -1,5 +1,5 @@
 /** Determines how a call or command ended, and builds the row for its response. */
-import { type Text, text } from '../../../src/protocol/text.ts';
+import { type Text, text } from '../../../src/common/protocol/text.ts';
 import type { Operation } from '../../model/run-types.ts';
 import { covers } from '../../model/state-at-time.ts';
 import { wasNotSent } from '../../model/unsent-commands.ts';

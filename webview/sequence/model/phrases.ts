@@ -1,5 +1,5 @@
 /** Short bilingual phrases for the values, responses and errors in a sequence diagram. */
-import { type Text, text } from '../../../src/protocol/text.ts';
+import { type Text, text } from '../../../src/common/protocol/text.ts';
 import { asRow, fieldOf, parseRow } from '../../model/json-rows.ts';
 
 type Part = Text | string | undefined | false;

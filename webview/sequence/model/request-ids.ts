@@ -1,5 +1,5 @@
 /** Determines which order or request each operation works on. */
-import type { HistoryEvent } from '../../../src/protocol/history.ts';
+import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
 import { argumentsOf, asRow, fieldOf, isStreamEntry, parseRow, rowIdOf } from '../../model/json-rows.ts';
 import type { Operation } from '../../model/run-types.ts';
 

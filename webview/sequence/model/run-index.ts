@@ -2,8 +2,8 @@
  * Lookup tables over a run's whole history, and the selection of events for which rows are built. The tables grow with
  * the run, so the cost of building rows depends only on the size of the selection.
  */
-import { mine } from '../../../src/protocol/catalogue.ts';
-import type { HistoryEvent, ServerState } from '../../../src/protocol/history.ts';
+import { mine } from '../../../src/common/protocol/catalogue.ts';
+import type { HistoryEvent, ServerState } from '../../../src/common/protocol/history.ts';
 import { tableOf } from '../../model/json-rows.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import type { Operation } from '../../model/run-types.ts';

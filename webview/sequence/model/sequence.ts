@@ -1,7 +1,7 @@
 /** Derives a run's sequence diagram from its history: one row per meaningful event, in causal order. */
-import { isAppRun } from '../../../src/protocol/app/lab-info.ts';
-import type { SourceLine } from '../../../src/protocol/history.ts';
-import { type Text, text } from '../../../src/protocol/text.ts';
+import { isAppRun } from '../../../src/common/protocol/app/lab-info.ts';
+import type { SourceLine } from '../../../src/common/protocol/history.ts';
+import { type Text, text } from '../../../src/common/protocol/text.ts';
 import { memoizeByRun } from '../../model/memoize.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { appRows } from './app/rows.ts';

@@ -1,7 +1,7 @@
 /** Decides which SQL statements get a row, and labels them. */
 
-import { isDatabase } from '../../../src/protocol/server-kinds.ts';
-import { type Text, text } from '../../../src/protocol/text.ts';
+import { isDatabase } from '../../../src/common/protocol/server-kinds.ts';
+import { type Text, text } from '../../../src/common/protocol/text.ts';
 import { asRow, fieldOf, parseRow } from '../../model/json-rows.ts';
 import { formatAmounts } from '../../model/money.ts';
 import { isWrite, type ParsedSql, sqlOf } from '../../model/parsed-sql.ts';

@@ -1,8 +1,8 @@
 /** Builds the rows for server state that no command accounts for, such as lock waits, elections and expirations. */
 
 import * as v from 'valibot';
-import type { ServerState } from '../../../src/protocol/history.ts';
-import { type Text, text } from '../../../src/protocol/text.ts';
+import type { ServerState } from '../../../src/common/protocol/history.ts';
+import { type Text, text } from '../../../src/common/protocol/text.ts';
 import type { ObservedChange } from '../../model/cause-matching.ts';
 import { fieldOf, isStreamSummary, parseRow, rowIdOf, tableOf } from '../../model/json-rows.ts';
 import { changeText, weightOfChange } from './change-text.ts';

@@ -1,5 +1,5 @@
 /** Derives a lock-protected row's value and the outcome of each attempted write from a history. */
-import type { HistoryEvent } from '../../../src/protocol/history.ts';
+import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
 import { parseRow } from '../../model/json-rows.ts';
 import { memoizeByRun } from '../../model/memoize.ts';
 import type { RunModel } from '../../model/run-model.ts';

@@ -1,5 +1,5 @@
 /** Derives each registry server's role, its lookup responses and their staleness from a history. */
-import type { FaultKind } from '../../../src/protocol/faults.ts';
+import type { FaultKind } from '../../../src/common/protocol/faults.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { covers } from '../../model/state-at-time.ts';
 

@@ -1,5 +1,5 @@
 /** Derives znode queues, watches and expiring sessions from a history. */
-import type { HistoryEvent } from '../../../src/protocol/history.ts';
+import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
 import { memoizeByRun } from '../../model/memoize.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { covers } from '../../model/state-at-time.ts';

@@ -1,6 +1,7 @@
 /** Generates scripts from a workload's inputs. */
-import { formatList } from '../../../checkers/core/message-formatting.ts';
-import { type Text, text } from '../../../protocol/text.ts';
+
+import { type Text, text } from '../../../common/protocol/text.ts';
+import { formatList } from '../../checkers/core/message-formatting.ts';
 import { pick, type Random } from '../random.ts';
 import { type Script, type Step, same } from './script.ts';
 import type { Workload } from './workload.ts';

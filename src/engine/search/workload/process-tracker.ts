@@ -1,6 +1,6 @@
 /** Keeps a workload running while faults crash and restart its processes. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Unrecorded } from '../../../protocol/history.ts';
+import type { Unrecorded } from '../../../common/protocol/history.ts';
 import { isCompletion, type Operation, type Stage } from '../../stage/stage.ts';
 
 /** Waits for an operation to finish and returns whether it succeeded. Never rejects. */

@@ -2,8 +2,9 @@
  * What a lab declares for the fault search: its inputs, how to perform operations, and the contract. The engine decides
  * which requests are sent, when they are repeated and which faults occur.
  */
-import type { Contract } from '../../../checkers/core/contract.ts';
-import type { Text } from '../../../protocol/text.ts';
+
+import type { Text } from '../../../common/protocol/text.ts';
+import type { Contract } from '../../checkers/core/contract.ts';
 import type { Operation, Stage } from '../../stage/stage.ts';
 import type { PlannedFault } from '../fault-schedule.ts';
 import type { Random } from '../random.ts';

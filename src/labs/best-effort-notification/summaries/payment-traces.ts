@@ -1,11 +1,17 @@
 /** Follows each payment through its notifications to the order and its shipments. */
-import { type Operation, type Operations, operationsOf, succeeded } from '../../../checkers/core/operations.ts';
-import { changesOf, operationOf } from '../../../checkers/core/row-changes.ts';
+
+import type { Fault, ServerState } from '../../../common/protocol/history.ts';
+import { type Text, text } from '../../../common/protocol/text.ts';
 import type { CheckedRun } from '../../../course/summarize-run.ts';
-import type { Fault, ServerState } from '../../../protocol/history.ts';
-import { type Text, text } from '../../../protocol/text.ts';
-import { type FaultPeriod, faultClause, faultOn, faultPeriods } from '../../../workloads/messaging/summaries/faults.ts';
-import { handlerOf } from '../../../workloads/summaries/history-queries.ts';
+import {
+  type FaultPeriod,
+  faultClause,
+  faultOn,
+  faultPeriods,
+} from '../../../course/workloads/messaging/summaries/faults.ts';
+import { handlerOf } from '../../../course/workloads/summaries/history-queries.ts';
+import { type Operation, type Operations, operationsOf, succeeded } from '../../../engine/checkers/core/operations.ts';
+import { changesOf, operationOf } from '../../../engine/checkers/core/row-changes.ts';
 import { link, notifyCall, receiver, sender } from '../harness.ts';
 import type { Payment } from '../naive.ts';
 import { attemptsOf } from '../retry-checker.ts';

@@ -1,10 +1,8 @@
 /** Explains why a saga was neither completed nor compensated. */
 
-import { formatCount, joinSentences } from '../../../checkers/core/message-formatting.ts';
-import { childrenOf, succeeded } from '../../../checkers/core/operations.ts';
-import type { HistoryEvent } from '../../../protocol/history.ts';
-import type { MissingCall } from '../../../protocol/run-summary.ts';
-import { text } from '../../../protocol/text.ts';
+import type { HistoryEvent } from '../../../common/protocol/history.ts';
+import type { MissingCall } from '../../../common/protocol/run-summary.ts';
+import { text } from '../../../common/protocol/text.ts';
 import {
   crashDuring,
   disruptionOf,
@@ -13,9 +11,11 @@ import {
   type Order,
   pauseDuring,
   recoveryAfter,
-} from '../../../workloads/orders/summary/order-run.ts';
-import type { Rule } from '../../../workloads/orders/summary/order-summary.ts';
-import { handlerOf, sqlOf } from '../../../workloads/summaries/history-queries.ts';
+} from '../../../course/workloads/orders/summary/order-run.ts';
+import type { Rule } from '../../../course/workloads/orders/summary/order-summary.ts';
+import { handlerOf, sqlOf } from '../../../course/workloads/summaries/history-queries.ts';
+import { formatCount, joinSentences } from '../../../engine/checkers/core/message-formatting.ts';
+import { childrenOf, succeeded } from '../../../engine/checkers/core/operations.ts';
 import {
   callsOf,
   charge,

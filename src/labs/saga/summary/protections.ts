@@ -1,18 +1,18 @@
 /** Explains what kept the sagas of a passing run consistent. */
 
-import { resultField } from '../../../checkers/core/contract.ts';
-import { formatList, joinSentences } from '../../../checkers/core/message-formatting.ts';
-import { childrenOf, isUnanswered, succeeded } from '../../../checkers/core/operations.ts';
-import { text } from '../../../protocol/text.ts';
+import { text } from '../../../common/protocol/text.ts';
 import {
   crashDuring,
   disruptionOf,
   endOf,
   isPlaced,
   pauseDuring,
-} from '../../../workloads/orders/summary/order-run.ts';
-import type { Rule } from '../../../workloads/orders/summary/order-summary.ts';
-import { handlerOf, sqlOf } from '../../../workloads/summaries/history-queries.ts';
+} from '../../../course/workloads/orders/summary/order-run.ts';
+import type { Rule } from '../../../course/workloads/orders/summary/order-summary.ts';
+import { handlerOf, sqlOf } from '../../../course/workloads/summaries/history-queries.ts';
+import { resultField } from '../../../engine/checkers/core/contract.ts';
+import { formatList, joinSentences } from '../../../engine/checkers/core/message-formatting.ts';
+import { childrenOf, isUnanswered, succeeded } from '../../../engine/checkers/core/operations.ts';
 import {
   callsOf,
   charge,

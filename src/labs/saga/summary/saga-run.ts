@@ -1,10 +1,11 @@
 /** Reads the steps and compensations of each saga from a history. */
-import { resultField } from '../../../checkers/core/contract.ts';
-import type { Operation } from '../../../checkers/core/operations.ts';
+
+import type { ServerState } from '../../../common/protocol/history.ts';
+import { type Text, text } from '../../../common/protocol/text.ts';
 import type { CheckedRun } from '../../../course/summarize-run.ts';
-import type { ServerState } from '../../../protocol/history.ts';
-import { type Text, text } from '../../../protocol/text.ts';
-import { type Order, type OrderRun, readOrderRun } from '../../../workloads/orders/summary/order-run.ts';
+import { type Order, type OrderRun, readOrderRun } from '../../../course/workloads/orders/summary/order-run.ts';
+import { resultField } from '../../../engine/checkers/core/contract.ts';
+import type { Operation } from '../../../engine/checkers/core/operations.ts';
 import { transactions } from '../checker.ts';
 
 export interface Step {

@@ -1,11 +1,11 @@
 /** Explains how the account service mishandled a Try, Confirm or Cancel. */
 
-import { resultField } from '../../../checkers/core/contract.ts';
-import { formatTimes, joinSentences } from '../../../checkers/core/message-formatting.ts';
-import { succeeded } from '../../../checkers/core/operations.ts';
-import { text } from '../../../protocol/text.ts';
-import { disruptionOf, endOf, isPaid } from '../../../workloads/orders/summary/order-run.ts';
-import type { Rule } from '../../../workloads/orders/summary/order-summary.ts';
+import { text } from '../../../common/protocol/text.ts';
+import { disruptionOf, endOf, isPaid } from '../../../course/workloads/orders/summary/order-run.ts';
+import type { Rule } from '../../../course/workloads/orders/summary/order-summary.ts';
+import { resultField } from '../../../engine/checkers/core/contract.ts';
+import { formatTimes, joinSentences } from '../../../engine/checkers/core/message-formatting.ts';
+import { succeeded } from '../../../engine/checkers/core/operations.ts';
 import { explainRepeat, raceEvidence, requestsOf, type TccRun } from './tcc-run.ts';
 
 const appliedTwice =

@@ -1,11 +1,8 @@
 /** Reads the account service's requests, and the changes that each one made, from a history. */
 
-import type { Operation } from '../../../checkers/core/operations.ts';
-import { succeeded } from '../../../checkers/core/operations.ts';
-import { type Change, operationOf, writtenAt } from '../../../checkers/core/row-changes.ts';
+import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import { type Text, text } from '../../../common/protocol/text.ts';
 import type { CheckedRun } from '../../../course/summarize-run.ts';
-import type { HistoryEvent, ServerState } from '../../../protocol/history.ts';
-import { type Text, text } from '../../../protocol/text.ts';
 import {
   crashDuring,
   disruptionOf,
@@ -13,8 +10,11 @@ import {
   type OrderRun,
   pauseDuring,
   readOrderRun,
-} from '../../../workloads/orders/summary/order-run.ts';
-import { rowOf } from '../../../workloads/services/table-rows.ts';
+} from '../../../course/workloads/orders/summary/order-run.ts';
+import { rowOf } from '../../../course/workloads/services/table-rows.ts';
+import type { Operation } from '../../../engine/checkers/core/operations.ts';
+import { succeeded } from '../../../engine/checkers/core/operations.ts';
+import { type Change, operationOf, writtenAt } from '../../../engine/checkers/core/row-changes.ts';
 import { transactions } from '../checker.ts';
 import { branchOf, reservedBy } from '../reservation-checker.ts';
 

@@ -1,6 +1,6 @@
 /** Decodes one MariaDB connection. Source: https://mariadb.com/kb/en/clientserver-protocol/ */
-import type { Decoder, DecoderListener } from '../../../instrumentation/wire/decoder.ts';
-import { PendingQueue } from '../../../instrumentation/wire/pending-queue.ts';
+import type { Decoder, DecoderListener } from '../../instrumentation/wire/decoder.ts';
+import { PendingQueue } from '../../instrumentation/wire/pending-queue.ts';
 import { type Capabilities, type Greeting, readGreeting, readLogin } from './handshake.ts';
 import { commands, type Packet, packetSplitter, readError, responses, type ServerError } from './packets.ts';
 import {

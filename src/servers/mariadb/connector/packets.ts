@@ -1,7 +1,7 @@
 /** MariaDB packet formats. Source: https://mariadb.com/kb/en/0-packet/ */
-import type { DecodedReply } from '../../../instrumentation/wire/decoder.ts';
-import { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
-import { type Framing, MessageSplitter } from '../../../instrumentation/wire/message-splitter.ts';
+import type { DecodedReply } from '../../instrumentation/wire/decoder.ts';
+import { FieldReader } from '../../instrumentation/wire/field-reader.ts';
+import { type Framing, MessageSplitter } from '../../instrumentation/wire/message-splitter.ts';
 
 /** Three bytes for the payload length, and one for the sequence number. */
 export const headerLength = 4;

@@ -2,7 +2,7 @@
  * Makes a program's connection look like the built-in connector's, whichever driver it uses. The program is offered
  * neither TLS nor compression, and is identified to the server by name.
  */
-import { lengthPrefixed, MessageRewriter } from '../../../network/message-rewriter.ts';
+import { lengthPrefixed, MessageRewriter } from '../../network/message-rewriter.ts';
 import { clientTag, setClientName } from '../client-name.ts';
 import { offerOnlyPlainText } from './handshake.ts';
 import {

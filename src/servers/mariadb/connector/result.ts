@@ -1,5 +1,5 @@
-import { maxRecordedRows, recordedRows } from '../../../instrumentation/sql-database.ts';
-import { type OnReply, redacted } from '../../../instrumentation/wire/decoder.ts';
+import { maxRecordedRows, recordedRows } from '../../instrumentation/sql-database.ts';
+import { type OnReply, redacted } from '../../instrumentation/wire/decoder.ts';
 import type { Completion, Packet, ServerError } from './packets.ts';
 import type { ResultListener } from './responses.ts';
 import type { Statement } from './statement.ts';

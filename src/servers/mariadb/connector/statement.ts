@@ -1,7 +1,8 @@
 /** A text or prepared statement. Source: https://mariadb.com/kb/en/com_stmt_execute/ */
-import { redacted } from '../../../instrumentation/wire/decoder.ts';
-import { withoutLiterals } from '../../../protocol/sql-literals.ts';
-import { statementsOf } from '../../../protocol/sql-statements.ts';
+
+import { withoutLiterals } from '../../../common/protocol/sql-literals.ts';
+import { statementsOf } from '../../../common/protocol/sql-statements.ts';
+import { redacted } from '../../instrumentation/wire/decoder.ts';
 import { commands, type Packet, type ServerError } from './packets.ts';
 import { type Column, isBitSet, readBinaryValue, unlessTruncated, type ValueType } from './values.ts';
 

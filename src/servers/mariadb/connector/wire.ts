@@ -1,5 +1,5 @@
 /** MariaDB protocol support for the lab relay. */
-import type { WireProtocol } from '../../../instrumentation/wire/wire-protocol.ts';
+import type { WireProtocol } from '../../instrumentation/wire/wire-protocol.ts';
 import { MariaDbDecoder } from './decoder.ts';
 import { isTlsRequest } from './handshake.ts';
 import { framing, headerLength, maxPayload } from './packets.ts';

@@ -1,9 +1,10 @@
 /** Decodes one Postgres connection. Source: https://www.postgresql.org/docs/current/protocol-flow.html */
-import type { DecodedReply, Decoder, DecoderListener } from '../../../instrumentation/wire/decoder.ts';
-import { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
-import { MessageSplitter } from '../../../instrumentation/wire/message-splitter.ts';
-import { PendingQueue } from '../../../instrumentation/wire/pending-queue.ts';
-import type { StatementPosition } from '../../../protocol/statement-position.ts';
+
+import type { StatementPosition } from '../../../common/protocol/statement-position.ts';
+import type { DecodedReply, Decoder, DecoderListener } from '../../instrumentation/wire/decoder.ts';
+import { FieldReader } from '../../instrumentation/wire/field-reader.ts';
+import { MessageSplitter } from '../../instrumentation/wire/message-splitter.ts';
+import { PendingQueue } from '../../instrumentation/wire/pending-queue.ts';
 import { framing, headerLength, readDatabase, readError, type ServerError, startupCodes } from './messages.ts';
 import { positionAfter } from './statement-position.ts';
 import { Portal, Result, Statement } from './statements.ts';

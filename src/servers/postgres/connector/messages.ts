@@ -1,7 +1,7 @@
 /** Postgres message formats. Source: https://www.postgresql.org/docs/current/protocol-message-formats.html */
-import { type DecodedReply, tlsHandshake } from '../../../instrumentation/wire/decoder.ts';
-import type { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
-import type { Framing } from '../../../instrumentation/wire/message-splitter.ts';
+import { type DecodedReply, tlsHandshake } from '../../instrumentation/wire/decoder.ts';
+import type { FieldReader } from '../../instrumentation/wire/field-reader.ts';
+import type { Framing } from '../../instrumentation/wire/message-splitter.ts';
 
 /** The type byte and the length. */
 export const headerLength = 5;

@@ -1,6 +1,6 @@
 /** Computes the {@link StatementPosition} of a client's messages. */
 import { crc32 } from 'node:zlib';
-import { checksumBytes, type StatementPosition } from '../../../protocol/statement-position.ts';
+import { checksumBytes, type StatementPosition } from '../../../common/protocol/statement-position.ts';
 
 /** For each counted message type, the number of null-terminated strings that precede its text. */
 const precedingStrings: Readonly<Record<string, number>> = { Q: 0, P: 1, B: 1 };

@@ -1,7 +1,7 @@
 /** Classes that represent the statements, portals and results on a Postgres connection. */
-import { maxRecordedRows, recordedRows } from '../../../instrumentation/sql-database.ts';
-import { type DecodedReply, type OnReply, redacted } from '../../../instrumentation/wire/decoder.ts';
-import type { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
+import { maxRecordedRows, recordedRows } from '../../instrumentation/sql-database.ts';
+import { type DecodedReply, type OnReply, redacted } from '../../instrumentation/wire/decoder.ts';
+import type { FieldReader } from '../../instrumentation/wire/field-reader.ts';
 import type { ServerError } from './messages.ts';
 import { valuesOf } from './values.ts';
 

@@ -1,5 +1,5 @@
 /** Decodes Postgres values from the text and binary wire formats. */
-import type { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
+import type { FieldReader } from '../../instrumentation/wire/field-reader.ts';
 
 const int = (bytes: Buffer): number => bytes.readIntBE(0, bytes.length);
 

@@ -1,5 +1,5 @@
 /** Postgres protocol support for the lab relay. */
-import type { WireProtocol } from '../../../instrumentation/wire/wire-protocol.ts';
+import type { WireProtocol } from '../../instrumentation/wire/wire-protocol.ts';
 import { PostgresDecoder } from './decoder.ts';
 import { framing } from './messages.ts';
 

@@ -1,6 +1,6 @@
 /** Claims an external Postgres server by taking an advisory lock in the configured database. */
 import type { Client } from 'pg';
-import { closeOnError } from '../../../platform/close-resource.ts';
+import { closeOnError } from '../../../common/platform/close-resource.ts';
 import type { Claim, Endpoint } from '../../core/admin.ts';
 import { ClaimLoss, claimMark, inUse } from '../../core/external-claim.ts';
 import { connectPostgres, disconnect } from '../connection.ts';

@@ -6,7 +6,7 @@ import {
   type DecoderListener,
   type OnReply,
   redacted,
-} from '../../../instrumentation/wire/decoder.ts';
+} from '../../instrumentation/wire/decoder.ts';
 import { type CommandTraits, carriesCredentials, subscriptionCommands } from './commands.ts';
 import { ReplyReader } from './replies.ts';
 import { RequestReader } from './requests.ts';

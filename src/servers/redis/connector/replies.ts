@@ -1,5 +1,5 @@
 /** Matches Redis replies to pending requests. */
-import { PendingQueue } from '../../../instrumentation/wire/pending-queue.ts';
+import { PendingQueue } from '../../instrumentation/wire/pending-queue.ts';
 import { subscriptionCommands } from './commands.ts';
 import { pushType, Refusal, RespParser, skipScalar } from './resp.ts';
 

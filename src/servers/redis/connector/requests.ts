@@ -1,5 +1,5 @@
 /** Splits a Redis client's byte stream into requests, and decodes their arguments on demand. */
-import { tlsHandshake } from '../../../instrumentation/wire/decoder.ts';
+import { tlsHandshake } from '../../instrumentation/wire/decoder.ts';
 import { type CommandTraits, traitsAt, traitsOf } from './commands.ts';
 import { maxString, RespParser } from './resp.ts';
 

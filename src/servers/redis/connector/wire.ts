@@ -1,5 +1,5 @@
 /** Redis protocol support for the lab relay. */
-import type { WireProtocol } from '../../../instrumentation/wire/wire-protocol.ts';
+import type { WireProtocol } from '../../instrumentation/wire/wire-protocol.ts';
 import { RedisDecoder } from './decoder.ts';
 import { isPublication } from './replies.ts';
 import { readMessage } from './resp.ts';

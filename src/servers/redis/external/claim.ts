@@ -3,7 +3,7 @@
  * a key is modified after the run, the lab no longer owns it.
  */
 import type { Redis } from 'ioredis';
-import { closeOnError } from '../../../platform/close-resource.ts';
+import { closeOnError } from '../../../common/platform/close-resource.ts';
 import type { Claim, ClaimedRun, Endpoint } from '../../core/admin.ts';
 import { ClaimLoss, claimMark, inUse, notEmpty } from '../../core/external-claim.ts';
 import { openRelay } from '../../core/ownership-relay.ts';

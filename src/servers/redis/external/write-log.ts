@@ -8,7 +8,7 @@ import { on } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Command, Redis } from 'ioredis';
-import { NoResponseError, within } from '../../../platform/timeouts.ts';
+import { NoResponseError, within } from '../../../common/platform/timeouts.ts';
 import type { Endpoint } from '../../core/admin.ts';
 import type { Tap } from '../../core/ownership-relay.ts';
 import { readRequests } from './request-parser.ts';

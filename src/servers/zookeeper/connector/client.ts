@@ -2,7 +2,7 @@
  * The ZooKeeper client for the code under test. It detects session expiration with a local clock and then opens a new
  * session.
  */
-import type { NodeMode, NodeStat, SessionState, Watch, ZooKeeper } from '../../../learner-api/api.ts';
+import type { NodeMode, NodeStat, SessionState, Watch, ZooKeeper } from '../../../common/learner-api/api.ts';
 import type { Driver, Library } from './driver.ts';
 import { ZooKeeperError } from './errors.ts';
 import { SessionClock } from './session-clock.ts';

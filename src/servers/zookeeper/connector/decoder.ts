@@ -1,7 +1,7 @@
 /** Decodes the requests and responses of one ZooKeeper connection. */
-import type { DecodedReply, Decoder, DecoderListener } from '../../../instrumentation/wire/decoder.ts';
-import { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
-import { type Framing, MessageSplitter } from '../../../instrumentation/wire/message-splitter.ts';
+import type { DecodedReply, Decoder, DecoderListener } from '../../instrumentation/wire/decoder.ts';
+import { FieldReader } from '../../instrumentation/wire/field-reader.ts';
+import { type Framing, MessageSplitter } from '../../instrumentation/wire/message-splitter.ts';
 import { zooKeeperError } from './errors.ts';
 import { type Operation, operations, text } from './operations.ts';
 import { notifyWatch } from './protocol.ts';

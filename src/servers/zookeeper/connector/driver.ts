@@ -1,5 +1,5 @@
 /** The interface to a ZooKeeper client library. A driver handles one session and leaves all decisions to its caller. */
-import type { NodeStat, ZooKeeper } from '../../../learner-api/api.ts';
+import type { NodeStat, ZooKeeper } from '../../../common/learner-api/api.ts';
 
 /** Session events that a library reports. */
 export interface DriverEvents {

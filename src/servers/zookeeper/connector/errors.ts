@@ -1,5 +1,5 @@
 /** Maps ZooKeeper's error codes to their standard names. */
-import type { ZooKeeperFailure } from '../../../learner-api/api.ts';
+import type { ZooKeeperFailure } from '../../../common/learner-api/api.ts';
 
 /** Source: KeeperException.Code, https://zookeeper.apache.org/doc/current/apidocs/zookeeper-server/ */
 const names: Readonly<Record<number, ZooKeeperFailure['code']>> = {

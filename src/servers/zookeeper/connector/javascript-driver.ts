@@ -5,8 +5,8 @@
  * data.
  * Source: node-zookeeper-client 1.1.3
  */
-import type { NodeMode, NodeStat, Watch } from '../../../learner-api/api.ts';
-import { within } from '../../../platform/timeouts.ts';
+import type { NodeMode, NodeStat, Watch } from '../../../common/learner-api/api.ts';
+import { within } from '../../../common/platform/timeouts.ts';
 import type { Driver, DriverEvents, Library } from './driver.ts';
 import { ZooKeeperError, zooKeeperError } from './errors.ts';
 import {

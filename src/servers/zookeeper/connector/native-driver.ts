@@ -9,8 +9,8 @@
  * Source: zookeeper 7.3.0
  */
 import { setImmediate as afterwards } from 'node:timers/promises';
-import type { NodeMode, NodeStat, Watch } from '../../../learner-api/api.ts';
-import { loadAddon } from '../../../platform/node/zookeeper-addon.ts';
+import type { NodeMode, NodeStat, Watch } from '../../../common/learner-api/api.ts';
+import { loadAddon } from '../../../common/platform/node/zookeeper-addon.ts';
 import type { Driver, DriverEvents, Library } from './driver.ts';
 import { zooKeeperError } from './errors.ts';
 import { modeFlags, notifyWatch } from './protocol.ts';

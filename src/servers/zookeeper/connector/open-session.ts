@@ -1,7 +1,7 @@
 /** Selects a ZooKeeper client library and opens the first session. */
-import type { ZooKeeper } from '../../../learner-api/api.ts';
-import { closeOnError } from '../../../platform/close-resource.ts';
-import { within } from '../../../platform/timeouts.ts';
+import type { ZooKeeper } from '../../../common/learner-api/api.ts';
+import { closeOnError } from '../../../common/platform/close-resource.ts';
+import { within } from '../../../common/platform/timeouts.ts';
 import { ZooKeeperClient } from './client.ts';
 import type { Library } from './driver.ts';
 import { ZooKeeperError } from './errors.ts';

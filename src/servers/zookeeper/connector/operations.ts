@@ -1,5 +1,5 @@
 /** Decodes ZooKeeper request and response bodies. Source: zookeeper.jute, ZooDefs and CreateMode in ZooKeeper 3.9. */
-import type { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
+import type { FieldReader } from '../../instrumentation/wire/field-reader.ts';
 import { modeFlags } from './protocol.ts';
 
 /** Longer node data is truncated to this many bytes. */

@@ -1,7 +1,7 @@
 /**
  * ZooKeeper protocol constants that both libraries pass through. Source: zookeeper.jute and ZooDefs in ZooKeeper 3.9.
  */
-import type { NodeMode, Watch, WatchEvent } from '../../../learner-api/api.ts';
+import type { NodeMode, Watch, WatchEvent } from '../../../common/learner-api/api.ts';
 
 /**
  * Session timeout in milliseconds. It is long enough for a busy machine, but short enough for a lab to wait for

@@ -1,7 +1,7 @@
 /**
  * Tracks session validity with a local clock, since a disconnected client cannot learn that its session has expired.
  */
-import type { SessionState } from '../../../learner-api/api.ts';
+import type { SessionState } from '../../../common/learner-api/api.ts';
 
 /**
  * The clock for one session. The server restarts the session timeout whenever it receives a request. This clock starts

@@ -1,5 +1,5 @@
 /** ZooKeeper protocol support for the lab relay. */
-import type { WireProtocol } from '../../../instrumentation/wire/wire-protocol.ts';
+import type { WireProtocol } from '../../instrumentation/wire/wire-protocol.ts';
 import { framing, xids, ZooKeeperDecoder } from './decoder.ts';
 import { defaultSessionTimeout } from './protocol.ts';
 

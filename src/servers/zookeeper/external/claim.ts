@@ -3,7 +3,7 @@
  * it.
  */
 
-import { closeOnError } from '../../../platform/close-resource.ts';
+import { closeOnError } from '../../../common/platform/close-resource.ts';
 import type { Claim, Endpoint } from '../../core/admin.ts';
 import { ClaimLoss, inUse, notEmpty } from '../../core/external-claim.ts';
 import { openRelay } from '../../core/ownership-relay.ts';

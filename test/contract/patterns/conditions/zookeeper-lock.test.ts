@@ -1,6 +1,6 @@
 /** Tests the ZooKeeper lock with aborts and session expiration. */
 import assert from 'node:assert/strict';
-import type { ZooKeeper } from '../../../../src/learner-api/api.ts';
+import type { ZooKeeper } from '../../../../src/common/learner-api/api.ts';
 import { acquireZooKeeperLock } from '../../../../src/patterns/zookeeper-lock.ts';
 import type { Library } from '../../../../src/servers/zookeeper/connector/driver.ts';
 import { Ensemble, libraries } from '../../support/zookeeper.ts';

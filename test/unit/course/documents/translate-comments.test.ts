@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { labsFolder } from '../../../../src/common/platform/package-paths.ts';
 import { readTranslations, translateComments } from '../../../../src/course/documents/translate-comments.ts';
 import { labs } from '../../../../src/labs/index.ts';
-import { labsFolder } from '../../../../src/platform/package-paths.ts';
 
 /**
  * The client source files that the learner sees. Files in src/patterns are excluded because they are never translated.

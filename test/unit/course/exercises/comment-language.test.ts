@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { labsFolder } from '../../../../src/common/platform/package-paths.ts';
 import { commentsIn } from '../../../../src/course/exercises/comment-language.ts';
 import { labs } from '../../../../src/labs/index.ts';
-import { labsFolder } from '../../../../src/platform/package-paths.ts';
 
 const both = `import 'x';
 

@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, wr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../../../../scripts/setup/project-paths.ts';
+import { HumanError } from '../../../../src/common/protocol/errors.ts';
 import { ensureExercise, restoreStarter } from '../../../../src/course/exercises/create-exercise.ts';
 import { typeScriptStarter } from '../../../../src/course/exercises/task.ts';
-import { HumanError } from '../../../../src/protocol/errors.ts';
 import { redisLockInfo as lab } from '../../../support/panel-views.ts';
 
 const labs = join(root, 'src', 'labs');

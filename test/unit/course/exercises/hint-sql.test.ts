@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { labsFolder } from '../../../../src/common/platform/package-paths.ts';
 import { catalogueOf } from '../../../../src/course/catalogue.ts';
 import { labs } from '../../../../src/labs/index.ts';
-import { labsFolder } from '../../../../src/platform/package-paths.ts';
 
 const catalogue = await catalogueOf(labs);
 const quotedSql = /(['"`])((?:INSERT INTO|UPDATE|DELETE FROM|SELECT) [\s\S]*?)\1/g;

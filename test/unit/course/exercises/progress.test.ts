@@ -12,6 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
+import type { HumanError } from '../../../../src/common/protocol/errors.ts';
 import {
   byHand,
   formatProgress,
@@ -22,7 +23,6 @@ import {
 } from '../../../../src/course/exercises/progress.ts';
 import { ProgressFile } from '../../../../src/course/exercises/progress-file.ts';
 import { recoverProgress } from '../../../../src/course/exercises/progress-recovery.ts';
-import type { HumanError } from '../../../../src/protocol/errors.ts';
 import { encodedVariants } from '../../../support/text-encodings.ts';
 
 function parseProgress(json: string): Progress {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { brotliDecompressSync } from 'node:zlib';
+import type { Verdict } from '../../../../src/common/protocol/history.ts';
+import { faultCaseSceneId, type SearchResult, searchSceneId } from '../../../../src/common/protocol/search-result.ts';
 import { formatProgress, type LabProgress, untouched } from '../../../../src/course/exercises/progress.ts';
 import { recoverProgress } from '../../../../src/course/exercises/progress-recovery.ts';
 import { progressAt, withSearch, withVerdict } from '../../../../src/course/exercises/revision-results.ts';
-import type { Verdict } from '../../../../src/protocol/history.ts';
-import { faultCaseSceneId, type SearchResult, searchSceneId } from '../../../../src/protocol/search-result.ts';
 
 const pass = { outcome: 'holds', expected: true } as Verdict;
 const fail = { outcome: 'violated', expected: false } as Verdict;

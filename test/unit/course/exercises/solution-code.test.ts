@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import fc from 'fast-check';
+import { labsFolder } from '../../../../src/common/platform/package-paths.ts';
+import { hintsFor, solutionFor } from '../../../../src/common/protocol/exercise-hints.ts';
+import { exerciseLanguages } from '../../../../src/common/protocol/exercise-languages.ts';
 import { catalogueOf } from '../../../../src/course/catalogue.ts';
 import { documentPath, readDocument } from '../../../../src/course/documents/read-document.ts';
 import { hintCode, solutionCode } from '../../../../src/course/exercises/solution-code.ts';
 import { labs } from '../../../../src/labs/index.ts';
-import { labsFolder } from '../../../../src/platform/package-paths.ts';
-import { hintsFor, solutionFor } from '../../../../src/protocol/exercise-hints.ts';
-import { exerciseLanguages } from '../../../../src/protocol/exercise-languages.ts';
 
 const catalogue = await catalogueOf(labs);
 const inAllLanguages = [

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { takesPrograms } from '../../../../scripts/generate/operations-table.ts';
+import { projectLayouts } from '../../../../src/common/platform/files/exercise-projects.ts';
+import { labsFolder } from '../../../../src/common/platform/package-paths.ts';
 import { starterProject } from '../../../../src/course/exercises/starter-code.ts';
 import { labs } from '../../../../src/labs/index.ts';
-import { projectLayouts } from '../../../../src/platform/files/exercise-projects.ts';
-import { labsFolder } from '../../../../src/platform/package-paths.ts';
 
 function starter(lab, extension, comments = 'en') {
   const { language, files } = starterProject(join(labsFolder, lab, `exercise${extension}`), labsFolder, comments);

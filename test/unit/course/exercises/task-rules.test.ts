@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { labFixturesFolder, labsFolder } from '../../../../src/common/platform/package-paths.ts';
+import { failureKinds } from '../../../../src/common/protocol/failure-kinds.ts';
 import { taskOf } from '../../../../src/course/exercises/task.ts';
 import type { Lab } from '../../../../src/course/lab.ts';
 import { labs } from '../../../../src/labs/index.ts';
-import { labFixturesFolder, labsFolder } from '../../../../src/platform/package-paths.ts';
-import { failureKinds } from '../../../../src/protocol/failure-kinds.ts';
 import { limitedTo, outsideExercises, rules } from '../../../fixtures/task-rules.ts';
 
 const failures: readonly string[] = Object.values(failureKinds).flat();

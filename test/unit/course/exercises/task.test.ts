@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { globSync, readdirSync } from 'node:fs';
 import { extname, join } from 'node:path';
+import { projectLayouts } from '../../../../src/common/platform/files/exercise-projects.ts';
+import { labsFolder } from '../../../../src/common/platform/package-paths.ts';
+import type { Language } from '../../../../src/common/protocol/text.ts';
 import { describeLab } from '../../../../src/course/catalogue.ts';
 import { commentsIn } from '../../../../src/course/exercises/comment-language.ts';
 import { starterProject } from '../../../../src/course/exercises/starter-code.ts';
 import { asComment, readSource, taskOf, typeScriptStarter } from '../../../../src/course/exercises/task.ts';
 import { labs } from '../../../../src/labs/index.ts';
-import { projectLayouts } from '../../../../src/platform/files/exercise-projects.ts';
-import { labsFolder } from '../../../../src/platform/package-paths.ts';
-import type { Language } from '../../../../src/protocol/text.ts';
 
 const languages = ['en', 'zh-cn'] as const;
 

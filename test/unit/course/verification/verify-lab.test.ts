@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
+import { text } from '../../../../src/common/protocol/text.ts';
 import { isExpected, type Lab, type Scene } from '../../../../src/course/lab.ts';
 import type { LabSession, RunChoice } from '../../../../src/course/session/lab-session.ts';
 import type { SavedRun } from '../../../../src/course/session/run-presenter.ts';
 import type { Claim } from '../../../../src/course/verification/claim.ts';
 import { verifyLab } from '../../../../src/course/verification/verify-lab.ts';
 import { clients } from '../../../../src/engine/processes/process-spec.ts';
-import { text } from '../../../../src/protocol/text.ts';
 import { redisLockInfo } from '../../../support/panel-views.ts';
 
 const scene: Scene = {

@@ -3,13 +3,13 @@ import { realpath, symlink } from 'node:fs/promises';
 import { runInNewContext } from 'node:vm';
 import { formatLines } from '../../../../src/cli/output/output.ts';
 import { formatSearch } from '../../../../src/cli/output/search-result.ts';
+import { labsFolder } from '../../../../src/common/platform/package-paths.ts';
+import { coverageToShow } from '../../../../src/common/protocol/code-coverage.ts';
+import { probeFunction } from '../../../../src/common/protocol/coverage-probes.ts';
 import { CodeCoverage } from '../../../../src/engine/coverage/code-coverage.ts';
 import { coverageLimits, instrumentProgram } from '../../../../src/engine/coverage/instrumented-program.ts';
 import { RunCoverage } from '../../../../src/engine/coverage/run-coverage.ts';
-import { withEditorPaths } from '../../../../src/host/search/coverage-paths.ts';
-import { labsFolder } from '../../../../src/platform/package-paths.ts';
-import { coverageToShow } from '../../../../src/protocol/code-coverage.ts';
-import { probeFunction } from '../../../../src/protocol/coverage-probes.ts';
+import { withEditorPaths } from '../../../../src/extension/search/coverage-paths.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 
 const source = `try {

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { root } from '../../../../scripts/setup/project-paths.ts';
-import { compile } from '../../../../src/clients/typescript/compile-hooks.ts';
+import { probeFunction } from '../../../../src/common/protocol/coverage-probes.ts';
+import { compile } from '../../../../src/engine/clients/typescript/compile-hooks.ts';
 import { instrument } from '../../../../src/engine/coverage/instrument.ts';
-import { probeFunction } from '../../../../src/protocol/coverage-probes.ts';
 import { findFiles } from '../../../support/import-graph.ts';
 
 /** Runs a script and returns each value that it logged, with the line of the call. */

@@ -1,12 +1,12 @@
 /** Tests faults on a server group: partitioning one member, and restarting several together. */
 import assert from 'node:assert/strict';
+import { HumanError } from '../../../../src/common/protocol/errors.ts';
+import type { HistoryEvent } from '../../../../src/common/protocol/history.ts';
 import { ActiveFaults } from '../../../../src/engine/faults/active-faults.ts';
 import type { ClientGroup } from '../../../../src/engine/processes/client-group.ts';
 import { Recorder } from '../../../../src/engine/recording/recorder.ts';
 import { Stage } from '../../../../src/engine/stage/stage.ts';
-import { HumanError } from '../../../../src/protocol/errors.ts';
-import type { HistoryEvent } from '../../../../src/protocol/history.ts';
-import type { ServerNode } from '../../../../src/runtimes/runtime.ts';
+import type { ServerNode } from '../../../../src/servers/runtimes/runtime.ts';
 
 const noop = (): Promise<void> => Promise.resolve();
 const unobserved = (_id: string, action: () => Promise<void>): Promise<void> => action();

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { labsFolder } from '../../../../src/common/platform/package-paths.ts';
 import { isReloadable, isReloadableFile } from '../../../../src/engine/processes/reloadable-code.ts';
 import { labs } from '../../../../src/labs/index.ts';
-import { labsFolder } from '../../../../src/platform/package-paths.ts';
 
 describe('the check for reloadable code', () => {
   it('accepts variables, timers, type imports and stateless Node modules', () => {

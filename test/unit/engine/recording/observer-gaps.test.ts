@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import type { HistoryEvent } from '../../../../src/common/protocol/history.ts';
 import { mayHaveMissedEvents } from '../../../../src/engine/recording/observer-gaps.ts';
-import type { HistoryEvent } from '../../../../src/protocol/history.ts';
 
 const services = [{ id: 'primary', group: 'pair' }, { id: 'replica', group: 'pair' }, { id: 'postgres' }];
 const openGap = { service: 'replica', from: 10, lostAt: 15 };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import type { HumanError } from '../../../../src/common/protocol/errors.ts';
+import type { HistoryEvent, Unrecorded } from '../../../../src/common/protocol/history.ts';
 import { Recorder } from '../../../../src/engine/recording/recorder.ts';
-import type { HumanError } from '../../../../src/protocol/errors.ts';
-import type { HistoryEvent, Unrecorded } from '../../../../src/protocol/history.ts';
 
 const never = new AbortController().signal;
 

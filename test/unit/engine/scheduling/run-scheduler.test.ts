@@ -1,12 +1,12 @@
 /** Tests parallel scheduling with stub servers and runs that finish immediately. */
 import assert from 'node:assert/strict';
+import { unlessAborted } from '../../../../src/common/platform/timeouts.ts';
 import { ConcurrencyLimit, type Machine, maxLag } from '../../../../src/engine/scheduling/concurrency-limit.ts';
 import { RunScheduler, type RunTiming } from '../../../../src/engine/scheduling/run-scheduler.ts';
 import { ServerSet } from '../../../../src/engine/servers/server-set.ts';
 import { redisLock } from '../../../../src/labs/redis-lock/lab.ts';
-import { unlessAborted } from '../../../../src/platform/timeouts.ts';
-import type { Runtime, ServerNode } from '../../../../src/runtimes/runtime.ts';
 import type { ServerAdmin } from '../../../../src/servers/core/admin.ts';
+import type { Runtime, ServerNode } from '../../../../src/servers/runtimes/runtime.ts';
 
 const never = new AbortController().signal;
 const good: RunTiming = { late: 0, starved: false };

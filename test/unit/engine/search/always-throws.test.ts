@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
+import type { Unrecorded } from '../../../../src/common/protocol/history.ts';
 import { waitTimeoutError } from '../../../../src/engine/recording/wait-timeout.ts';
 import { failIfAlwaysThrows } from '../../../../src/engine/search/always-throws.ts';
 import type { Stage } from '../../../../src/engine/stage/stage.ts';
-import type { Unrecorded } from '../../../../src/protocol/history.ts';
 
 function call(operation: string, type: 'ok' | 'info', fields: object = {}): object[] {
   return ['invoke', type].map((each) => ({ type: each, process: 'A', operation, error: 'boom', ...fields }));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import type { HistoryEvent } from '../../../../src/common/protocol/history.ts';
 import { batchSizeOf } from '../../../../src/engine/search/workload/batch-size.ts';
-import type { HistoryEvent } from '../../../../src/protocol/history.ts';
 
 const sent = (operation: string, ...value: unknown[]): HistoryEvent => ({
   type: 'invoke',

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import { lockSearch } from '../../../../src/course/workloads/locks/lock-search.ts';
 import { namesOf } from '../../../../src/engine/processes/process-spec.ts';
 import { describeFault } from '../../../../src/engine/search/descriptions.ts';
 import {
@@ -9,7 +10,6 @@ import {
   scheduleKey,
 } from '../../../../src/engine/search/fault-schedule.ts';
 import { seededSchedules } from '../../../../src/engine/search/seeded-search.ts';
-import { lockSearch } from '../../../../src/workloads/locks/lock-search.ts';
 
 const runs = { numRuns: 2_000, seed: 42 };
 const { faults, ...workload } = lockSearch({ key: 'k', services: ['store'], survivesRestart: true });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { text } from '../../../../src/common/protocol/text.ts';
 import { randomFrom } from '../../../../src/engine/search/random.ts';
 import {
   baseSteps,
@@ -8,7 +9,6 @@ import {
 } from '../../../../src/engine/search/workload/generate-scripts.ts';
 import type { Script } from '../../../../src/engine/search/workload/script.ts';
 import type { Input, Workload } from '../../../../src/engine/search/workload/workload.ts';
-import { text } from '../../../../src/protocol/text.ts';
 
 const input = (en: string, zh: string): Input<number> => ({ description: text(en, zh), generate: (n) => n });
 const workload: Workload = {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import type { FaultCaseId } from '../../../../src/common/protocol/fault-cases.ts';
 import { type FaultCasePlan, type Injection, injectionsAt } from '../../../../src/engine/search/fault-case-plan.ts';
 import {
   crashesAfter,
@@ -12,7 +13,6 @@ import {
 import type { InjectionPoint } from '../../../../src/engine/search/injection-points.ts';
 import type { Trace } from '../../../../src/engine/search/run-trace.ts';
 import { serverErrorCases } from '../../../../src/engine/search/server-error-cases.ts';
-import type { FaultCaseId } from '../../../../src/protocol/fault-cases.ts';
 
 function after(command: string, more: Partial<InjectionPoint> = {}): InjectionPoint {
   return { process: 'A', during: 'order', side: 'after', operation: 'postgres.query', service: 'db', command, ...more };

@@ -1,5 +1,8 @@
 /** Tests how the fault search finds injection points and selects fault cases for them. */
 import assert from 'node:assert/strict';
+import type { HistoryEvent, Invoke, Verdict } from '../../../../src/common/protocol/history.ts';
+import { isFullyTested } from '../../../../src/common/protocol/injection-results.ts';
+import { text } from '../../../../src/common/protocol/text.ts';
 import { describeFault } from '../../../../src/engine/search/descriptions.ts';
 import { type FaultCasePlan, injectionsAt, laterVisits } from '../../../../src/engine/search/fault-case-plan.ts';
 import type { PlannedFault, Schedule } from '../../../../src/engine/search/fault-schedule.ts';
@@ -10,10 +13,7 @@ import {
   type InjectionPoint,
   isCommandOf,
 } from '../../../../src/engine/search/injection-points.ts';
-import { CrashPoints } from '../../../../src/instrumentation/crash-points.ts';
-import type { HistoryEvent, Invoke, Verdict } from '../../../../src/protocol/history.ts';
-import { isFullyTested } from '../../../../src/protocol/injection-results.ts';
-import { text } from '../../../../src/protocol/text.ts';
+import { CrashPoints } from '../../../../src/servers/instrumentation/crash-points.ts';
 
 let ops = 0;
 

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { effectOf } from '../../../../src/common/protocol/command-classification.ts';
 import { InterleavingCoverage } from '../../../../src/engine/search/interleaving-coverage.ts';
 import {
   allInterleavings,
@@ -8,7 +9,6 @@ import {
   type Step,
 } from '../../../../src/engine/search/interleavings.ts';
 import { pick, randomFrom } from '../../../../src/engine/search/random.ts';
-import { effectOf } from '../../../../src/protocol/command-classification.ts';
 
 type Command = Omit<Step, 'contender'>;
 

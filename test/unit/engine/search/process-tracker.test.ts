@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
+import type { Unrecorded } from '../../../../src/common/protocol/history.ts';
 import { ProcessTracker } from '../../../../src/engine/search/workload/process-tracker.ts';
 import type { Stage } from '../../../../src/engine/stage/stage.ts';
-import type { Unrecorded } from '../../../../src/protocol/history.ts';
 
 describe('a process that crashes during recovery', () => {
   it('counts as down until its next recovery completes', async () => {

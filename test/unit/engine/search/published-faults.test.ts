@@ -1,10 +1,10 @@
 /** The fault names and object structures in this file are part of a released format and must not change. */
 import assert from 'node:assert/strict';
+import { faultCaseIds } from '../../../../src/common/protocol/fault-cases.ts';
+import { publishedNames, toPublishedFault } from '../../../../src/common/protocol/published-faults.ts';
 import { injectionsAt } from '../../../../src/engine/search/fault-case-plan.ts';
 import type { InjectionPoint } from '../../../../src/engine/search/injection-points.ts';
 import type { Trigger } from '../../../../src/engine/search/triggers.ts';
-import { faultCaseIds } from '../../../../src/protocol/fault-cases.ts';
-import { publishedNames, toPublishedFault } from '../../../../src/protocol/published-faults.ts';
 
 const point: InjectionPoint = {
   process: 'A',

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
+import type { HistoryEvent } from '../../../../src/common/protocol/history.ts';
+import { searchSummary } from '../../../../src/common/protocol/search-result.ts';
+import type { Text } from '../../../../src/common/protocol/text.ts';
 import { searchPlanOf } from '../../../../src/course/lab-plan.ts';
+import { newAddress } from '../../../../src/course/workloads/registry/partition-scenes.ts';
+import { roleKey } from '../../../../src/course/workloads/registry/registry.ts';
 import type { RunResult } from '../../../../src/engine/run/plan-runner.ts';
 import type { Parallelism } from '../../../../src/engine/scheduling/run-scheduler.ts';
 import { InjectionCoverage } from '../../../../src/engine/search/injection-coverage.ts';
 import { runSearch } from '../../../../src/engine/search/run-search.ts';
 import { labs } from '../../../../src/labs/index.ts';
-import type { HistoryEvent } from '../../../../src/protocol/history.ts';
-import { searchSummary } from '../../../../src/protocol/search-result.ts';
-import type { Text } from '../../../../src/protocol/text.ts';
-import { newAddress } from '../../../../src/workloads/registry/partition-scenes.ts';
-import { roleKey } from '../../../../src/workloads/registry/registry.ts';
 import { narrowSearch, scenarioOf } from '../../../support/narrow-search.ts';
 
 const lab = labs.find(({ id }) => id === 'cap-consul') ?? assert.fail();

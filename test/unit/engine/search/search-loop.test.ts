@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
+import { HumanError } from '../../../../src/common/protocol/errors.ts';
+import type { Verdict } from '../../../../src/common/protocol/history.ts';
+import { isFailure } from '../../../../src/common/protocol/scene-evidence.ts';
+import { text } from '../../../../src/common/protocol/text.ts';
+import { lockSearch } from '../../../../src/course/workloads/locks/lock-search.ts';
 import type { Schedule } from '../../../../src/engine/search/fault-schedule.ts';
 import { reproduceAttempts } from '../../../../src/engine/search/search-loop.ts';
 import { type SearchOptions, search } from '../../../../src/engine/search/seeded-search.ts';
-import { HumanError } from '../../../../src/protocol/errors.ts';
-import type { Verdict } from '../../../../src/protocol/history.ts';
-import { isFailure } from '../../../../src/protocol/scene-evidence.ts';
-import { text } from '../../../../src/protocol/text.ts';
-import { lockSearch } from '../../../../src/workloads/locks/lock-search.ts';
 
 const { faults } = lockSearch({ key: 'k', services: ['store'], survivesRestart: true });
 const never = new AbortController().signal;

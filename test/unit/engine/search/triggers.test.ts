@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import type { Unrecorded } from '../../../../src/common/protocol/history.ts';
 import { type KeyOwners, type Trigger, watchFor } from '../../../../src/engine/search/triggers.ts';
-import type { Unrecorded } from '../../../../src/protocol/history.ts';
 
 const invoke = (process: string, operation = 'acquire', op = 0): Unrecorded => ({
   type: 'invoke',

@@ -1,8 +1,8 @@
 /** Tests how servers are grouped when a lab starts, and how servers are reused between labs. */
 import assert from 'node:assert/strict';
 import { ServerSet } from '../../../../src/engine/servers/server-set.ts';
-import type { Runtime, ServerNode, StartOptions } from '../../../../src/runtimes/runtime.ts';
 import type { ServerAdmin } from '../../../../src/servers/core/admin.ts';
+import type { Runtime, ServerNode, StartOptions } from '../../../../src/servers/runtimes/runtime.ts';
 
 const never = new AbortController().signal;
 const noop = (): Promise<void> => Promise.resolve();

@@ -1,6 +1,6 @@
 /** Describes a command from its text and response alone, because a service's history has no state changes. */
-import { isPreparation, isZnodeCommand } from '../../../../src/protocol/command-classification.ts';
-import { type Text, text } from '../../../../src/protocol/text.ts';
+import { isPreparation, isZnodeCommand } from '../../../../src/common/protocol/command-classification.ts';
+import { type Text, text } from '../../../../src/common/protocol/text.ts';
 import { commandName, truncate } from '../../../model/format.ts';
 import { argumentsOf, asRow, fieldOf } from '../../../model/json-rows.ts';
 import { isWrite, type ParsedSql, sqlOf } from '../../../model/parsed-sql.ts';

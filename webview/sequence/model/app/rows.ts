@@ -1,6 +1,6 @@
 /** Builds the rows for a run of the user's service: its requests, commands and faults. */
-import { backgroundOperation } from '../../../../src/protocol/app/evidence.ts';
-import { text } from '../../../../src/protocol/text.ts';
+import { backgroundOperation } from '../../../../src/common/protocol/app/evidence.ts';
+import { text } from '../../../../src/common/protocol/text.ts';
 import { argumentsOf, asRow, fieldOf } from '../../../model/json-rows.ts';
 import { sqlOf } from '../../../model/parsed-sql.ts';
 import type { Operation } from '../../../model/run-types.ts';

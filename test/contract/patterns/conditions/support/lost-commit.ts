@@ -11,8 +11,8 @@
  *     await lost.close();
  */
 import pg from 'pg';
-import { Link } from '../../../../../src/network/link.ts';
 import type { Endpoint } from '../../../../../src/servers/core/admin.ts';
+import { Link } from '../../../../../src/servers/network/link.ts';
 import { until } from './until.ts';
 
 /**

@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process';
 import { chown, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { firstExecutable, onPath } from '../../../../../src/platform/executables/find-executable.ts';
-import { freePort } from '../../../../../src/platform/free-port.ts';
+import { firstExecutable, onPath } from '../../../../../src/common/platform/executables/find-executable.ts';
+import { freePort } from '../../../../../src/common/platform/free-port.ts';
 import type { Endpoint } from '../../../../../src/servers/core/admin.ts';
 import { accountFor } from '../../../../../src/servers/core/os-account.ts';
 

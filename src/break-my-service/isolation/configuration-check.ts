@@ -1,0 +1,139 @@
+/** Checks, before anything starts, where inherited variables and the project's files would direct the service. */
+
+import { isDatabase } from '../../common/protocol/server-kinds.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
+import { AppFileError } from '../service-file/app-file-error.ts';
+import type { App } from '../service-file/read.ts';
+import { isAllowed } from '../service-file/server-addresses.ts';
+import { ownLaunchOf } from '../system/environment.ts';
+import { describeServer, describeSetting, howToAllow, howToRedirect, type OutsideServer } from './bypass.ts';
+import { envFilesOf, isLoaded, isOverriding, modeOf } from './env-files.ts';
+import { mentions, ProjectFiles } from './project-files.ts';
+import { type Lookup, pairOf, resolved, type Setting, serversNamedBy } from './settings.ts';
+import { springSettingsOf, variableFor } from './spring-settings.ts';
+
+/** A variable of a `.env` file that names an outside server, but that the service may never use. */
+export interface DoubtfulVariable extends OutsideServer {
+  readonly setting: string;
+  /** Returns the variables that direct the setting to a local port instead. */
+  redirect(port: number): Record<string, string>;
+}
+
+export interface Configuration {
+  /** Every outside server that a setting names, whether or not the setting is in effect. */
+  readonly servers: readonly OutsideServer[];
+  /** The inherited variables that must not be passed on. */
+  readonly withheld: readonly string[];
+  readonly doubtful: readonly DoubtfulVariable[];
+}
+
+/** The sandbox has no ports yet, so this one stands for all of them. */
+const sandboxPort = 1;
+
+/** @throws AppFileError if a setting that is in effect names a server outside the sandbox. */
+export function checkConfiguration(app: App, inherited: NodeJS.ProcessEnv = process.env): Configuration {
+  const { config } = app;
+  const endpoints = new Map(app.servers.map((kind) => [kind, { host: '127.0.0.1', port: sandboxPort }]));
+  const steps = (config.prepare ?? []).flatMap((step) => ('run' in step ? [step.run] : []));
+  const launches = [config.start, ...(config.workers ?? []), ...steps].map((command) =>
+    ownLaunchOf(app, command, endpoints, { port: 0 }),
+  );
+  const own = launches[0]?.env ?? {};
+  const files = new ProjectFiles(
+    app.root,
+    launches.map(({ argv }) => argv.join(' ')),
+  );
+  const outside = (setting: string, lookup: Lookup, place?: string): OutsideServer[] =>
+    serversNamedBy(setting, lookup)
+      .filter((server) => server.port !== sandboxPort && !isAllowed(config.outside, server))
+      .map((server) => ({ ...server, setting, place }));
+
+  const fromShell = Object.keys(inherited).flatMap((name) => outside(name, (one) => inherited[one]));
+  const withheld = [...new Set(fromShell.flatMap(({ setting = '' }) => (setting in own ? [] : setting)))];
+  const env = { ...Object.fromEntries(Object.entries(inherited).filter(([name]) => !withheld.includes(name))), ...own };
+
+  const spring = springSettingsOf(files, env);
+  for (const { name, place } of spring.effective) {
+    const [server] = outside(name, spring.lookup, place);
+    if (server) throw refusal(app, server, howToRedirect(app, server, variableFor(name)));
+  }
+  const servers = [...fromShell, ...serversOf(spring.all, outside)];
+  const doubtful: DoubtfulVariable[] = [];
+  for (const file of envFilesOf(files)) {
+    const inFile = lookupIn(file.settings);
+    const named = serversOf(file.settings, outside);
+    const mode = modeOf((name) => env[name] ?? inFile(name));
+    servers.push(...named);
+    if (!named[0] || !isLoaded(file, files, mode)) continue;
+    registerPasswordsIn(file.settings.map(({ value }) => value));
+    if (isOverriding(file, files) || env['DOTENV_CONFIG_OVERRIDE'] === 'true')
+      throw refusal(app, named[0], howToStopOverriding(named[0]));
+    const lookup: Lookup = (name) => env[name] ?? inFile(name);
+    for (const { name, place } of file.settings.filter((setting) => env[setting.name] === undefined)) {
+      const [server] = outside(name, lookup, place);
+      if (!server) continue;
+      const redirect = (port: number): Record<string, string> => redirected(name, lookup, port);
+      const trial = redirect(sandboxPort);
+      const isRedirectable = outside(name, (one) => trial[one] ?? lookup(one)).length === 0;
+      if (!isRedirectable || isInUse(app, server, name, files, mode))
+        throw refusal(app, server, howToRedirect(app, server, name));
+      doubtful.push({ ...server, setting: name, redirect });
+    }
+  }
+  return { servers, withheld, doubtful };
+}
+
+function lookupIn(settings: readonly Setting[]): Lookup {
+  const values = new Map(settings.map(({ name, value }) => [name, value]));
+  return (name) => values.get(name);
+}
+
+function serversOf(
+  settings: readonly Setting[],
+  outside: (setting: string, lookup: Lookup, place: string) => OutsideServer[],
+): OutsideServer[] {
+  const lookup = lookupIn(settings);
+  return settings.flatMap(({ name, value, place }) =>
+    outside(name, (one) => (one === name ? value : lookup(one)), place),
+  );
+}
+
+/** Returns whether the source code makes it likely that the service connects to a variable's server. */
+function isInUse(app: App, { kind }: OutsideServer, name: string, files: ProjectFiles, mode: string): boolean {
+  const isRead = (variable: string): boolean => files.sources.some((source) => mentions(source, variable));
+  if (!isRead(name) || (/(?:^|_)(?:TEST|SHADOW)_|_TEST$/i.test(name) && mode !== 'test')) return false;
+  const pair = pairOf(name);
+  const isListed = kind ? app.servers.includes(kind) : app.servers.some(isDatabase);
+  // A host and a port are often a fallback for the URL that the sandbox sets.
+  return !(isListed && pair && isRead(pair.port));
+}
+
+function redirected(name: string, lookup: Lookup, port: number): Record<string, string> {
+  const pair = pairOf(name);
+  const value = resolved(lookup(name) ?? '', lookup);
+  if (pair && !value.includes(':')) return { [pair.host]: '127.0.0.1', [pair.port]: String(port) };
+  const host = /^((?:[^\s?]*@|[^\s/]*\/\/)?(?:tcp\()?)[^\s/?;)]*/;
+  return { [name]: value.replace(host, (_, start: string) => `${start}127.0.0.1:${port}`) };
+}
+
+function howToStopOverriding(server: OutsideServer): Text {
+  const allow = howToAllow(server);
+  return text(
+    `The project lets this file override the environment, so the sandbox address would be ignored. Load the file without overriding, or remove the setting. ${allow.en}`,
+    `项目会用这个文件覆盖环境变量，因此沙箱地址不会生效。请改为以不覆盖的方式加载该文件，或删除这项设置。${allow['zh-cn']}`,
+  );
+}
+
+function refusal(app: App, server: OutsideServer, next: Text): AppFileError {
+  const [setting, target] = [describeSetting(server) ?? text('', ''), describeServer(server)];
+  return new AppFileError(
+    app,
+    [app.config.env ? 'env' : app.config.servers ? 'servers' : 'start'],
+    text(
+      `${setting.en} points to ${target.en}, outside the sandbox, so nothing was started`,
+      `${setting['zh-cn']} 指向沙箱之外${target['zh-cn']}，因此没有启动任何程序`,
+    ),
+    next,
+  );
+}

@@ -1,0 +1,80 @@
+/** Keeps the user's programs away from servers outside the sandbox for the length of a session. */
+import { createServer, type Server } from 'node:net';
+import { removeFolder, temporaryFolder } from '../../common/platform/processes/owned-resources.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { listenOnLoopback } from '../../servers/network/listen.ts';
+import type { App } from '../service-file/read.ts';
+import { describeServer, describeSetting, howToRedirect } from './bypass.ts';
+import { type Configuration, checkConfiguration, type DoubtfulVariable } from './configuration-check.ts';
+import { ConnectionWatch } from './connection-watch.ts';
+
+export class Isolation {
+  readonly connections: ConnectionWatch;
+  /** Changes to the inherited environment. An undefined value removes a variable. */
+  readonly variables: NodeJS.ProcessEnv;
+  /** Names the inherited variables that were removed, if any. */
+  readonly withheld: Text | undefined;
+  readonly #app: App;
+  readonly #folder: string;
+  readonly #doubtful: readonly DoubtfulVariable[];
+  readonly #traps: Server[] = [];
+
+  /** @throws AppFileError if the project's configuration directs the service to a server outside the sandbox. */
+  static async open(app: App): Promise<Isolation> {
+    const isolation = new Isolation(app, checkConfiguration(app), await temporaryFolder('connections'));
+    await isolation.#setTraps();
+    return isolation;
+  }
+
+  private constructor(app: App, { servers, withheld, doubtful }: Configuration, folder: string) {
+    this.#folder = folder;
+    const names = formatList(withheld);
+    this.#app = app;
+    this.#doubtful = doubtful;
+    this.connections = new ConnectionWatch(app, servers, folder);
+    this.variables = Object.fromEntries(withheld.map((name) => [name, undefined]));
+    this.withheld =
+      withheld.length === 0
+        ? undefined
+        : text(
+            `Inherited variables that point outside the sandbox were not passed on: ${names.en}.`,
+            `以下继承的环境变量指向沙箱之外，因此没有传给程序：${names['zh-cn']}。`,
+          );
+  }
+
+  /** What a result must say about the sandbox's boundary. */
+  get notes(): Text[] {
+    return [...this.connections.notes, ...(this.withheld ? [this.withheld] : [])];
+  }
+
+  /** Directs each doubtful variable to a port of our own. A connection to that port proves that the variable is used. */
+  async #setTraps(): Promise<void> {
+    for (const variable of this.#doubtful) {
+      if (this.variables[variable.setting] !== undefined) continue;
+      const trap = createServer((socket) => {
+        this.#refuse(variable);
+        socket.destroy();
+      }).unref();
+      this.#traps.push(trap);
+      Object.assign(this.variables, variable.redirect(await listenOnLoopback(trap)));
+    }
+  }
+
+  async close(): Promise<void> {
+    for (const trap of this.#traps) trap.close();
+    await this.connections.close();
+    await removeFolder(this.#folder);
+  }
+
+  #refuse(variable: DoubtfulVariable): void {
+    const [setting, target] = [describeSetting(variable) ?? text('', ''), describeServer(variable)];
+    this.connections.refuse(
+      text(
+        `A program used ${setting.en}, which points to ${target.en}, outside the sandbox. The connection was blocked, and the test was stopped.`,
+        `有程序使用了 ${setting['zh-cn']}，它指向沙箱之外${target['zh-cn']}。该连接已被拦截，测试已终止。`,
+      ),
+      howToRedirect(this.#app, variable, Object.keys(variable.redirect(0)).join(', ')),
+    );
+  }
+}

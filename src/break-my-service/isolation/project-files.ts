@@ -1,0 +1,82 @@
+/** Lists and reads the files of the user's project, within limits that keep a large repository fast. */
+import { type Dirent, readdirSync, statSync } from 'node:fs';
+import { join, posix, resolve } from 'node:path';
+import { readUserFileSync } from '../../common/platform/files/size-limits.ts';
+import { decodeSource } from '../../common/platform/files/text-encoding.ts';
+import { valueAt } from '../service-file/syntax.ts';
+
+const limits = { files: 30_000, folders: 5000, sourceCharacters: 2 ** 25 } as const;
+/** Dependencies, build output and tests say nothing about how the service is configured. */
+const skippedFolder = /^(?:\..*|node_modules|vendor|venv|site-packages|target|build|__\w+__|tests?|spec|e2e)$/;
+const sourceFile = /(?:\.(?:[cm]?[jt]s|py|go|java|kt|scala|rb|php|cs|rs|exs?|sh|prisma|ya?ml|properties)|Makefile)$/;
+const otherFile = /(?:^|[._-])(?:tests?|spec|conftest|jest|vitest|playwright|compose|lock)[._-]/;
+/** These files often deploy or back up the service, so they count only if a command runs them. */
+const toolFile = /\.sh$|Makefile$|(?:^|\/)(?:scripts|tools|examples|deploy|docker)\//;
+
+export class ProjectFiles {
+  /** Relative to the root, with '/' as the separator. Shallow files come first. */
+  readonly paths: string[] = [];
+  /** The text of the commands that will run, and of the package scripts that they name. */
+  readonly commands: string;
+  readonly #root: string;
+  #sources: string[] | undefined;
+
+  constructor(root: string, commands: readonly string[]) {
+    this.#root = root;
+    this.commands = commands.flatMap((command) => [command, this.#scriptOf(command)]).join('\n');
+    const folders = [''];
+    for (const folder of folders) {
+      for (const entry of this.#entriesOf(folder)) {
+        const path = posix.join(folder, entry.name);
+        if (!entry.isDirectory()) this.paths.push(path);
+        else if (!skippedFolder.test(entry.name) && folders.length < limits.folders) folders.push(path);
+      }
+      if (this.paths.length > limits.files) break;
+    }
+  }
+
+  /** The text of each source file, except tests and unused tools. */
+  get sources(): readonly string[] {
+    let size = 0;
+    this.#sources ??= this.paths.flatMap((path) => {
+      if (size > limits.sourceCharacters || !sourceFile.test(path) || otherFile.test(posix.basename(path))) return [];
+      if (toolFile.test(path) && !mentions(this.commands, posix.basename(path).replace('Makefile', 'make'))) return [];
+      const source = this.read(path);
+      size += source.length;
+      return source;
+    });
+    return this.#sources;
+  }
+
+  /** Returns '' for anything but a readable, regular file. Reading a named pipe could block forever. */
+  read(path: string): string {
+    try {
+      const file = resolve(this.#root, path);
+      return statSync(file).isFile() ? decodeSource(readUserFileSync(file)) : '';
+    } catch {
+      return '';
+    }
+  }
+
+  #scriptOf(command: string): string {
+    const script = /\b(?:npm|pnpm|yarn|bun)(?: run)? ([\w:-]+)/.exec(command)?.[1];
+    try {
+      return script ? String(valueAt(JSON.parse(this.read('package.json')), `$.scripts.${script}`) ?? '') : '';
+    } catch {
+      return '';
+    }
+  }
+
+  #entriesOf(folder: string): Dirent[] {
+    try {
+      return readdirSync(join(this.#root, folder), { withFileTypes: true });
+    } catch {
+      return [];
+    }
+  }
+}
+
+/** Returns whether `text` contains a path or a name that is not part of a longer one. */
+export function mentions(text: string, name: string): boolean {
+  return new RegExp(`(?<![\\w-])${name.replace(/[^\w]/g, '\\$&')}(?![\\w-]|\\.\\w)`, 'i').test(text);
+}

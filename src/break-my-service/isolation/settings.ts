@@ -1,0 +1,64 @@
+/** Finds the server that a setting names, either alone or together with the setting for its host or port. */
+
+import { defaultPorts } from '../../common/protocol/inspector/server-url.ts';
+import { kindAtPort, kindNamed, parseHost, type ServerAddress, serversIn } from '../service-file/server-addresses.ts';
+
+export interface Setting {
+  readonly name: string;
+  readonly value: string;
+  /** The setting's `file:line`. */
+  readonly place: string;
+}
+
+/** Returns the value that is in effect for a name. */
+export type Lookup = (name: string) => string | undefined;
+
+const maxNesting = 8;
+const maxLength = 8192;
+
+/** Expands the placeholders of Spring and dotenv, including their default values. An unknown name remains as it is. */
+export function resolved(value: string, lookup: Lookup): string {
+  let result = value.slice(0, maxLength);
+  for (let depth = 0; depth < maxNesting && result.includes('$'); depth++) {
+    result = result
+      .replace(
+        /\$\{([^${}:]+)(?::-?([^{}]*))?\}|\$([A-Z_]\w*)/g,
+        (whole, name?: string, fallback?: string, bare?: string) => lookup(name ?? bare ?? '') ?? fallback ?? whole,
+      )
+      .slice(0, maxLength);
+  }
+  return result;
+}
+
+const addressName =
+  /^(.*?)(host(?:name|s)?|port|addr(?:ess(?:es)?)?|servers?|nodes|connect[-_]?string|url)(?:\[\d+\])?$/i;
+const databaseName = /(?:^|[_.-])(?:db|database|datasource)(?:[_.-]|host|port)/i;
+/** The sandbox cannot replace these databases, so a service is expected to connect to them directly. */
+const otherDatabase = /mongo|oracle|mssql|sqlserver|influx|dynamo|clickhouse|:(?:27017|1433|1521)$/i;
+
+/** For the name of a host or a port, returns the names of both. */
+export function pairOf(name: string): { readonly host: string; readonly port: string } | undefined {
+  const [, prefix, suffix = ''] = /^(.*?)(host(?:name)?|port)$/i.exec(name) ?? [];
+  if (prefix === undefined) return undefined;
+  const other = (word: string): string => prefix + (suffix === suffix.toUpperCase() ? word.toUpperCase() : word);
+  return /port/i.test(suffix) ? { host: other('host'), port: name } : { host: name, port: other('port') };
+}
+
+export function serversNamedBy(name: string, lookup: Lookup): ServerAddress[] {
+  const read = (one: string): string => resolved(lookup(one) ?? '', lookup).trim();
+  const value = read(name);
+  const inValue = serversIn(value);
+  if (inValue.length > 0 || value === '' || !addressName.test(name)) return inValue;
+  const pair = pairOf(name);
+  const port = Number(pair && read(pair.port)) || undefined;
+  if (pair?.port === name && !port) return [];
+  // A path is the folder of a Unix socket.
+  const hosts = pair ? read(pair.host).replace(/^\/.*/, '') : value;
+  return hosts.split(',').flatMap((written) => {
+    const address = parseHost(written, port ?? 0);
+    if (!address || (!address.port && !/host/i.test(name))) return [];
+    const kind = kindNamed(name) ?? kindAtPort(address.port);
+    if (!kind && (!databaseName.test(name) || otherDatabase.test(`${name}:${address.port}`))) return [];
+    return { kind, host: address.host, port: address.port || defaultPorts[kind ?? 'postgres'] };
+  });
+}

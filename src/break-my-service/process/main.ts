@@ -1,0 +1,65 @@
+/** Runs one session of Break My Service in a dedicated process, so that neither labs nor the editor can stall it. */
+
+import { bypassProxyForLoopback, setEditorProxy } from '../../common/platform/downloads/http-proxy.ts';
+import { withResolvedPaths } from '../../common/platform/files/user-path.ts';
+import { sendToHost, serveRequests } from '../../common/platform/processes/ipc-server.ts';
+import {
+  type AppJob,
+  type AppProcessRequest,
+  appRequest,
+  type JobFinished,
+  type JobResult,
+} from '../../common/protocol/app/process-messages.ts';
+import { parseSettings } from '../../common/protocol/settings.ts';
+import type { Text } from '../../common/protocol/text.ts';
+import { redactedReport } from '../../common/redaction/error-reports.ts';
+import { cleanUpWhenKilled, releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';
+import { runJobs } from '../jobs.ts';
+import { readApp } from '../service-file/read.ts';
+import type { AppSession } from '../session.ts';
+
+async function runJob(session: AppSession, job: AppJob, seconds: number): Promise<JobResult> {
+  if (job.kind === 'search')
+    return { kind: 'search', result: await session.search(job.scenario, { seconds, extent: 'whole' }) };
+  return {
+    kind: 'replay',
+    result: await (job.kind === 'test' ? session.replayTest(job.test) : session.replayCase(job.case)),
+  };
+}
+
+async function runSession({ id, root, file, jobs, ...request }: AppProcessRequest, signal: AbortSignal): Promise<void> {
+  setEditorProxy(request.proxy);
+  const settings = withResolvedPaths(parseSettings(request.settings), root);
+  let current: number | undefined;
+  const options = {
+    app: await readApp(root, file),
+    settings,
+    owner: { window: process.env['DISTRIBUTED_LAB_WINDOW'] ?? `pid-${process.pid}` },
+    signal,
+    progress: (text: Text, part = 0): void =>
+      sendToHost({
+        type: 'progress',
+        id,
+        text,
+        fraction: current === undefined ? undefined : (current + part) / jobs.length,
+      }),
+    log: (text: string): void => sendToHost({ type: 'log', level: 'info', text }),
+  };
+  await runJobs(options, [...jobs.entries()], {
+    async run(session, [index, job]) {
+      current = index;
+      sendToHost<JobFinished>({ type: 'job', job: await runJob(session, job, settings.search.seconds) });
+    },
+    failed: (_, error) =>
+      sendToHost<JobFinished>({ type: 'job', job: { kind: 'error', error: redactedReport(error) } }),
+  });
+}
+
+let running: Promise<void> | undefined;
+
+bypassProxyForLoopback();
+cleanUpWhenKilled();
+await serveRequests(appRequest, { run: (request, signal) => (running ??= runSession(request, signal)) }, async () => {
+  await running?.catch(() => {});
+  await releaseAll();
+});

@@ -1,0 +1,177 @@
+/** Describes a run's faults and what the service did afterward. */
+
+import { isStatement } from '../../common/protocol/command-classification.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { describeTimeSkip } from '../../common/protocol/time-skips.ts';
+import { formatList, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
+import { backgroundRace } from '../run/background-race.ts';
+import type { CaseRun } from '../run/run-case.ts';
+import type { Injected } from '../run/stage.ts';
+import type { Attempt, Step } from '../run/trace.ts';
+import type { HttpResponse } from '../system/http.ts';
+
+export function describeFault({
+  fault: { fault, side, occurrence, ms = 0 },
+  step: { command, attempt, outlives, invoke },
+}: Injected): Text {
+  const who = invoke?.process ?? command.connection.client.id;
+  const name = command.statement.label + (occurrence > 1 ? ` #${occurrence}` : '');
+  const request = (attempt ?? outlives)?.invoke.operation;
+  const within = request ? text(`in ${request}`, `处理 ${request} 时`) : text('in background work', '执行后台任务时');
+  const where = text(
+    `${side} ${name} ${within.en}`,
+    `${within['zh-cn']}，在 ${name} ${side === 'before' ? '之前' : '之后'}`,
+  );
+  switch (fault) {
+    case 'pause':
+      return text(`${who} pauses ${where.en}.`, `${who} ${where['zh-cn']}暂停。`);
+    case 'crash':
+      return text(`${who} crashes ${where.en}.`, `${who} ${where['zh-cn']}宕机。`);
+    case 'drop-reply':
+      return text(
+        `The server runs ${who}'s ${name} ${within.en}, but the reply is lost.`,
+        `${who} ${within['zh-cn']}发出的 ${name} 已被服务器执行，但响应丢失。`,
+      );
+    case 'skip-time': {
+      const skip = describeTimeSkip(ms * 1e6);
+      return text(
+        `${who} pauses ${where.en} while ${skip.en}.`,
+        `${who} ${where['zh-cn']}暂停，其间${skip['zh-cn']}。`,
+      );
+    }
+  }
+}
+
+/** Returns whether a request or a driver sent the command with the dropped reply again. */
+export function wasResent({
+  stage: {
+    injected: [first],
+    trace,
+  },
+}: CaseRun): boolean {
+  if (first?.fault.fault !== 'drop-reply') return false;
+  const { step } = first;
+  const isRepeat = (args: unknown): boolean => JSON.stringify(args) === JSON.stringify(step.command.args);
+  return [...trace.steps.values()].some(
+    ({ parent, time = 0, command }) => parent === step.parent && time > (step.time ?? 0) && isRepeat(command.args),
+  );
+}
+
+/** Returns when a fault began, in nanoseconds. */
+export const faultTime = ({ fault, step }: Injected): number =>
+  fault.side === 'before' ? step.issuedAt : (step.time ?? 0);
+
+const maxListed = 3;
+
+/**
+ * Names the writes that follow a fault. It prefers those that failed, and then a request's writes to the same table or key.
+ * For background work it prefers SQL, because the other commands are usually a queue's bookkeeping.
+ */
+function writesAfter(injected: Injected, steps: readonly Step[]): Text | undefined {
+  const { subjects } = injected.step.command.statement;
+  const writes = steps.filter(
+    ({ after, time = 0, command }) =>
+      after && time > faultTime(injected) && ['write', 'commit'].includes(command.statement.role),
+  );
+  const related = writes.filter(({ attempt, command }) =>
+    attempt ? command.statement.subjects.some((one) => subjects.includes(one)) : isStatement(command.operation),
+  );
+  const best = [writes.filter(({ reply }) => reply?.error), related, writes].find((some) => some.length > 0);
+  return best && formatList([...new Set(best.map(({ command }) => command.statement.label))].slice(0, maxListed));
+}
+
+function describeResult({ status, failure }: Partial<HttpResponse> = {}): Text {
+  if (!status) return text('did not respond', '没有响应');
+  if (!failure) return text(`returned ${status}`, `返回 ${status}`);
+  const { httpStatus, detail } = failure;
+  return text(`returned a failure (${httpStatus} with ${detail})`, `返回失败（${httpStatus}，${detail}）`);
+}
+
+/** Explains a violation in a run without faults. */
+export function describeFaultFree({ planned, stage }: CaseRun): Text {
+  const [first, second] = backgroundRace(stage.trace) ?? [];
+  if (first && second) {
+    const [one, other] = [first, second].map(({ invoke }) => invoke?.process);
+    const { label } = first.command.statement;
+    return text(
+      `No fault was injected. Background work in both ${one} and ${other} got the same result from ${label} before either wrote, so the two raced.`,
+      `没有注入故障。${one} 和 ${other} 的后台任务在任何一方写入之前，都从 ${label} 得到了相同的结果，两者发生了竞争。`,
+    );
+  }
+  const { order } = planned;
+  const how =
+    order.length > 1
+      ? text(
+          `, and the requests ran one at a time in the order ${order.join(', ')}`,
+          `，请求按 ${order.join('、')} 的顺序逐个运行`,
+        )
+      : text('', '');
+  return text(
+    `No fault was injected${how.en}. Either the service or the invariant is wrong. Also check the seed data, and increase "settle" if background work needs more time.`,
+    `没有注入故障${how['zh-cn']}。要么服务有错，要么不变量有错。另请检查初始数据；如果后台任务需要更多时间，请调大 "settle"。`,
+  );
+}
+
+/** Describes what the requests did during a pause, how each attempt ended, and what background work did after a fault. */
+export function describeReaction(run: CaseRun): Text {
+  const { trace, injected } = run.stage;
+  const stepsOf = (attempt?: Attempt): Step[] => [...trace.steps.values()].filter((step) => step.attempt === attempt);
+  const endOf = ({ invoke }: Attempt): number =>
+    trace.events.findLastIndex((event) => 'op' in event && event.op === invoke.op);
+  const blocked: Text[] = [];
+  const endings = trace.attempts
+    .toSorted((a, b) => endOf(a) - endOf(b))
+    .map((attempt) => {
+      const {
+        invoke: { process, operation },
+        response,
+        request,
+      } = attempt;
+      const own = injected.find(({ step }) => step.attempt === attempt);
+      const steps = stepsOf(attempt).filter(({ after }) => after);
+      const result = describeResult(response);
+      const say = (en: string, zh: string): Text => text(`${en} and ${result.en}.`, `${zh}，${result['zh-cn']}。`);
+      if (trace.attempts.find((one) => one.request === request) !== attempt)
+        return say(`${process} received a retry of ${operation}`, `${process} 收到 ${operation} 的重试`);
+      const label = own?.step.command.statement.label;
+      if (own && wasResent(run)) return say(`${process} sent ${label} again`, `${process} 再次发送 ${label}`);
+      if (own?.fault.fault === 'pause' || own?.fault.fault === 'skip-time') {
+        const writes = writesAfter(own, steps);
+        return writes
+          ? say(`${process} resumed, sent ${writes.en},`, `${process} 恢复后发送 ${writes['zh-cn']}`)
+          : say(`${process} resumed`, `${process} 恢复运行`);
+      }
+      if (!steps[0]?.overtakes) return say(`${process} received ${operation}`, `${process} 收到 ${operation}`);
+      const next = steps.find(({ overtakes }) => !overtakes)?.command.statement.label;
+      if (!next)
+        return say(`During the pause, ${process} ran ${operation}`, `暂停期间，${process} 执行了 ${operation}`);
+      blocked.push(
+        text(
+          `During the pause, ${process} ran ${operation} until it had to wait at ${next}.`,
+          `暂停期间，${process} 执行 ${operation}，直到在 ${next} 处等待。`,
+        ),
+      );
+      return say(`${process} continued`, `${process} 继续执行`);
+    });
+  const [first] = injected;
+  const early =
+    first &&
+    writesAfter(
+      first,
+      stepsOf().filter(({ overtakes }) => overtakes),
+    );
+  if (early) {
+    const overtook = text(
+      `During the pause, background work sent ${early.en}.`,
+      `暂停期间，后台任务发送了 ${early['zh-cn']}。`,
+    );
+    return joinSentences([overtook, ...blocked, ...endings]);
+  }
+  const writes = first && writesAfter(first, stepsOf());
+  const background = writes
+    ? text(`After the fault, background work sent ${writes.en}.`, `故障之后，后台任务发送了 ${writes['zh-cn']}。`)
+    : first &&
+      !(first.step.attempt ?? first.step.outlives) &&
+      text('After the fault, background work wrote nothing.', '故障之后，后台任务没有写入任何数据。');
+  return joinSentences([...blocked, ...endings, ...(background ? [background] : [])]);
+}

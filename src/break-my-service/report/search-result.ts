@@ -1,0 +1,104 @@
+/** Turns a scenario's search into its result, and saves the history and the regression test. */
+
+import type { AppSearchResult } from '../../common/protocol/app/results.ts';
+import { errorMessage } from '../../common/protocol/errors.ts';
+import { withoutFailures } from '../../common/protocol/injection-results.ts';
+import { text } from '../../common/protocol/text.ts';
+import type { CaseRun } from '../run/run-case.ts';
+import type { ScenarioRunner } from '../search/scenario-runner.ts';
+import type { ScenarioSearch } from '../search/search-scenario.ts';
+import { AppFileError } from '../service-file/app-file-error.ts';
+import { portablePath, saveTest } from '../service-file/saved-tests.ts';
+import { describeFault } from './descriptions.ts';
+import { explain, saveHistory } from './explain.ts';
+import { scopeOf } from './scope.ts';
+
+/** @throws AppFileError if the search found no failure because it tested nothing. */
+export async function searchResultOf(
+  runner: ScenarioRunner,
+  { map, tries, ms, pairsRun, failure, unconfirmed = [], gaps }: ScenarioSearch,
+  seed: number,
+): Promise<AppSearchResult> {
+  const { scenario, warnings, notes, baseline, deployment } = runner;
+  const { app, signal, isolation, credentials } = deployment.sandbox;
+  // A bypass interrupts the search as a cancellation does, but it is an error.
+  await isolation.connections.check();
+  if (!failure && !signal.aborted && gaps.length + unconfirmed.length === 0) {
+    notes.push(...runner.effects.requireTested(baseline.runs));
+    if (map.withOutcome('holds').length + map.withOutcome('untried').length === 0) throw noFaultApplies(runner);
+  }
+  notes.push(...isolation.notes);
+  const run = failure?.run ?? (baseline.runs[0] as CaseRun);
+  const verdict = explain(run, failure?.replays ?? { of: 0, failed: 0 });
+  const history = await saveHistory(run, verdict);
+  const result = {
+    scenario,
+    warnings,
+    notes,
+    history,
+    cases: map.cases,
+    ...(signal.aborted && { interrupted: true as const }),
+  };
+  const common = { seed, tries, ms, places: map.places };
+  if (!failure) {
+    const all = map.pairs.length;
+    if (pairsRun < all) {
+      notes.push(
+        text(
+          `The search ran ${pairsRun} of ${all} interleavings with two pauses. Increase the time limit to run the rest.`,
+          `含两次暂停的交错顺序共 ${all} 种，已运行 ${pairsRun} 种。如需运行其余部分，请增加时间上限。`,
+        ),
+      );
+    }
+    const doubts = unconfirmed.length > 0 ? { unconfirmed: [...unconfirmed], places: withoutFailures(map.places) } : {};
+    const untried = gaps.length > 0 ? { untriedSituations: [...gaps] } : {};
+    return { ...result, scope: scopeOf(runner, map), search: { found: false, ...common, ...untried, ...doubts } };
+  }
+  const { injected } = run.stage;
+  const test = await saveTest(app.root, {
+    format: 1,
+    app: portablePath(app.root, app.file),
+    invariant: verdict.finding?.invariant ?? '',
+    description: credentials.json(verdict.diagnosis?.fault ?? verdict.sentence),
+    ...run.planned,
+  }).catch((error: unknown) => {
+    notes.push(
+      text(
+        `The regression test could not be saved: ${errorMessage(error)}`,
+        `无法保存回归测试：${errorMessage(error)}`,
+      ),
+    );
+    return undefined;
+  });
+  return {
+    ...result,
+    test,
+    search: {
+      found: true,
+      ...common,
+      schedule: failure.original.stage.injected.map(describeFault),
+      shrunk: injected.map(describeFault),
+      faults: injected.map(({ fault: { fault, ...point }, step: { command } }) => ({
+        kind: fault,
+        target: command.connection.client.id,
+        command: command.statement.label,
+        ...point,
+      })),
+      playbacks: failure.replays,
+      verdict,
+      file: history,
+    },
+  };
+}
+
+function noFaultApplies({ scenario, deployment: { sandbox } }: ScenarioRunner): AppFileError {
+  return new AppFileError(
+    sandbox.app,
+    ['scenarios', scenario, 'together'],
+    text('the scenario tested nothing, because no fault could be injected', '该场景没有起到测试作用：无法注入任何故障'),
+    text(
+      'Check "faults" and "ignore". A pause needs a second request or background work, a crash needs a write, and a time skip needs a lease or "skipTime".',
+      '请检查 "faults" 和 "ignore"。暂停需要第二个请求或后台任务，宕机需要写入操作，时间跳跃需要租约或 "skipTime"。',
+    ),
+  );
+}

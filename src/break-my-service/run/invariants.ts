@@ -1,0 +1,174 @@
+/** Evaluates a scenario's invariants against the servers and the responses. */
+
+import type { OffendingRows } from '../../common/protocol/app/evidence.ts';
+import { errorMessage } from '../../common/protocol/errors.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { processRedactor } from '../../common/redaction/process-secrets.ts';
+import type { QueryResult } from '../../servers/core/app-data.ts';
+import { AppFileError } from '../service-file/app-file-error.ts';
+import { stringifyExact } from '../service-file/exact-json.ts';
+import type { AppScenario } from '../service-file/schema.ts';
+import { matchesStatus, parseCondition, type ResponseCondition } from '../service-file/syntax.ts';
+import { countVariable, expand, type Variables, variablesIn } from '../service-file/variables.ts';
+import { launchOf } from '../system/environment.ts';
+import { parsedBody } from '../system/http.ts';
+import { databaseOf } from '../system/sandbox.ts';
+import { startProgram } from '../system/start-program.ts';
+import type { Violation } from './checker.ts';
+import type { AppStage } from './stage.ts';
+import type { Attempt } from './trace.ts';
+
+const limits = { rows: 20, valueLength: 200, commandSeconds: 60, bodyForCommands: 4000 } as const;
+
+interface Context {
+  readonly stage: AppStage;
+  readonly name: string;
+  readonly scenario: AppScenario;
+  readonly variables: Variables;
+  /** The last attempt of each request, in the order of `together`. */
+  readonly attempts: readonly Attempt[];
+}
+
+/** Returns the last attempt of each request, in the order of `together`. */
+export function finalAttempts({ trace }: AppStage): Attempt[] {
+  return [...new Map(trace.attempts.map((attempt) => [attempt.request, attempt])).values()].sort(
+    (a, b) => a.request - b.request,
+  );
+}
+
+/**
+ * Returns the first violation.
+ * @throws AppFileError if an invariant cannot be evaluated.
+ */
+export async function evaluateInvariants(
+  stage: AppStage,
+  name: string,
+  scenario: AppScenario,
+  saved: Variables,
+): Promise<Violation | undefined> {
+  const attempts = finalAttempts(stage);
+  const variables: Record<string, unknown> = { ...saved, port: stage.deployment.named('A').port };
+  for (const variable of variablesIn(JSON.stringify([scenario.noRows, scenario.commands]))) {
+    const status = countVariable.exec(variable)?.[1];
+    if (status) variables[variable] = attempts.filter(({ response }) => matchesStatus(status, response?.status)).length;
+  }
+  const context = { stage, name, scenario, variables, attempts };
+  return (await queries(context)) ?? conditions(context) ?? (await commands(context));
+}
+
+function tableOf({ columns, rows }: QueryResult): OffendingRows {
+  const cell = (value: string | null, i: number): string | null => {
+    // The column's name tells the redactor whether the value is a password.
+    const [shown = null] = Object.values(
+      processRedactor().json({ [columns[i] ?? '']: value }) as Record<string, string | null>,
+    );
+    return shown && shown.length > limits.valueLength ? `${shown.slice(0, limits.valueLength)}…` : shown;
+  };
+  return { columns, values: rows.slice(0, limits.rows).map((row) => row.map(cell)), total: rows.length };
+}
+
+async function queries({ stage, name, scenario, variables }: Context): Promise<Violation | undefined> {
+  const { sandbox } = stage.deployment;
+  for (const [invariant, entry] of Object.entries(scenario.noRows ?? {})) {
+    const { query, server } = typeof entry === 'string' ? { query: entry, server: undefined } : entry;
+    const invalid = (why: Text): AppFileError =>
+      new AppFileError(sandbox.app, ['scenarios', name, 'noRows', invariant], why);
+    const database = databaseOf(sandbox, server);
+    const sql = expand(query, variables, database?.escape);
+    const result = await database?.query?.(sql).catch((error: unknown) => {
+      throw invalid(
+        text(
+          `the query "${invariant}" failed: ${errorMessage(error)}`,
+          `查询“${invariant}”执行失败：${errorMessage(error)}`,
+        ),
+      );
+    });
+    const count = result?.rows.length ?? 0;
+    if (!result || result.columns.length + count === 0) {
+      throw invalid(
+        text(
+          `"${invariant}" must be one query that selects at least one column`,
+          `“${invariant}”必须是一条至少返回一列的查询`,
+        ),
+      );
+    }
+    if (count === 0) continue;
+    const observed = text(`the query returned ${count} ${count === 1 ? 'row' : 'rows'}`, `查询返回了 ${count} 行`);
+    return { kind: 'noRows', invariant, observed, rows: tableOf(result) };
+  }
+  return undefined;
+}
+
+export function countMatches({ status, containing }: ResponseCondition, attempts: readonly Attempt[]): number {
+  return attempts.filter(
+    ({ response }) => matchesStatus(status, response?.status) && response?.body.includes(containing),
+  ).length;
+}
+
+/** A fault may make any request fail, so a disrupted run is checked only for too many responses below 500. */
+function conditions({ stage: { isDisrupted }, scenario, attempts }: Context): Violation | undefined {
+  for (const [invariant, condition] of Object.entries(scenario.responses ?? {})) {
+    const parsed = parseCondition(condition);
+    const { min, max, status } = parsed;
+    const count = countMatches(parsed, attempts);
+    if (isDisrupted ? count <= max || status.startsWith('5') : count >= min && count <= max) continue;
+    const rows = attempts.map(({ invoke, response }) => [
+      invoke.process,
+      invoke.operation,
+      response?.failure
+        ? `${response.failure.httpStatus} → ${response.status}`
+        : (response?.status?.toString() ?? null),
+      response?.body ?? null,
+    ]);
+    const observed = text(`expected ${condition}, but got ${count}`, `要求 ${condition}，实际有 ${count} 个`);
+    return {
+      kind: 'responses',
+      invariant,
+      observed,
+      rows: tableOf({ columns: ['instance', 'request', 'status', 'body'], rows }),
+    };
+  }
+  return undefined;
+}
+
+async function commands({
+  stage: { deployment },
+  name,
+  scenario,
+  variables,
+  attempts,
+}: Context): Promise<Violation | undefined> {
+  const { app, endpoints, signal } = deployment.sandbox;
+  for (const [invariant, command] of Object.entries(scenario.commands ?? {})) {
+    const responses = attempts.map(({ response }) =>
+      response?.status
+        ? {
+            status: response.status,
+            body: parsedBody({ ...response, body: response.body.slice(0, limits.bodyForCommands) }),
+          }
+        : { status: null, body: null },
+    );
+    const launch = launchOf(deployment.sandbox, command, endpoints, { ...variables, port: deployment.named('A').port });
+    const env = { ...launch.env, DLAB_RESPONSES: stringifyExact(responses) };
+    const who = text(`The command "${invariant}"`, `命令“${invariant}”`);
+    const program = startProgram(deployment.sandbox, { ...launch, env }, endpoints, () => {}, who);
+    const seconds = limits.commandSeconds;
+    const timeout = new AbortController();
+    const timer = setTimeout(() => {
+      const why = text(
+        `the command "${invariant}" did not exit within ${seconds} s`,
+        `命令“${invariant}”在 ${seconds} 秒内没有退出`,
+      );
+      timeout.abort(new AppFileError(app, ['scenarios', name, 'commands', invariant], why));
+    }, seconds * 1000);
+    const ending = await program.finish(AbortSignal.any([signal, timeout.signal])).finally(() => clearTimeout(timer));
+    if (program.succeeded) continue;
+    return {
+      kind: 'commands',
+      invariant,
+      observed: text(`the command ${ending.en}`, `命令${ending['zh-cn']}`),
+      output: program.output,
+    };
+  }
+  return undefined;
+}

@@ -1,0 +1,172 @@
+/** Sends the requests of `together`, retries them as their callers would, and detects when they are blocked. */
+
+import { text } from '../../common/protocol/text.ts';
+import { abbreviateText } from '../../inspector/abbreviate.ts';
+import type { AppRequest } from '../service-file/schema.ts';
+import { parseDuration } from '../service-file/syntax.ts';
+import type { Variables } from '../service-file/variables.ts';
+import { instanceNames } from '../system/deployment.ts';
+import { describeResponse, type Exchange, type HttpResponse, startRequest } from '../system/http.ts';
+import { withOutcome } from '../system/outcome.ts';
+import type { ServiceProcess } from '../system/service-process.ts';
+import type { AppStage } from './stage.ts';
+import type { Attempt } from './trace.ts';
+
+export const defaultRequestTimeout = '15s';
+const maxAttempts = 3;
+/** The most times that a run skips time to free a blocked request. */
+const maxRescues = 3;
+
+/** All times are in milliseconds. */
+const timing = {
+  poll: 5,
+  /** A request that is silent after a Redis or ZooKeeper command is probably waiting for a lock. */
+  silentAfterKey: 250,
+  /** Any other silence is more likely to be slow code. */
+  silent: 1000,
+  /** How long a process gets to exit or to answer a readiness request after it has lost a connection. */
+  recovery: 1000,
+} as const;
+
+export class Requests {
+  /** The processes that are still working on a request that timed out. */
+  readonly stuck = new Set<ServiceProcess>();
+  readonly #stage: AppStage;
+  readonly #definitions: readonly AppRequest[];
+  readonly #variables: Variables;
+  readonly #open = new Map<Attempt, Exchange & { readonly instance: ServiceProcess }>();
+  /** When a pause was last in effect, in nanoseconds. Timeouts do not count paused time. */
+  #pausedAt = 0;
+  #rescues = 0;
+
+  constructor(stage: AppStage, definitions: readonly AppRequest[], variables: Variables) {
+    this.#stage = stage;
+    this.#definitions = definitions;
+    this.#variables = variables;
+  }
+
+  /** Sends a request to the less busy instance. If both are equally busy, they take turns. */
+  start(request: number): void {
+    const { deployment, trace } = this.#stage;
+    const [next, other] = [0, 1].map((i) => deployment.named(instanceNames[(trace.attempts.length + i) % 2] ?? '')) as [
+      ServiceProcess,
+      ServiceProcess,
+    ];
+    const load = (one: ServiceProcess): number =>
+      [...this.#open].reduce((sum, [{ resumed }, { instance }]) => sum + (instance === one ? (resumed ? 2 : 1) : 0), 0);
+    const instance = load(other) < load(next) ? other : next;
+    const definition = this.#definitions[request - 1] as AppRequest;
+    const attempt = trace.beginAttempt(request, definition, instance.gateway);
+    const exchange = startRequest(instance, definition, this.#variables);
+    this.#open.set(attempt, { ...exchange, instance });
+    void exchange.response.then((response) => {
+      trace.endAttempt(
+        attempt,
+        withOutcome(response, deployment.sandbox.app.config.outcome, this.#stage.lostReply(attempt)),
+      );
+      this.#stage.wake();
+    });
+  }
+
+  /** Waits until every request has ended or, during a pause, can make no further progress. */
+  async advance(): Promise<void> {
+    const stage = this.#stage;
+    for (;;) {
+      for (const [attempt, { instance }] of this.#open)
+        if (attempt.response) await this.#ended(attempt, attempt.response, instance);
+      const running = [...this.#open.keys()].filter(({ resumed }) => !resumed);
+      const isPaused = stage.pauses.length > 0;
+      const isBlocked =
+        (isPaused || stage.isDamaged) && (await Promise.all(running.map((one) => this.#isBlocked(one)))).every(Boolean);
+      if (running.length === 0 || (isPaused && isBlocked)) return stage.supervise();
+      if (isBlocked) await this.#rescue();
+      this.#enforceTimeout(running);
+      if (!running.some(({ response, resumed }) => response || resumed)) await stage.wait(timing.poll);
+    }
+  }
+
+  /** Ends the oldest pause. */
+  resume(): void {
+    this.#pausedAt = this.#stage.trace.now();
+    this.#stage.pauses.shift()?.();
+  }
+
+  async #ended(attempt: Attempt, response: HttpResponse, instance: ServiceProcess): Promise<void> {
+    const stage = this.#stage;
+    const { request } = attempt;
+    const { send, retry, mayRefuse } = this.#definitions[request - 1] as AppRequest;
+    const { status } = response;
+    this.#open.delete(attempt);
+    const lostReply = stage.lostReply(attempt);
+    if ((lostReply || status === undefined) && !instance.isStopped) await this.#untilRecovered(instance);
+    await stage.supervise();
+    if (lostReply) await stage.expireLeases();
+    if (status !== undefined && (status < 500 || mayRefuse?.includes(status))) return;
+    if (!stage.isDisrupted && !this.stuck.has(instance)) {
+      const failed = [...stage.trace.steps.values()].find(
+        (step) => step.attempt === attempt && step.after && step.reply?.error,
+      );
+      const result = [
+        describeResponse(response),
+        ...(failed?.reply?.error ? [abbreviateText(failed.reply.error.message, 200)] : []),
+      ].join('; ');
+      const when =
+        stage.injected.length > 0
+          ? text('when requests overlapped', '在请求并发时')
+          : text('with no fault injected', '在未注入故障时');
+      stage.warnings.add({
+        name: status === undefined ? 'no-response' : '5xx',
+        message: text(`${send} failed ${when.en} (${result}).`, `${send} ${when['zh-cn']}失败（${result}）。`),
+        line: failed?.invoke?.line,
+      });
+    }
+    if (retry && stage.trace.attempts.filter((one) => one.request === request).length < maxAttempts)
+      this.start(request);
+  }
+
+  /** An unhandled connection error can end a process just after it has responded. */
+  async #untilRecovered(instance: ServiceProcess): Promise<void> {
+    const deadline = performance.now() + timing.recovery;
+    while (!instance.program.ending && performance.now() < deadline && (await instance.obstacle(timing.recovery))) {
+      await this.#stage.wait(10 * timing.poll);
+    }
+  }
+
+  async #isBlocked({ step, progressAt, isSpinning, response }: Attempt): Promise<boolean> {
+    const { trace, behavior, deployment } = this.#stage;
+    const silence = (trace.now() - progressAt) / 1e6;
+    if (response || silence < timing.poll) return false;
+    if (isSpinning) return true;
+    const connection = step?.command.connection;
+    const server = connection && deployment.sandbox.data.get(connection.kind);
+    if (connection?.session && !step?.reply && (await server?.isWaiting?.(connection.session))) return true;
+    return silence > 3 * behavior.longestStep + (server?.expiring ? timing.silentAfterKey : timing.silent);
+  }
+
+  /** Lets time pass for a request that waits for a lock whose holder crashed or never learned that it has the lock. */
+  async #rescue(): Promise<void> {
+    const stage = this.#stage;
+    if (this.#rescues++ >= maxRescues) return;
+    const isSpinning = [...this.#open.keys()].some((attempt) => attempt.isSpinning);
+    if (!(await stage.expireLeases()) && isSpinning && stage.skips.length > 0)
+      await stage.skipTime(Math.min(...stage.skips));
+    stage.resetProgress();
+  }
+
+  #enforceTimeout(running: readonly Attempt[]): void {
+    const { trace, warnings, deployment } = this.#stage;
+    const limit = deployment.sandbox.app.config.requestTimeout ?? defaultRequestTimeout;
+    for (const attempt of running) {
+      const { invoke, step } = attempt;
+      const exchange = this.#open.get(attempt);
+      if (!exchange || trace.now() - Math.max(invoke.time, this.#pausedAt) < parseDuration(limit) * 1e6) continue;
+      exchange.cancel('timeout');
+      this.stuck.add(exchange.instance);
+      const message = text(
+        `${invoke.operation} got no response within ${limit}.`,
+        `${invoke.operation} 在 ${limit} 内没有收到响应。`,
+      );
+      warnings.add({ name: 'no-response', message, line: step?.invoke?.line });
+    }
+  }
+}

@@ -1,0 +1,95 @@
+/** Runs one case of a scenario as a test plan, on clean data. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { AppCase } from '../../common/protocol/app/cases.ts';
+import type { AppWarning } from '../../common/protocol/app/results.ts';
+import type { Verdict } from '../../common/protocol/history.ts';
+import { type PlanSteps, runCheckers, runWorkload } from '../../engine/plan.ts';
+import { measureLoad } from '../../engine/scheduling/machine-load.ts';
+import type { AppScenario } from '../service-file/schema.ts';
+import type { Deployment } from '../system/deployment.ts';
+import { type TableChanges, watchTables } from '../system/table-changes.ts';
+import type { Behavior } from './behavior.ts';
+import { checkInvariants, type Violation, violationEvent } from './checker.ts';
+import { injectFaults, measureLeases } from './injectors.ts';
+import { runSetup } from './setup.ts';
+import { AppStage } from './stage.ts';
+import { mayBeUnsettled } from './unsettled.ts';
+import { Workload } from './workload.ts';
+
+export interface CaseRun {
+  readonly planned: AppCase;
+  readonly stage: AppStage;
+  readonly startedAt: Date;
+  readonly verdict: Verdict;
+  readonly violation: Violation | undefined;
+  readonly warnings: readonly AppWarning[];
+  /** What the requests and background work changed. Only runs with the purpose 'observe' have it. */
+  readonly tableChanges?: TableChanges | undefined;
+}
+
+export interface RunMode {
+  /** 'observe' waits for unknown background work, and 'measure' looks for leases. Neither injects faults. */
+  readonly purpose?: 'observe' | 'measure';
+  readonly mayUseSpare?: boolean;
+}
+
+/** Returns whether every planned fault was injected. */
+export const isReached = ({ planned, stage }: CaseRun): boolean => stage.injected.length === planned.faults.length;
+
+/** Returns whether a run's violation needs no replay, because a slow service cannot explain it. */
+export const isEvident = ({ stage, violation }: CaseRun): boolean =>
+  violation !== undefined && !mayBeUnsettled(stage, violation);
+
+/** @throws HumanError if the service or its file is at fault, or the signal's reason. */
+export function runCase(
+  deployment: Deployment,
+  behavior: Behavior,
+  planned: AppCase,
+  { purpose, mayUseSpare = false }: RunMode,
+): Promise<CaseRun> {
+  const { app, signal } = deployment.sandbox;
+  const scenario = app.config.scenarios[planned.scenario] as AppScenario;
+  signal.throwIfAborted();
+  return deployment.withCleanState(async () => {
+    const variables = planned.order.length > 0 ? await runSetup(deployment, planned.scenario) : {};
+    // A setup request may still release a lock after it has responded.
+    if (scenario.before && (purpose || behavior.reaction > 0)) await delay(20);
+    const changes =
+      purpose === 'observe' && planned.order.length > 0 ? await watchTables(deployment.sandbox) : undefined;
+    const startedAt = new Date();
+    const stage = new AppStage(deployment, behavior, mayUseSpare);
+    const workload = new Workload(stage, scenario, variables);
+    const plan: PlanSteps<AppStage> = {
+      workload: () => workload.run(planned, purpose === 'observe'),
+      faults: [purpose === 'measure' ? measureLeases : injectFaults(planned.faults)],
+      checkers: [checkInvariants],
+    };
+    deployment.observer = stage;
+    let warnings: AppWarning[];
+    let wasBusy: boolean;
+    const endMeasurement = measureLoad();
+    try {
+      await runWorkload(plan, stage, signal);
+    } finally {
+      deployment.observer = undefined;
+      wasBusy = endMeasurement();
+      warnings = stage.warnings.finish(stage.injected.map(({ fault }) => fault));
+    }
+    for (const instance of workload.requests.stuck) await instance.stop();
+    const forbidden = warnings.find(({ name }) => app.config.failOn?.some((one) => one === name || one === 'warnings'));
+    const violation =
+      workload.violation ?? (forbidden && { kind: 'failOn', invariant: forbidden.name, observed: forbidden.message });
+    const { trace } = stage;
+    if (violation) trace.record(violationEvent(violation, app.servers[0] ?? '', trace.now()));
+    const result = runCheckers(plan.checkers, trace.events);
+    const verdict: Verdict = {
+      type: 'verdict',
+      index: trace.events.length,
+      time: trace.now(),
+      expected: !violation,
+      ...result,
+      ...(wasBusy && mayBeUnsettled(stage, violation) && { busy: true }),
+    };
+    return { planned, stage, startedAt, verdict, violation, warnings, tableChanges: await changes?.() };
+  });
+}

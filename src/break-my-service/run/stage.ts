@@ -1,0 +1,209 @@
+/** Controls the service during one run: observes its commands, pauses and kills its processes, and skips time. */
+
+import type { AppFault, AppPoint } from '../../common/protocol/app/cases.ts';
+import { isDatabase } from '../../common/protocol/server-kinds.ts';
+import { text } from '../../common/protocol/text.ts';
+import { wholeSystem } from '../../common/protocol/time-skips.ts';
+import { commandText } from '../../servers/instrumentation/crash-points.ts';
+import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
+import { parseDuration } from '../service-file/syntax.ts';
+import type { Deployment } from '../system/deployment.ts';
+import type { AppCommand, AppConnection, Interceptor } from '../system/gateway.ts';
+import type { ServiceProcess } from '../system/service-process.ts';
+import { keyFamily } from '../system/statements.ts';
+import type { Behavior } from './behavior.ts';
+import { type Attempt, type Step, Trace } from './trace.ts';
+import { RunWarnings } from './warnings.ts';
+
+export interface Injected {
+  readonly fault: AppFault;
+  readonly step: Step;
+}
+
+/** Called at each injection point. The command or its reply waits for the returned promise. */
+export type PointListener = (point: AppPoint, step: Step) => Promise<void> | undefined;
+
+/** A key that lives longer than this is data rather than a lease. In milliseconds. */
+export const longestLease = 3600e3;
+
+/** Returns a whole number of seconds, in milliseconds, that is longer than a lease. */
+export const pastLease = (ms: number): number => (Math.ceil(ms / 1000) + 1) * 1000;
+
+export class AppStage implements Interceptor {
+  readonly deployment: Deployment;
+  readonly behavior: Behavior;
+  readonly trace: Trace;
+  readonly warnings: RunWarnings;
+  readonly injected: Injected[] = [];
+  /** The functions that end the current pauses, oldest first. */
+  readonly pauses: (() => void)[] = [];
+  /** The durations in the service file's `skipTime`, in milliseconds. */
+  readonly skips: readonly number[];
+  onPoint: PointListener | undefined;
+  /** Whether a spare replaced a process, so that the service's startup code did not run. */
+  usedSpare = false;
+  /** Whether a process has lost a connection or session, or was replaced. */
+  isDamaged = false;
+  readonly #mayUseSpare: boolean;
+  /** The faults whose effects are still being applied. */
+  #work: Promise<unknown> = Promise.resolve();
+  #wake: (() => void) | undefined;
+
+  constructor(deployment: Deployment, behavior: Behavior, mayUseSpare: boolean) {
+    const { config } = deployment.sandbox.app;
+    this.deployment = deployment;
+    this.behavior = behavior;
+    this.trace = new Trace(behavior, config.ignore);
+    this.warnings = new RunWarnings(deployment, () => this.trace.now());
+    this.skips = (config.skipTime ?? []).map(parseDuration);
+    this.#mayUseSpare = mayUseSpare;
+  }
+
+  /** Whether a fault other than a pause was injected. A pause only selects an interleaving. */
+  get isDisrupted(): boolean {
+    return this.injected.some(({ fault }) => fault.fault !== 'pause');
+  }
+
+  /** Returns whether the reply to one of an attempt's commands was dropped. */
+  lostReply(attempt: Attempt): boolean {
+    return this.injected.some(({ fault, step }) => fault.fault === 'drop-reply' && step.attempt === attempt);
+  }
+
+  async before(command: AppCommand): Promise<void> {
+    const step = this.trace.stepOf(command, true);
+    // A paused request sends nothing, even on its other connections.
+    if (step.attempt?.resumed) await step.attempt.resumed;
+    if (step.before) await this.onPoint?.(step.before, step);
+    if (command.connection.socket.destroyed) return;
+    this.trace.sent(step);
+    this.warnings.sent(command);
+  }
+
+  after(command: AppCommand, reply: DecodedReply | undefined): Promise<void> | undefined {
+    const step = this.trace.stepOf(command, false);
+    if (reply) {
+      this.trace.replied(step, reply);
+      this.warnings.replied(command, reply);
+    }
+    const held = step.after && this.onPoint?.(step.after, step);
+    if (!held) this.trace.completed(step, reply);
+    return held;
+  }
+
+  closed(connection: AppConnection): void {
+    this.warnings.closed(connection);
+  }
+
+  /** Ends the current {@link wait}. */
+  wake(): void {
+    this.#wake?.();
+  }
+
+  /** Waits until a request ends or a fault is injected, for at most `ms` milliseconds. */
+  async wait(ms: number): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, Math.max(ms, 0)).unref();
+    this.#wake = resolve;
+    await promise;
+    clearTimeout(timer);
+    this.deployment.sandbox.signal.throwIfAborted();
+    await this.#work;
+  }
+
+  /** Applies a fault's effect after any earlier one. The workload waits for it, and receives its error. */
+  apply(effect: () => Promise<unknown>): Promise<void> {
+    this.#work = this.#work.then(effect);
+    this.wake();
+    return this.#work.then(
+      () => {},
+      () => {},
+    );
+  }
+
+  /** Resolves when the workload ends the pause. */
+  pause(step: Step, side: AppPoint['side']): Promise<void> {
+    const {
+      attempt,
+      parent,
+      command: { connection, operation, args },
+    } = step;
+    const at = { side, operation, service: connection.server, words: commandText(args).slice(0, 200), parent };
+    const end = this.trace.fault('stop', connection.client.id, at);
+    const { promise, resolve } = Promise.withResolvers<void>();
+    if (attempt) attempt.resumed = promise;
+    this.pauses.push(() => {
+      end();
+      if (attempt) attempt.resumed = undefined;
+      this.resetProgress();
+      resolve();
+    });
+    this.wake();
+    return promise;
+  }
+
+  /** Gives blocked requests time to notice that they can continue. */
+  resetProgress(): void {
+    for (const attempt of this.trace.attempts)
+      Object.assign(attempt, { progressAt: this.trace.now(), isSpinning: false });
+  }
+
+  /** Kills a process, lets its leases expire and replaces it. */
+  async crash(victim: ServiceProcess): Promise<void> {
+    const end = this.trace.fault('kill', victim.name);
+    await this.#replace(victim, 'SIGKILL');
+    end();
+  }
+
+  /** Replaces the processes that have exited on their own, as a supervisor would. */
+  async supervise(): Promise<void> {
+    await this.#work;
+    for (const one of this.deployment.processes.filter(({ program, isStopped }) => program.ending && !isStopped)) {
+      const ending = await one.program.ended;
+      const error = one.program.output.split('\n').findLast((line) => /^[\w.]*(Error|Exception|panic)\b/.test(line));
+      const when = this.isDamaged ? text(' after losing a connection', '在连接中断后') : text('', '');
+      const detail = error ? ` ${error.slice(0, 200)}` : '';
+      const message = text(
+        `${one.name} ${ending.en}${when.en}.${detail}`,
+        `${one.name} ${when['zh-cn']}${ending['zh-cn']}。${detail}`,
+      );
+      this.warnings.add({ name: 'process-exited', message });
+      await this.#replace(one, ending.en);
+    }
+  }
+
+  /** Returns the keys that can expire on any server. */
+  async expiring(): Promise<Map<string, number>> {
+    const all = await Promise.all([...this.deployment.sandbox.data.values()].map((server) => server.expiring?.()));
+    return new Map(all.flatMap((keys) => [...(keys ?? [])]));
+  }
+
+  /** Skips to the end of the Redis leases that a fault has left behind. Returns whether there were any. */
+  async expireLeases(): Promise<boolean> {
+    const { leaseKeys } = this.behavior;
+    const keys = (leaseKeys.size > 0 && (await this.deployment.sandbox.data.get('redis')?.expiring?.())) || [];
+    const leases = [...keys].flatMap(([key, ms]) => (leaseKeys.has(keyFamily(key)) && ms <= longestLease ? ms : []));
+    if (leases.length > 0) await this.skipTime(pastLease(Math.min(...leases)));
+    return leases.length > 0;
+  }
+
+  /** Ages the stored data. Clocks do not change, and SQL rows are aged only if the service file sets `skipTime`. */
+  async skipTime(ms: number): Promise<void> {
+    const end = this.trace.fault('time-skip', wholeSystem);
+    for (const [kind, server] of this.deployment.sandbox.data) {
+      if (this.skips.length > 0 || !isDatabase(kind)) await server.age?.(ms);
+    }
+    this.warnings.skip(ms);
+    end(ms * 1e6);
+  }
+
+  async #replace(old: ServiceProcess, reason: string): Promise<void> {
+    const { trace, deployment } = this;
+    this.isDamaged = true;
+    trace.record({ type: 'life', time: trace.now(), of: old.name, phase: 'exit', reason });
+    await old.stop();
+    await this.expireLeases();
+    trace.record({ type: 'life', time: trace.now(), of: old.name, phase: 'start' });
+    if (await deployment.replace(old, this.#mayUseSpare)) this.usedSpare = true;
+    trace.record({ type: 'life', time: trace.now(), of: old.name, phase: 'ready' });
+  }
+}

@@ -1,0 +1,79 @@
+/** Collects the warnings of one run. Each run has its own Inspector, so a reset never looks like a lost lock. */
+
+import type { AppFault } from '../../common/protocol/app/cases.ts';
+import type { AppWarning } from '../../common/protocol/app/results.ts';
+import { lessons } from '../../common/protocol/inspector/warning-lessons.ts';
+import { Inspector } from '../../inspector/inspector.ts';
+import type { Command, Connection } from '../../inspector/traffic.ts';
+import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
+import type { Deployment } from '../system/deployment.ts';
+import type { AppCommand } from '../system/gateway.ts';
+
+/** The warnings that any fault can cause in correct code. */
+const restatements: readonly AppWarning['name'][] = ['expired-while-held', 'idle-blocker'];
+
+/** Returns a key that is equal for occurrences of the same problem. */
+export const warningKey = ({ name, line }: AppWarning): string => `${name} ${line?.file}:${line?.line}`;
+
+export class RunWarnings {
+  readonly #inspector: Inspector;
+  readonly #connections = new Set<Connection>();
+  readonly #pending = new Map<AppCommand, Command>();
+  readonly #found: AppWarning[] = [];
+  #unloadedScripts: Iterable<string>;
+  #skipped = 0;
+
+  constructor({ sandbox: { app, runtime, settings }, scripts }: Deployment, now: () => number) {
+    this.#inspector = new Inspector({
+      mode: 'sandbox',
+      runtime,
+      patterns: settings.inspector,
+      clock: () => now() + this.#skipped,
+      warn: ({ name, message, line }) => this.add({ name, message, line, lesson: lessons[name] }),
+    });
+    for (const kind of app.servers) this.#inspector.addServer({ id: kind, kind, address: '' });
+    this.#unloadedScripts = scripts;
+  }
+
+  add(warning: AppWarning): void {
+    this.#found.push(warning);
+  }
+
+  sent(command: AppCommand): void {
+    const { traffic, now } = this.#inspector;
+    const { connection, operation, key, args, origin } = command;
+    if (!this.#connections.has(connection)) traffic.opened(connection);
+    this.#connections.add(connection);
+    if (operation === 'redis.evalsha') {
+      for (const script of this.#unloadedScripts)
+        traffic.command({ connection, time: now(), operation: 'redis.script', args: ['load', script] });
+      this.#unloadedScripts = [];
+    }
+    const timed = { connection, operation, key, args, origin, time: now() };
+    this.#pending.set(command, timed);
+    traffic.command(timed);
+  }
+
+  replied(command: AppCommand, reply: DecodedReply): void {
+    const timed = this.#pending.get(command);
+    if (timed) this.#inspector.traffic.reply(timed, { ...reply, time: this.#inspector.now() });
+  }
+
+  closed(connection: Connection): void {
+    if (this.#connections.delete(connection)) this.#inspector.traffic.closed(connection);
+  }
+
+  skip(ms: number): void {
+    this.#skipped += ms * 1e6;
+  }
+
+  /** Ends the inspection, and returns the warnings that do not merely restate an injected fault. */
+  finish(injected: readonly AppFault[]): AppWarning[] {
+    // With no client left, the Inspector reports a prepared transaction without waiting for its threshold.
+    if (injected.length === 0) for (const connection of this.#connections) this.closed(connection);
+    this.#inspector.flush();
+    this.#inspector.close();
+    const found = [...Map.groupBy(this.#found, warningKey).values()].flatMap((group) => group.slice(0, 1));
+    return found.filter(({ name }) => injected.length === 0 || !restatements.includes(name));
+  }
+}

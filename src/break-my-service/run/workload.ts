@@ -1,0 +1,102 @@
+/** The workload of a service's test plan: sends the requests, waits for background work and evaluates the invariants. */
+
+import type { AppCase } from '../../common/protocol/app/cases.ts';
+import type { AppConfig, AppScenario } from '../service-file/schema.ts';
+import { parseDuration } from '../service-file/syntax.ts';
+import type { Variables } from '../service-file/variables.ts';
+import type { Violation } from './checker.ts';
+import { evaluateInvariants } from './invariants.ts';
+import { Requests } from './requests.ts';
+import type { AppStage } from './stage.ts';
+
+/** Returns the longest time that background work may need, in milliseconds. */
+export const settleTime = ({ settle = '1s' }: AppConfig): number => parseDuration(settle);
+
+/** The time between the requests of an observed run, in which a request's last commands arrive. In milliseconds. */
+const observedGap = 50;
+
+export class Workload {
+  readonly requests: Requests;
+  violation: Violation | undefined;
+  readonly #stage: AppStage;
+  readonly #scenario: AppScenario;
+  readonly #variables: Variables;
+  readonly #config: AppConfig;
+
+  constructor(stage: AppStage, scenario: AppScenario, variables: Variables) {
+    this.requests = new Requests(stage, scenario.together, variables);
+    this.#stage = stage;
+    this.#scenario = scenario;
+    this.#variables = variables;
+    this.#config = stage.deployment.sandbox.app.config;
+  }
+
+  /**
+   * Starts each request when the earlier ones have ended, are paused or are blocked. Without faults, the run is serial.
+   * @param observes whether to wait for background work even if none is known
+   */
+  async run({ scenario: name, order }: AppCase, observes: boolean): Promise<void> {
+    const [stage, requests] = [this.#stage, this.requests];
+    for (const request of order) {
+      requests.start(request);
+      await requests.advance();
+      if (observes) await this.#settle(observedGap);
+      if (stage.pauses.length < 2) continue;
+      requests.resume();
+      await requests.advance();
+    }
+    const longest = settleTime(this.#config);
+    do {
+      while (stage.pauses.length > 0) {
+        // Background work gets a chance to overtake the paused request.
+        await this.#settle(0);
+        requests.resume();
+        await requests.advance();
+      }
+      await this.#settle(observes ? longest : 0);
+      if (stage.pauses.length === 0 && this.#mayRecover()) await this.#settle(longest);
+    } while (stage.pauses.length > 0);
+    stage.onPoint = undefined;
+    if (order.length === 0) return;
+    const evaluate = async (): Promise<void> => {
+      await stage.supervise();
+      await stage.deployment.untilIdle();
+      // A check command may call the service, and those commands are not part of the run.
+      stage.deployment.observer = undefined;
+      this.violation = await evaluateInvariants(stage, name, this.#scenario, this.#variables);
+      stage.deployment.observer = stage;
+    };
+    await evaluate();
+    if (stage.behavior.reaction === 0 && this.#config.settle === undefined && !this.#config.workers) return;
+    // Background work may still repair the data, perhaps only after a timeout.
+    for (const ms of [0, ...(stage.isDamaged && stage.behavior.reaction > 0 ? stage.skips : [])]) {
+      if (!this.violation || this.violation.kind === 'responses') return;
+      if (ms > 0) await stage.skipTime(ms);
+      else if (stage.isDamaged) await stage.expireLeases();
+      await this.#settle(longest);
+      await evaluate();
+    }
+  }
+
+  /** Returns whether a fault may have started background work that fault-free runs do not show, such as a retry. */
+  #mayRecover(): boolean {
+    const { behavior, injected, isDisrupted } = this.#stage;
+    if (behavior.polls.size > 0 || this.#config.workers) return isDisrupted;
+    const hasTimers = behavior.reaction > 0 || this.#config.settle !== undefined;
+    return hasTimers && injected.some(({ fault, step }) => fault.fault === 'drop-reply' && step.isDurable);
+  }
+
+  /** Waits for at least `least` milliseconds, and until background work is quiet or the settle time has passed. */
+  async #settle(least: number): Promise<void> {
+    const stage = this.#stage;
+    const { trace, behavior } = stage;
+    const began = trace.now();
+    const needed = (): number =>
+      Math.min(Math.max(0, trace.backgroundAt - began) / 1e6 + behavior.reaction, settleTime(this.#config));
+    const left = (): number => Math.max(least, needed()) - (trace.now() - began) / 1e6;
+    while (left() > 0) {
+      await stage.wait(Math.min(left(), 50));
+      await stage.supervise();
+    }
+  }
+}

@@ -1,0 +1,157 @@
+/** Runs a scenario serially to validate it, to warm up the service and to find its injection points. */
+
+import { type Text, text } from '../../common/protocol/text.ts';
+import { backgroundRace } from '../run/background-race.ts';
+import type { Behavior } from '../run/behavior.ts';
+import { finalAttempts } from '../run/invariants.ts';
+import type { CaseRun, RunMode } from '../run/run-case.ts';
+import type { Step } from '../run/trace.ts';
+import { AppFileError } from '../service-file/app-file-error.ts';
+import type { App } from '../service-file/read.ts';
+import type { AppRequest } from '../service-file/schema.ts';
+import { describeResponse, type HttpResponse } from '../system/http.ts';
+import { apparentOutcome, hasOutcome } from '../system/outcome.ts';
+import { learnBackground, learnLeases, learnPace } from './learn.ts';
+
+export interface Baseline {
+  /** One serial run for each distinct request, with that request first. */
+  readonly runs: readonly CaseRun[];
+  /** The time skip that ends the lease that is held after a step, in milliseconds. */
+  readonly leases: ReadonlyMap<Step, number>;
+  /** A serial run that violated an invariant. */
+  readonly violated?: CaseRun | undefined;
+}
+
+/** Returns the position of the first request that is identical to the given one. */
+export function firstEqual(together: readonly AppRequest[], request: number): number {
+  return together.findIndex((other) => JSON.stringify(other) === JSON.stringify(together[request - 1])) + 1;
+}
+
+const hasPoints = ({ stage }: CaseRun): boolean => [...stage.trace.steps.values()].some(({ after }) => after);
+
+/** Returns a value that is equal for serial runs with the same outcome. */
+export function outcomeOf(run: CaseRun): string {
+  const statuses = finalAttempts(run.stage).map(({ response }) => response?.status);
+  const isChance = run.violation?.kind === 'failOn' || backgroundRace(run.stage.trace);
+  return `${statuses} ${hasPoints(run)} ${isChance ? undefined : run.violation?.invariant}`;
+}
+
+export interface SerialRunner {
+  readonly behavior: Behavior;
+  /** Runs requests serially. If `expected` is given, the runner makes sure that earlier runs do not affect the outcome. */
+  serial(order: number[], purpose: RunMode['purpose'], expected?: CaseRun): Promise<CaseRun>;
+}
+
+/** @throws AppFileError if no request succeeds or sends a command. */
+export async function runBaseline(app: App, scenario: string, runner: SerialRunner): Promise<Baseline> {
+  const { behavior } = runner;
+  const together = app.config.scenarios[scenario]?.together ?? [];
+  const positions = together.map((_, i) => i + 1);
+  const observed: CaseRun[] = [];
+  for (const first of positions.filter((one) => firstEqual(together, one) === one)) {
+    const run = await runner.serial([first, ...positions.filter((one) => one !== first)], 'observe');
+    learnBackground(behavior, run.stage.trace);
+    observed.push(run);
+  }
+  requireSuccess(app, scenario, observed);
+  requirePoints(app, scenario, observed);
+  const runs: CaseRun[] = [];
+  const leases = new Map<Step, number>();
+  for (const expected of observed) {
+    const run = await runner.serial(expected.planned.order, 'measure', expected);
+    learnPace(behavior, run.stage.trace);
+    for (const [step, ms] of learnLeases(behavior, run.stage.trace)) leases.set(step, ms);
+    runs.push(run);
+  }
+  const violated = [...runs, ...observed].find(({ violation }) => violation && violation.kind !== 'failOn');
+  return { runs, leases, violated };
+}
+
+function requirePoints(app: App, scenario: string, runs: readonly CaseRun[]): void {
+  if (runs.some(hasPoints)) return;
+  const advice = outcomeAdvice(app, runs);
+  throw new AppFileError(
+    app,
+    ['scenarios', scenario, 'together'],
+    text(
+      `the requests sent no command to the sandbox (${serialResponses(runs)})`,
+      `这些请求没有向沙箱发送任何命令（${serialResponses(runs)}）`,
+    ),
+    text(
+      `Check the requests, their credentials and "ignore", and make sure that all of the service's connections use the addresses in "env".${advice.en}`,
+      `请检查请求、凭据和 "ignore"，并确认服务的所有连接都使用 "env" 中的地址。${advice['zh-cn']}`,
+    ),
+  );
+}
+
+export const responsesIn = (runs: readonly CaseRun[]): HttpResponse[] =>
+  runs.flatMap(({ stage }) => finalAttempts(stage).flatMap(({ response }) => response ?? []));
+
+/** Lists the responses of the first serial run, in the order of the requests. */
+export function serialResponses([first]: readonly CaseRun[]): string {
+  return (first ? finalAttempts(first.stage) : [])
+    .map(({ invoke, response }) => `${invoke.operation}: ${response && describeResponse(response)}`)
+    .join('; ');
+}
+
+/** Returns a sentence, with a leading space, if the bodies seem to carry an outcome that the file does not describe. */
+export function outcomeAdvice({ config }: App, runs: readonly CaseRun[]): Text {
+  return !config.outcome && responsesIn(runs).some(apparentOutcome)
+    ? text(
+        ' If the service reports failures in the response body, describe them in "outcome".',
+        '如果服务在响应体中报告失败，请用 "outcome" 加以说明。',
+      )
+    : text('', '');
+}
+
+/** Returns the requests that got an error status that is not listed in `mayRefuse`. */
+function refusedIn({ config }: App, { stage, planned }: CaseRun): number[] {
+  const together = config.scenarios[planned.scenario]?.together ?? [];
+  return finalAttempts(stage).flatMap(({ request, response: { status = 500 } = {} }) =>
+    status >= 400 && !together[request - 1]?.mayRefuse?.includes(status) ? request : [],
+  );
+}
+
+function requireSuccess(app: App, scenario: string, runs: readonly CaseRun[]): void {
+  const statuses = responsesIn(runs).map(({ status = 500 }) => status);
+  if (statuses.some((status) => status < 400)) return;
+  const responses = serialResponses(runs);
+  const path = ['scenarios', scenario, 'together'];
+  const next = text('Check the paths, the credentials and the seed data.', '请检查路径、凭据和初始数据。');
+  if (statuses.every((status) => status < 500)) {
+    const why = text(`the service refused every request (${responses})`, `服务拒绝了所有请求（${responses}）`);
+    throw new AppFileError(app, path, why, next);
+  }
+  const why = text(
+    `no request succeeded, even without faults (${responses})`,
+    `即使不注入故障，也没有任何请求成功（${responses}）`,
+  );
+  const program = runs[0]?.stage.deployment.named('A').program;
+  throw new AppFileError(app, path, why, program?.output ? program.withOutput(next) : next);
+}
+
+/** Returns notes on requests that probably do not test what the user intends. */
+export function baselineNotes(app: App, { runs }: Baseline): Text[] {
+  const [first] = runs;
+  if (!first) return [];
+  const { together = [] } = app.config.scenarios[first.planned.scenario] ?? {};
+  const notes = finalAttempts(first.stage).flatMap(({ request, invoke, response, step }) => {
+    const isAlwaysRefused =
+      firstEqual(together, request) === request && runs.every((run) => refusedIn(app, run).includes(request));
+    const result = response && describeResponse(response);
+    if (!isAlwaysRefused && step) return [];
+    return text(
+      `Request ${request} (${invoke.operation}) ${step ? 'failed in every serial run' : `sent no command on instance ${invoke.process}`} (${result}), so it may not test anything.`,
+      `请求 ${request}（${invoke.operation}）${step ? '在每次串行运行中都失败' : `在实例 ${invoke.process} 上没有发送任何命令`}（${result}），可能没有起到测试作用。`,
+    );
+  });
+  const { outcome } = app.config;
+  if (!outcome || responsesIn(runs).some((response) => hasOutcome(outcome, response))) return notes;
+  return [
+    ...notes,
+    text(
+      'No response has the fields that "outcome" names, so only the HTTP statuses counted.',
+      '没有任何响应含有 "outcome" 指定的字段，因此只依据 HTTP 状态码判断。',
+    ),
+  ];
+}

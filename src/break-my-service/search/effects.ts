@@ -1,0 +1,141 @@
+/** Tracks what a scenario's runs changed, so that a pass cannot rest on invariants that no run could have violated. */
+
+import { withoutLiterals } from '../../common/protocol/sql-literals.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { countMatches, finalAttempts } from '../run/invariants.ts';
+import type { CaseRun } from '../run/run-case.ts';
+import type { Step } from '../run/trace.ts';
+import { AppFileError } from '../service-file/app-file-error.ts';
+import type { App } from '../service-file/read.ts';
+import type { AppScenario } from '../service-file/schema.ts';
+import { parseCondition } from '../service-file/syntax.ts';
+import { isEmptyReply } from '../system/statements.ts';
+import type { TableChanges } from '../system/table-changes.ts';
+import { outcomeAdvice, serialResponses } from './baseline.ts';
+
+/** An invariant that no run could have violated. */
+interface Untested {
+  readonly path: readonly [kind: 'noRows' | 'responses', name: string];
+  readonly why: Text;
+}
+
+export class Effects {
+  readonly #app: App;
+  readonly #name: string;
+  readonly #scenario: AppScenario;
+  /** The names of the tables that a run changed, in lowercase. */
+  readonly #written = new Set<string>();
+  /** The response conditions that have matched a response. */
+  readonly #matched = new Set<string>();
+  #schema: Omit<TableChanges, 'changed'> = { tables: [], derived: [] };
+  #wroteKey = false;
+
+  constructor(app: App, scenario: string) {
+    this.#app = app;
+    this.#name = scenario;
+    this.#scenario = app.config.scenarios[scenario] as AppScenario;
+  }
+
+  /** The traffic shows rows that were inserted and deleted again. The tables show what triggers and procedures wrote. */
+  record({ stage, tableChanges }: CaseRun): void {
+    this.#schema = tableChanges ?? this.#schema;
+    for (const table of tableChanges?.changed ?? []) this.#written.add(table);
+    const steps = [...stage.trace.steps.values()];
+    for (const [i, { command, reply, isDurable }] of steps.entries()) {
+      const { statement, connection } = command;
+      if (statement.role !== 'write' || !reply || reply.error) continue;
+      if (connection.kind === 'redis' || connection.kind === 'zookeeper')
+        this.#wroteKey ||= !statement.blocks && !/EXPIRE/.test(statement.shape);
+      else if (!isEmptyReply(reply) && (isDurable || !wasRolledBack(steps.slice(i))))
+        for (const table of statement.subjects) this.#written.add(table.toLowerCase());
+    }
+    for (const [name, condition] of Object.entries(this.#scenario.responses ?? {}))
+      if (countMatches(parseCondition(condition), finalAttempts(stage)) > 0) this.#matched.add(name);
+  }
+
+  /**
+   * Checks that a pass would mean something. Returns notes on the invariants that it says nothing about.
+   * @throws AppFileError if the runs changed none of the data that the invariants concern.
+   */
+  requireTested(serial: readonly CaseRun[]): Text[] {
+    const { together, noRows = {}, responses = {}, commands = {} } = this.#scenario;
+    const limits = Object.entries(responses).filter(([, condition]) => limitsSuccesses(condition));
+    const untested = [
+      ...Object.entries(noRows).flatMap(([name, entry]) =>
+        this.#unwritten(name, typeof entry === 'string' ? entry : entry.query),
+      ),
+      ...limits.flatMap(([name]): Untested[] => (this.#matched.has(name) ? [] : [unmatched(name)])),
+    ];
+    const count = Object.keys(noRows).length + Object.keys(commands).length + limits.length;
+    const [first] = untested;
+    if (first && untested.length === count) throw this.#error(first.path, first.why, serial);
+    const nothing = text('no run changed any data', '所有运行都没有改动任何数据');
+    const notes = untested.map(({ why }) => text(`Not tested: ${why.en}.`, `未能测试：${why['zh-cn']}。`));
+    if (this.#wroteKey || this.#written.size > 0) return notes;
+    // A command can check the calls that a test double received.
+    if (Object.keys(commands).length > 0 && serial[0]?.stage.deployment.sandbox.isolation.connections.mayCallOut)
+      return notes;
+    // Reads can still be tested for how they survive a fault.
+    const onlyReads = together.every(({ send }) => /^(GET|HEAD) /i.test(send));
+    if (!onlyReads || Object.keys({ ...noRows, ...commands }).length > 0)
+      throw this.#error(['together'], nothing, serial);
+    return [
+      ...notes,
+      text('The requests changed no data, so no race was possible.', '这些请求没有改动数据，因此不可能出现竞争。'),
+    ];
+  }
+
+  #unwritten(name: string, query: string): Untested[] {
+    const sql = withoutLiterals(query, this.#app.servers.includes('postgres') ? 'postgres' : 'mariadb').toLowerCase();
+    const words = new Set(sql.match(/[\p{L}\w$]+/gu));
+    const isNamed = (one: string): boolean => words.has(one) || (/[^\p{L}\w$]/u.test(one) && sql.includes(one));
+    const [tables, derived] = [this.#schema.tables.filter(isNamed), this.#schema.derived.filter(isNamed)];
+    const isWritten =
+      tables.some((table) => this.#written.has(table)) || (derived.length > 0 && this.#written.size > 0);
+    if (isWritten || tables.length + derived.length === 0) return [];
+    const names = formatList([...new Set([...tables, ...derived])]);
+    const why = text(
+      `the invariant "${name}" reads ${names.en}, which no run changed`,
+      `不变量“${name}”读取的 ${names['zh-cn']} 在所有运行中都没有被改动`,
+    );
+    return [{ path: ['noRows', name], why }];
+  }
+
+  #error(path: readonly string[], why: Text, serial: readonly CaseRun[]): AppFileError {
+    const responses = serialResponses(serial);
+    const advice = outcomeAdvice(this.#app, serial);
+    return new AppFileError(
+      this.#app,
+      ['scenarios', this.#name, ...path],
+      text(
+        `the scenario tested nothing, because ${why.en} (${responses})`,
+        `该场景没有起到测试作用：${why['zh-cn']}（${responses}）`,
+      ),
+      text(
+        `Check the credentials and the seed data, and that the invariants concern data that the requests change.${advice.en}`,
+        `请检查凭据和初始数据，并确认不变量针对的是这些请求会改动的数据。${advice['zh-cn']}`,
+      ),
+    );
+  }
+}
+
+/** Returns whether the transaction of the first step ended with a rollback. */
+function wasRolledBack([first, ...later]: readonly Step[]): boolean {
+  const end = later.find(
+    ({ command: { connection, statement } }) =>
+      connection === first?.command.connection && (statement.role === 'commit' || statement.role === 'rollback'),
+  );
+  return end?.command.statement.role === 'rollback';
+}
+
+/** Returns whether a condition is like 'at most one 200'. Other conditions also hold for requests that do nothing. */
+function limitsSuccesses(condition: string): boolean {
+  const { max, status } = parseCondition(condition);
+  return max >= 1 && Number.isFinite(max) && /^[23]/.test(status);
+}
+
+function unmatched(name: string): Untested {
+  const why = text(`no response ever matched the condition "${name}"`, `没有任何响应与条件“${name}”匹配`);
+  return { path: ['responses', name], why };
+}

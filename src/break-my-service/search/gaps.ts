@@ -1,0 +1,54 @@
+/** Collects the reasons why a search without a failure still does not count as a pass. */
+
+import { type Text, text } from '../../common/protocol/text.ts';
+import { finalAttempts } from '../run/invariants.ts';
+import type { CaseRun } from '../run/run-case.ts';
+import type { App } from '../service-file/read.ts';
+import type { AppScenario } from '../service-file/schema.ts';
+import { describeResponse } from '../system/http.ts';
+import { apparentOutcome } from '../system/outcome.ts';
+import { type Baseline, responsesIn } from './baseline.ts';
+
+export class Gaps {
+  readonly #scenario: AppScenario;
+  /** The outcomes that the bodies show without faults. Undefined if the file has its own rule. */
+  readonly #usual: ReadonlySet<string | undefined> | undefined;
+  /** One sentence for each kind of gap. */
+  readonly #sentences = new Map<string, Text>();
+
+  constructor({ config }: App, scenario: string, { runs }: Baseline) {
+    this.#scenario = config.scenarios[scenario] as AppScenario;
+    this.#usual = config.outcome ? undefined : new Set(responsesIn(runs).map(apparentOutcome));
+    const { noRows, responses, commands } = this.#scenario;
+    if (Object.keys({ ...noRows, ...responses, ...commands }).length > 0 || config.failOn?.length) return;
+    this.#sentences.set(
+      'invariant',
+      text(
+        'This scenario has no invariant, so it cannot fail. Add "noRows", "responses" or "commands".',
+        '这个场景没有不变量，因此不会失败。请添加 "noRows"、"responses" 或 "commands"。',
+      ),
+    );
+  }
+
+  get sentences(): Text[] {
+    return [...this.#sentences.values()];
+  }
+
+  /** Notes a request that should have been retried, but whose failure has a 2xx status. */
+  record({ stage }: CaseRun): void {
+    for (const attempt of finalAttempts(stage)) {
+      const { request, response, invoke } = attempt;
+      if (!response || !this.#scenario.together[request - 1]?.retry || !stage.lostReply(attempt)) continue;
+      const shown = apparentOutcome(response);
+      if (!shown || this.#usual?.has(shown) !== false) continue;
+      const result = describeResponse(response);
+      this.#sentences.set(
+        'retry',
+        text(
+          `${invoke.operation} was not retried after a lost reply, because its status is 2xx (${result}). If the body reports a failure, describe it in "outcome".`,
+          `${invoke.operation} 在响应丢失后没有重试，因为它的状态码是 2xx（${result}）。如果响应体表示失败，请用 "outcome" 加以说明。`,
+        ),
+      );
+    }
+  }
+}

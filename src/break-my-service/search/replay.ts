@@ -1,0 +1,80 @@
+/** Replays a saved case. */
+import type { AppCase } from '../../common/protocol/app/cases.ts';
+import { isConfirmed } from '../../common/protocol/failure-kinds.ts';
+import type { Verdict } from '../../common/protocol/history.ts';
+import { isFullyTested } from '../../common/protocol/injection-results.ts';
+import { notReproduced, unconfirmedFailure } from '../../common/protocol/scene-evidence.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { explain } from '../report/explain.ts';
+import { type CaseRun, isEvident, isReached } from '../run/run-case.ts';
+import type { ScenarioRunner } from './scenario-runner.ts';
+import { searchScenario } from './search-scenario.ts';
+
+export interface Replay {
+  readonly run: CaseRun;
+  readonly verdict: Verdict;
+}
+
+/** The number of times that a case runs if its outcome can depend on timing. */
+const timedRepeats = 3;
+
+/** The verdict is inconclusive if the service no longer reaches the injection point, or may only have been slow. */
+export async function replayCase(runner: ScenarioRunner, planned: AppCase): Promise<Replay> {
+  const isFailure = ({ violation, verdict }: CaseRun): boolean => violation !== undefined && !verdict.busy;
+  const runs = [await runner.run(planned)];
+  while ((runner.behavior.reaction > 0 || runs[0]?.violation) && runs.length < timedRepeats && !runs.some(isFailure))
+    runs.push(await runner.run(planned));
+  const failed = runs.filter(({ violation }) => violation);
+  const { violated } = runner.baseline;
+  const serial = violated && isEvident(violated) ? violated : undefined;
+  const run = runs.find(isFailure) ?? serial ?? failed[0] ?? runs.find(isReached) ?? (runs[0] as CaseRun);
+  const verdict = explain(run, { of: runs.length, failed: failed.length });
+  if (
+    run.verdict.busy &&
+    !isConfirmed(
+      failed.map((one) => one.verdict),
+      runs.length,
+    )
+  )
+    return inconclusive(run, notReproduced, unconfirmedFailure(verdict));
+  if (run.violation || isReached(run)) return { run, verdict };
+  const sentence = text(
+    'The fault was not injected, because the service did not send the expected command.',
+    '服务没有发送预期的命令，因此没有注入故障。',
+  );
+  return inconclusive(run, notInjected, sentence);
+}
+
+const notInjected = 'fault-not-injected';
+
+function inconclusive(run: CaseRun, name: string, sentence: Text): Replay {
+  return { run, verdict: { ...run.verdict, outcome: 'unknown', name, expected: false, sentence } };
+}
+
+/**
+ * A fix often changes the statement at which a test injects its fault. The test then injects the same kinds of fault at
+ * every command, so that it never passes merely because the code was rewritten. A test without faults may have recorded
+ * background work that overlapped by chance, so it pauses at every command, as does one whose lease no longer exists.
+ */
+export async function replayTest(runner: ScenarioRunner, planned: AppCase): Promise<Replay> {
+  const replay = await replayCase(runner, planned);
+  const wasChance = planned.faults.length === 0 && runner.behavior.reaction > 0 && !replay.run.violation;
+  if (replay.verdict.name !== notInjected && !wasChance) return replay;
+  const saved = planned.faults.map(({ fault }) => fault);
+  const kinds = wasChance || saved.includes('skip-time') ? [...saved, 'pause' as const] : saved;
+  const {
+    failure,
+    map,
+    unconfirmed: [doubt] = [],
+  } = await searchScenario(runner, { seconds: 1, extent: 'whole', seed: 1, kinds });
+  runner.deployment.sandbox.signal.throwIfAborted();
+  if (failure) return { run: failure.run, verdict: explain(failure.run, failure.replays) };
+  if (doubt) return inconclusive(replay.run, notReproduced, unconfirmedFailure({ sentence: doubt }));
+  if (wasChance || !isFullyTested(map.places) || map.withOutcome('holds').length === 0) return replay;
+  const count = map.places.length;
+  const cause = text(
+    `The service no longer sends the saved command, so the test injected the same kind of fault at every point where it applies (${count}).`,
+    `服务不再发送测试中保存的那条命令，因此测试在所有适用的注入点（${count} 个）注入了同类故障。`,
+  );
+  return { run: replay.run, verdict: { ...explain(replay.run, { of: 0, failed: 0 }), cause } };
+}

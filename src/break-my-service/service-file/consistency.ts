@@ -1,0 +1,209 @@
+/** Finds the mistakes in a service file that its schema cannot express. */
+import type { JsonPath } from '../../common/history/json-position.ts';
+import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import {
+  type AppConfig,
+  type AppRequest,
+  type AppScenario,
+  type CommandLine,
+  maxTogether,
+  type OutcomeRule,
+} from './schema.ts';
+import { isAllowed, serversIn } from './server-addresses.ts';
+import { parseDuration, patterns, shellSyntaxIn, splitCommand } from './syntax.ts';
+import { countVariable, serverProperties, variablesIn } from './variables.ts';
+
+export type Problem = readonly [path: JsonPath, why: Text, next?: Text];
+
+const processVariables = [
+  'port',
+  ...inspectedKinds.flatMap((kind) => serverProperties.map((name) => `${kind}.${name}`)),
+];
+const sandboxAddress = /\.(?:url|jdbcUrl|port|hosts)$/;
+const reference = (name: string): string => `\${${name}}`;
+
+function* stringsIn(value: unknown, path: JsonPath): Generator<[string, JsonPath]> {
+  if (typeof value === 'string') yield [value, path];
+  if (typeof value !== 'object' || value === null) return;
+  for (const [key, inner] of Object.entries(value))
+    yield* stringsIn(inner, [...path, Array.isArray(value) ? Number(key) : key]);
+}
+
+/** Returns the servers that the file lists or refers to. SQL without a database implies Postgres. */
+export function serversOf(config: AppConfig): InspectedKind[] {
+  const referenced = [...stringsIn(config, [])].flatMap(([value]) =>
+    variablesIn(value).map((name) => /^(\w+)\./.exec(name)?.[1]),
+  );
+  const scenarios = Object.values(config.scenarios);
+  const steps = [...(config.prepare ?? []), ...scenarios.flatMap(({ before = [] }) => before)];
+  const sql = [
+    ...steps.filter((step) => 'sql' in step),
+    ...scenarios.flatMap(({ noRows = {} }) => Object.values(noRows)),
+  ];
+  const databases = sql.map((one) => (typeof one === 'string' ? undefined : one.server));
+  const named = new Set([...(config.servers ?? []), ...(config.lazy ?? []), ...referenced, ...databases]);
+  if (sql.length > 0 && !named.has('mariadb')) named.add('postgres');
+  return inspectedKinds.filter((kind) => named.has(kind));
+}
+
+export function* problemsIn(config: AppConfig): Generator<Problem, undefined> {
+  yield* commandProblems(config.start, ['start']);
+  for (const [i, worker] of (config.workers ?? []).entries()) yield* commandProblems(worker, ['workers', i]);
+  for (const [i, step] of (config.prepare ?? []).entries()) {
+    if ('run' in step) yield* commandProblems(step.run, ['prepare', i, 'run']);
+    if ('build' in step) yield* commandProblems(step.build, ['prepare', i, 'build']);
+  }
+  yield* unknownVariables(config.env, ['env'], processVariables);
+  yield* outsideAddresses(config);
+  for (const field of ['settle', 'startTimeout', 'requestTimeout'] as const) {
+    if (parseDuration(config[field] ?? '1s') > 3600e3)
+      yield [[field], text(`"${field}" must be at most 1h`, `"${field}" 不能超过 1h`)];
+  }
+  for (const [i, duration] of (config.skipTime ?? []).entries()) {
+    const ms = parseDuration(duration);
+    if (ms < 1 || ms > parseDuration('3650d'))
+      yield [['skipTime', i], text('a time skip must be from 1ms to 3650d', '跳过的时长应在 1ms 到 3650d 之间')];
+  }
+  if (config.outcome) yield* outcomeProblems(config.outcome);
+  const scenarios = Object.entries(config.scenarios);
+  if (scenarios.length === 0) yield [['scenarios'], text('"scenarios" must not be empty', '"scenarios" 不能为空')];
+  for (const [name, scenario] of scenarios) yield* scenarioProblems(scenario, ['scenarios', name]);
+  if (serversOf(config).length > 0) return;
+  yield [
+    ['env'],
+    text('the file does not say which servers the service uses', '文件没有说明服务使用哪些服务器'),
+    text(
+      `Use a variable such as ${reference('postgres.url')} in "env", or list the servers in "servers".`,
+      `请在 "env" 中使用 ${reference('postgres.url')} 等变量，或在 "servers" 中列出服务器。`,
+    ),
+  ];
+}
+
+function* outcomeProblems(rule: OutcomeRule): Generator<Problem> {
+  const next = text(
+    'Write a rule such as { "success": { "$.code": 0 } } or { "success": { "$.errors": null } }.',
+    '请写成 { "success": { "$.code": 0 } } 或 { "success": { "$.errors": null } } 这样的规则。',
+  );
+  for (const [field, values = {}] of Object.entries(rule)) {
+    if (Object.keys(values).length === 0)
+      yield [['outcome', field], text(`"${field}" must not be empty`, `"${field}" 不能为空`), next];
+    for (const key of Object.keys(values).filter((one) => !one.startsWith('$') || !patterns.selector.test(one)))
+      yield [
+        ['outcome', field, key],
+        text(`"${key}" is not a selector for the body`, `"${key}" 不是响应体的选择器`),
+        next,
+      ];
+  }
+}
+
+function* scenarioProblems(
+  { before = [], together, noRows, commands = {} }: AppScenario,
+  path: JsonPath,
+): Generator<Problem> {
+  const known = ['port', 'run'];
+  for (const [i, step] of before.entries()) {
+    if (!('send' in step)) continue;
+    yield* requestProblems(step, [...path, 'before', i], known);
+    known.push(...Object.keys(step.save ?? {}));
+  }
+  if (together.length > maxTogether) {
+    yield [
+      [...path, 'together', maxTogether],
+      text(`"together" can have at most ${maxTogether} requests`, `"together" 最多只能有 ${maxTogether} 个请求`),
+    ];
+  }
+  for (const [i, request] of together.entries()) {
+    yield* requestProblems(request, [...path, 'together', i], known);
+    if (request.save)
+      yield [[...path, 'together', i, 'save'], text('"save" is allowed only in "before"', '"save" 只能用于 "before"')];
+  }
+  const counts = [...stringsIn([noRows, commands], [])].flatMap(([value]) =>
+    variablesIn(value).filter((name) => countVariable.test(name)),
+  );
+  yield* unknownVariables(noRows, [...path, 'noRows'], [...known, 'count.2xx', ...counts]);
+  for (const [name, command] of Object.entries(commands))
+    yield* commandProblems(command, [...path, 'commands', name], [...known, ...counts]);
+}
+
+function* requestProblems(request: AppRequest, path: JsonPath, known: readonly string[]): Generator<Problem> {
+  yield* unknownVariables(request, path, known);
+  const [, second] = ['json', 'form', 'body'].filter((field) => field in request);
+  if (second)
+    yield [
+      [...path, second],
+      text('a request can have only one of "json", "form" and "body"', '请求只能包含 "json"、"form" 和 "body" 之一'),
+    ];
+  for (const [name, value] of Object.entries(request.headers ?? {})) {
+    if (/^[\w!#$%&'*+.^`|~-]+$/.test(name) && !/\p{Cc}/u.test(String(value))) continue;
+    yield [
+      [...path, 'headers', name],
+      text(
+        `the header "${name}" contains a character that HTTP does not allow`,
+        `请求头 "${name}" 含有 HTTP 不允许的字符`,
+      ),
+    ];
+  }
+}
+
+function* commandProblems(command: CommandLine, path: JsonPath, known: readonly string[] = []): Generator<Problem> {
+  const syntax = typeof command === 'string' ? shellSyntaxIn(command) : undefined;
+  if (syntax === '"' || syntax === "'")
+    yield [path, text(`the command has an unmatched ${syntax}`, `命令中的 ${syntax} 没有配对`)];
+  if (syntax) {
+    yield [
+      path,
+      text(
+        `the command contains ${syntax}, but commands run without a shell`,
+        `命令中含有 ${syntax}，但命令不经过 shell 运行`,
+      ),
+      text(
+        'Set variables in "env", use separate "prepare" steps, or run a script.',
+        '请在 "env" 中设置变量、拆分为多个 "prepare" 步骤，或改为运行脚本。',
+      ),
+    ];
+  }
+  if (!splitCommand(command)[0]) yield [path, text('the command is empty', '命令为空')];
+  yield* unknownVariables(command, path, [...known, ...processVariables]);
+}
+
+/** Rejects a fixed server address before a migration can change that server's data. */
+function* outsideAddresses({ start, workers, prepare = [], env, scenarios, outside }: AppConfig): Generator<Problem> {
+  const checks = Object.fromEntries(Object.entries(scenarios).map(([name, { commands }]) => [name, { commands }]));
+  const [, path] =
+    [...stringsIn({ start, workers, prepare, env, scenarios: checks }, [])].find(([value, [field]]) =>
+      (field === 'env' ? [value] : value.split(/\s+/)).some(
+        (word) =>
+          !variablesIn(word).some((name) => sandboxAddress.test(name)) &&
+          serversIn(word).some((server) => !isAllowed(outside, server)),
+      ),
+    ) ?? [];
+  if (!path) return;
+  yield [
+    path,
+    text(
+      'this address does not connect through the sandbox, so the test could change real data',
+      '这个地址不经过沙箱，测试可能会改动真实数据',
+    ),
+    text(
+      `Replace it with a variable such as ${reference('postgres.url')} or ${reference('redis.url')}. If the test may change that server's data, list the server in "outside".`,
+      `请改用 ${reference('postgres.url')} 或 ${reference('redis.url')} 等变量。如果允许测试改动该服务器的数据，请把它写入 "outside"。`,
+    ),
+  ];
+}
+
+function* unknownVariables(value: unknown, at: JsonPath, known: readonly string[]): Generator<Problem> {
+  for (const [template, path] of stringsIn(value, at)) {
+    const name = variablesIn(template).find((one) => !known.includes(one));
+    if (name === undefined) continue;
+    const related = known.filter((one) => one.startsWith(`${name.split('.')[0]}.`));
+    const choices = [
+      ...new Set(related.length > 0 ? related : known.filter((one) => /^[^.]*$|\.(url|2xx)$/.test(one))),
+    ].map(reference);
+    yield [
+      path,
+      text(`the variable ${reference(name)} is not defined here`, `此处没有定义变量 ${reference(name)}`),
+      text(`The available variables include ${choices.join(', ')}.`, `可用的变量包括 ${choices.join('、')}。`),
+    ];
+  }
+}

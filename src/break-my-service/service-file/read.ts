@@ -1,0 +1,56 @@
+/** Reads and validates a service file. */
+import { repeatedKeys } from '../../common/history/json-position.ts';
+import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import { text } from '../../common/protocol/text.ts';
+import { AppFileError, type JsonSource } from './app-file-error.ts';
+import { problemsIn, serversOf } from './consistency.ts';
+import { parseExact } from './exact-json.ts';
+import { readJsonSource, toPlainJson, validate } from './json-file.ts';
+import { type AppConfig, appFile } from './schema.ts';
+
+export interface App extends JsonSource {
+  /** The absolute path of the folder that commands and paths are relative to. */
+  readonly root: string;
+  readonly config: AppConfig;
+  readonly servers: readonly InspectedKind[];
+}
+
+/** @throws AppFileError */
+export function parseApp(root: string, original: JsonSource): App {
+  const source = toPlainJson(original);
+  validate(appFile, source);
+  requireUniqueNames(source);
+  // The schema transforms nothing, and only values that are sent or compared as text can be long integers.
+  const config = parseExact(source.json) as AppConfig;
+  const problem = problemsIn(config).next().value;
+  if (problem) throw new AppFileError(source, ...problem);
+  return { ...source, root, config, servers: serversOf(config) };
+}
+
+/** A repeated name would silently drop a scenario, its requests or an invariant. */
+function requireUniqueNames(source: JsonSource): void {
+  const repeated = repeatedKeys(source.json).find(({ path }) => path[0] === 'scenarios' && path.length <= 4);
+  if (!repeated) return;
+  const name = repeated.path.at(-1);
+  throw new AppFileError(
+    source,
+    repeated.offset,
+    text(
+      `"${name}" is defined twice, so the first definition would be ignored`,
+      `"${name}" 定义了两次，第一个定义会被忽略`,
+    ),
+    text('Rename or merge the two definitions.', '请重命名或合并这两个定义。'),
+  );
+}
+
+/**
+ * @param file an absolute path, or a path relative to `root`
+ * @throws AppFileError, or HumanError if the file cannot be read.
+ */
+export async function readApp(root: string, file: string): Promise<App> {
+  const next = text(
+    'Check the path, or create a service file with dlab init.',
+    '请检查路径，或用 dlab init 创建服务文件。',
+  );
+  return parseApp(root, await readJsonSource(root, file, next));
+}

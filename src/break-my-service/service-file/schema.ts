@@ -1,0 +1,231 @@
+/** The schema of a service file, such as `.distributed-lab/app.json`. See docs/service-file.md. */
+import * as v from 'valibot';
+import { appFaultKinds } from '../../common/protocol/app/cases.ts';
+import { appWarningNames } from '../../common/protocol/app/results.ts';
+import { inspectedKinds } from '../../common/protocol/inspector/records.ts';
+import { about, type JsonSchema, jsonSchemaDialect, toJsonSchema } from '../../common/protocol/json-schema.ts';
+import type { Language } from '../../common/protocol/text.ts';
+import { patterns } from './syntax.ts';
+
+/** The default path of the service file, relative to the workspace root. */
+export const defaultAppFile = '.distributed-lab/app.json';
+
+/** The maximum number of requests in `together`. */
+export const maxTogether = 6;
+
+function optional<Schema extends v.GenericSchema>(
+  schema: Schema,
+  en: string,
+  zhCn: string,
+): v.OptionalSchema<v.GenericSchema<v.InferInput<Schema>, v.InferOutput<Schema>>, undefined> {
+  return v.optional(v.pipe(schema, about(en, zhCn)));
+}
+
+const filled = v.pipe(v.string(), v.nonEmpty());
+const matching = (pattern: RegExp): v.GenericSchema<string> => v.pipe(v.string(), v.regex(pattern));
+const command = v.union([filled, v.pipe(v.array(v.string()), v.minLength(1))]);
+const duration = matching(patterns.duration);
+const requestLine = matching(patterns.request);
+const status = v.pipe(v.number(), v.integer(), v.minValue(100), v.maxValue(599));
+const scalars = v.record(v.string(), v.union([v.string(), v.number(), v.boolean()]));
+const servers = v.array(v.picklist(inspectedKinds));
+const database = optional(
+  v.picklist(['postgres', 'mariadb']),
+  'The database to use if the service has both. Default: postgres.',
+  '服务同时使用两种数据库时，指定要使用的数据库。默认为 postgres。',
+);
+
+const bodyValue = v.nullable(v.union([v.string(), v.number(), v.boolean()]));
+const bodyFields = v.record(v.string(), v.union([bodyValue, v.pipe(v.array(bodyValue), v.minLength(1))]));
+
+const outcome = v.strictObject({
+  success: v.pipe(
+    bodyFields,
+    about(
+      'The values that a successful response has, by selector. A list allows any of its values, and null allows a missing or empty field.',
+      '成功的响应应具有的值，以选择器为键。列表表示其中任意一个值，null 表示字段不存在或为空。',
+    ),
+  ),
+  serverError: optional(
+    bodyFields,
+    'The values that make a failure a server error, by selector. Any other failure is then a refusal.',
+    '表示服务器错误的值，以选择器为键。设置后，其他失败都视为拒绝。',
+  ),
+});
+
+const request = v.strictObject({
+  send: v.pipe(
+    requestLine,
+    about('The method and path, such as "POST /orders".', '请求方法和路径，例如 "POST /orders"。'),
+  ),
+  headers: optional(scalars, 'The request headers.', '请求头。'),
+  json: optional(v.unknown(), 'A JSON body.', 'JSON 请求体。'),
+  form: optional(scalars, 'A URL-encoded form body.', 'URL 编码的表单请求体。'),
+  body: optional(v.string(), 'A text body.', '文本请求体。'),
+  save: optional(
+    v.record(v.string(), matching(patterns.selector)),
+    'Values to save from the response as variables: "$.user.id", "header:Location" or "cookie:session". Not allowed in "together".',
+    '从响应中保存为变量的值："$.user.id"、"header:Location" 或 "cookie:session"。不能用于 "together"。',
+  ),
+  retry: optional(
+    v.boolean(),
+    'Whether a request in "together" is retried after a 5xx or no response. Enable it only if the real caller retries.',
+    '"together" 中的请求收到 5xx 或没有响应时是否重试。仅当真实的调用方会重试时才启用。',
+  ),
+  mayRefuse: optional(
+    v.array(status),
+    'The statuses that are normal refusals. They are neither retried nor reported as errors.',
+    '表示正常拒绝的状态码。它们不会触发重试，也不会被报告为错误。',
+  ),
+});
+
+const sqlStep = v.strictObject({
+  sql: v.pipe(filled, about('The path of a SQL file to run.', '要执行的 SQL 文件的路径。')),
+  server: database,
+});
+const runStep = v.strictObject({
+  run: v.pipe(
+    command,
+    about('A command that must connect to the sandbox, such as a migration.', '必须连接沙箱的命令，例如数据库迁移。'),
+  ),
+});
+const buildStep = v.strictObject({
+  build: v.pipe(
+    command,
+    about('A command that needs no server, such as a compiler.', '不需要服务器的命令，例如编译。'),
+  ),
+});
+
+const scenario = v.strictObject({
+  before: optional(
+    v.array(v.union([request, sqlStep])),
+    'Requests and SQL files that set up each run. They run in order, without faults.',
+    '每次运行前用于准备数据的请求和 SQL 文件。它们按顺序执行，不注入故障。',
+  ),
+  together: v.pipe(
+    v.array(request),
+    v.minLength(1),
+    about(
+      `The concurrent requests, at most ${maxTogether}. Each goes to the less busy of instances A and B.`,
+      `并发请求，最多 ${maxTogether} 个，每个请求发往实例 A 和 B 中较空闲的一个。`,
+    ),
+  ),
+  noRows: optional(
+    v.record(v.string(), v.union([filled, v.strictObject({ query: filled, server: database })])),
+    'Named SQL queries that must return no rows.',
+    '不得返回任何行的 SQL 查询，以名称为键。',
+  ),
+  responses: optional(
+    v.record(v.string(), matching(patterns.condition)),
+    'Named conditions on the responses, such as "at most one 200".',
+    '响应必须满足的条件，以名称为键，例如 "at most one 200"。',
+  ),
+  commands: optional(
+    v.record(v.string(), command),
+    'Named commands that must exit with code 0.',
+    '退出码必须为 0 的命令，以名称为键。',
+  ),
+});
+
+export const appFile = v.strictObject({
+  $schema: v.optional(v.string()),
+  start: v.pipe(
+    command,
+    about(
+      'The command that starts one instance of the service. It runs without a shell.',
+      '启动一个服务实例的命令，不经过 shell 运行。',
+    ),
+  ),
+  workers: optional(
+    v.array(command),
+    'Commands that each start a separate background process.',
+    '启动独立后台进程的命令，每条命令启动一个进程。',
+  ),
+  env: optional(scalars, 'Environment variables for all commands.', '所有命令使用的环境变量。'),
+  servers: optional(
+    servers,
+    'Servers to start in addition to those that the variables in this file refer to.',
+    '除本文件中的变量所引用的服务器之外，还要启动的服务器。',
+  ),
+  ready: optional(
+    v.union([requestLine, v.pipe(v.array(requestLine), v.minLength(1))]),
+    'One or more read-only requests that return a status below 400 when an instance is ready. By default, an instance is ready when its port is open.',
+    '一个或多个只读请求，实例就绪时应返回小于 400 的状态码。默认以端口可连接为就绪。',
+  ),
+  lazy: optional(
+    servers,
+    'Servers that the service first connects to during a scenario. Their connections are verified only after the first run.',
+    '服务在场景运行时才首次连接的服务器。这些连接要到第一次运行之后才会验证。',
+  ),
+  outside: optional(
+    v.array(matching(patterns.address)),
+    'Database, Redis and ZooKeeper servers outside the sandbox that the service may use, as "host:port". They get no faults, and their data is not reset.',
+    '允许服务使用的、位于沙箱之外的数据库、Redis 和 ZooKeeper 服务器，写作 "host:port"。这些服务器不会被注入故障，其中的数据也不会重置。',
+  ),
+  prepare: optional(
+    v.array(v.union([runStep, sqlStep, buildStep])),
+    'Steps that run once, before the service starts.',
+    '服务启动之前执行一次的步骤。',
+  ),
+  scenarios: v.pipe(
+    v.record(v.string(), scenario),
+    about('The scenarios to test, by name.', '要测试的场景，以名称为键。'),
+  ),
+  outcome: optional(
+    outcome,
+    'How the body of a 2xx response reports success or failure. By default, only the HTTP status counts.',
+    '2xx 响应的响应体如何表示成功或失败。默认只看 HTTP 状态码。',
+  ),
+  ignore: optional(
+    v.array(filled),
+    'Tables and key prefixes whose commands get no faults. Their data is still reset.',
+    '不注入故障的表和键前缀。其中的数据仍会被重置。',
+  ),
+  settle: optional(
+    duration,
+    'The time that background work needs after the last response. Default: up to 1s.',
+    '最后一个响应之后，后台任务完成所需的时间。默认最多 1s。',
+  ),
+  skipTime: optional(
+    v.array(duration),
+    'The durations to skip while a request is paused. Default: the length of the lease that the request holds.',
+    '请求暂停期间要跳过的时长。默认为该请求所持租约的时长。',
+  ),
+  faults: optional(
+    v.pipe(v.array(v.picklist(appFaultKinds)), v.minLength(1)),
+    'The faults to inject, from "pause", "crash", "drop-reply" and "skip-time". Default: all.',
+    '要注入的故障，可选 "pause"、"crash"、"drop-reply" 和 "skip-time"。默认为全部。',
+  ),
+  failOn: optional(
+    v.array(v.picklist(['warnings', ...appWarningNames])),
+    'The warnings that fail a run. "warnings" selects all of them. Default: none.',
+    '会导致运行失败的警告，"warnings" 表示全部警告。默认为空。',
+  ),
+  spare: optional(
+    v.boolean(),
+    'Whether a running spare replaces a crashed instance. Set it to false to test recovery code that runs at startup. Default: true.',
+    '是否用已启动的备用实例替换宕机的实例。如需测试启动时运行的恢复代码，请设为 false。默认为 true。',
+  ),
+  startTimeout: optional(
+    duration,
+    'The time limit for an instance to become ready. Default: 2m.',
+    '实例就绪的时间上限。默认为 2m。',
+  ),
+  requestTimeout: optional(
+    duration,
+    'The time limit for a response. Default: 15s.',
+    '等待响应的时间上限。默认为 15s。',
+  ),
+});
+
+export type AppConfig = v.InferOutput<typeof appFile>;
+export type AppScenario = v.InferOutput<typeof scenario>;
+export type AppRequest = v.InferOutput<typeof request>;
+export type OutcomeRule = v.InferOutput<typeof outcome>;
+export type SqlStep = v.InferOutput<typeof sqlStep>;
+export type CommandLine = v.InferOutput<typeof command>;
+
+/** Returns the JSON Schema for a service file, with descriptions in the given language. */
+export function appJsonSchema(language: Language): JsonSchema {
+  return { $schema: jsonSchemaDialect, ...toJsonSchema(appFile, language) };
+}

@@ -1,0 +1,68 @@
+/** Recognizes the addresses of the kinds of server that the sandbox replaces. Nothing here resolves a name or connects. */
+import { isIP } from 'node:net';
+import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
+import { defaultPorts, type Host } from '../../common/protocol/inspector/server-url.ts';
+
+export interface ServerAddress extends Host {
+  /** Undefined for a database whose kind the setting does not reveal. */
+  readonly kind: InspectedKind | undefined;
+}
+
+const kindNames: Readonly<Record<InspectedKind, RegExp>> = {
+  postgres: /postg|^pg(?:host|bouncer|_|$)|[_.]pg[_.]/i,
+  mariadb: /mysql|mariadb/i,
+  redis: /redis|valkey/i,
+  zookeeper: /zookeeper|curator|(?:^|[_.])zk(?:[_.]|$)/i,
+};
+
+/** Returns the kind of server that a scheme, a setting or a program is named after. */
+export const kindNamed = (name: string): InspectedKind | undefined =>
+  inspectedKinds.find((kind) => kindNames[kind].test(name));
+
+export const kindAtPort = (port: number): InspectedKind | undefined =>
+  inspectedKinds.find((kind) => defaultPorts[kind] === port);
+
+/** Parses `host`, `host:port` or `[::1]:port`. A missing host is the local one. */
+export function parseHost(written: string, defaultPort: number): Host | undefined {
+  const [matched, ipv6, name, port] = /^(?:\[([\da-f:.]+)\]|([\w.-]*))(?::(\d{1,5})?)?$/i.exec(written.trim()) ?? [];
+  return matched === undefined ? undefined : { host: ipv6 ?? (name || 'localhost'), port: Number(port ?? defaultPort) };
+}
+
+/** Testcontainers' `jdbc:tc:` URLs start a server of their own. */
+const url =
+  /(?<![\w-]|jdbc:tc:)(postg(?:res|resql|is)|mysql2?|mariadb|rediss?|valkeys?|zookeeper|zk)(?:[+:-]\w+)?:\/\/(?:[^\s?]*@)?([^\s/?;#"']*)/gi;
+const goDsn = /(?:^|[@=])tcp\(([^()]*)\)\//;
+
+/** Returns the servers in a value that contains URLs, a Go MySQL DSN or a keyword connection string. */
+export function serversIn(value: string): ServerAddress[] {
+  const servers = (kind: InspectedKind | undefined, hosts: string): ServerAddress[] => {
+    const port = defaultPorts[kind ?? 'postgres'];
+    const parsed = hosts.split(',').flatMap((host) => parseHost(host, port) ?? []);
+    return (parsed.length > 0 ? parsed : [{ host: 'localhost', port }]).map((host) => ({ kind, ...host }));
+  };
+  const inUrls = [...value.matchAll(url)].flatMap(([, scheme = '', hosts = '']) => servers(kindNamed(scheme), hosts));
+  if (inUrls.length > 0) return inUrls;
+  const dsn = goDsn.exec(value)?.[1];
+  if (dsn !== undefined) return servers('mariadb', dsn);
+  const [host, port, database] = ['host', 'port', 'dbname|database'].map(
+    (keyword) => new RegExp(`(?:^|[\\s;:])(?:${keyword})=([^\\s;]+)`, 'i').exec(value)?.[1],
+  );
+  return host && database ? servers(kindAtPort(Number(port)), `${host}:${port ?? ''}`) : [];
+}
+
+export const isLoopback = (host: string): boolean => /^(?:localhost|127(?:\.\d+){3}|::1?|0\.0\.0\.0)$/i.test(host);
+
+/** Returns whether `actual` may be the `named` server. A name stands for any remote IP address. */
+export function isSameServer(named: Host, actual: Host): boolean {
+  if (named.port !== actual.port) return false;
+  if (isLoopback(named.host) || isLoopback(actual.host)) return isLoopback(named.host) && isLoopback(actual.host);
+  return named.host.toLowerCase() === actual.host.toLowerCase() || (!isIP(named.host) && isIP(actual.host) > 0);
+}
+
+export const allowedServers = (outside: readonly string[] = []): Host[] =>
+  outside.flatMap((entry) => parseHost(entry, 0) ?? []);
+
+/** Returns whether a service file's `outside` list includes a server. */
+export function isAllowed(outside: readonly string[] | undefined, server: Host): boolean {
+  return allowedServers(outside).some((named) => isSameServer(named, server));
+}

@@ -1,0 +1,94 @@
+/** Parsers for the strings in a service file: durations, response conditions, selectors and commands. */
+import { type Text, text } from '../../common/protocol/text.ts';
+
+const numberWords = ['zero', 'one', 'two', 'three', 'four', 'five', 'six'];
+
+export const patterns = {
+  duration: /^(\d{1,7}(?:\.\d+)?) ?(ms|s|m|min|h|d)$/,
+  address: /^(?:[\w.-]+|\[[\da-fA-F:.]+\]):\d{1,5}$/,
+  request: /^([A-Za-z]+) +(\/.*)$/,
+  condition: new RegExp(
+    `^(?:no|(at most|at least|exactly) (\\d|${numberWords.join('|')})) ([1-5](?:\\d\\d|xx))(?: containing (.+))?$`,
+  ),
+  selector: /^(?:\$(?:\.[^.[\]]+|\[\d+\])*|(?:header|cookie):.+)$/,
+} as const;
+
+/** What each pattern accepts, for error messages. */
+export const patternDescriptions: ReadonlyMap<unknown, Text> = new Map([
+  [
+    patterns.duration,
+    text('a duration such as "500ms", "2s", "5m" or "25h"', '时长，例如 "500ms"、"2s"、"5m" 或 "25h"'),
+  ],
+  [patterns.address, text('a host and a port, such as "localhost:6380"', '主机和端口，例如 "localhost:6380"')],
+  [patterns.request, text('a method and a path, such as "POST /orders"', '请求方法和路径，例如 "POST /orders"')],
+  [
+    patterns.condition,
+    text(
+      'a condition such as "at most one 200", "at least one 2xx" or "no 5xx"',
+      '条件，例如 "at most one 200"、"at least one 2xx" 或 "no 5xx"',
+    ),
+  ],
+  [
+    patterns.selector,
+    text(
+      'a selector such as "$.items[0].id", "header:Location" or "cookie:session"',
+      '选择器，例如 "$.items[0].id"、"header:Location" 或 "cookie:session"',
+    ),
+  ],
+]);
+
+const units: Readonly<Record<string, number>> = { ms: 1, s: 1e3, m: 60e3, min: 60e3, h: 3600e3, d: 86_400e3 };
+
+/** Converts a valid duration to milliseconds. */
+export function parseDuration(duration: string): number {
+  const [, amount, unit = ''] = patterns.duration.exec(duration) ?? [];
+  return Math.round(Number(amount) * (units[unit] ?? Number.NaN));
+}
+
+export interface ResponseCondition {
+  readonly min: number;
+  readonly max: number;
+  /** A status such as '200', or a class such as '2xx'. */
+  readonly status: string;
+  /** Text that the body must contain. */
+  readonly containing: string;
+}
+
+/** Parses a valid condition, such as 'at most one 200'. */
+export function parseCondition(condition: string): ResponseCondition {
+  const [, bound, amount = '0', status = '', containing = ''] = patterns.condition.exec(condition) ?? [];
+  const count = numberWords.includes(amount) ? numberWords.indexOf(amount) : Number(amount);
+  return {
+    min: bound === 'at most' ? 0 : count,
+    max: bound === 'at least' ? Number.POSITIVE_INFINITY : count,
+    status,
+    containing,
+  };
+}
+
+export function matchesStatus(pattern: string, status: number | undefined): boolean {
+  return String(status).startsWith(pattern.replace('xx', ''));
+}
+
+/** Returns the value at a valid path, such as '$.items[0].id', or undefined if there is none. */
+export function valueAt(json: unknown, path: string): unknown {
+  let value = json;
+  for (const key of path.slice(1).match(/[^.[\]]+/g) ?? []) {
+    value =
+      typeof value === 'object' && value !== null && Object.hasOwn(value, key) ? Reflect.get(value, key) : undefined;
+  }
+  return value;
+}
+
+const quoted = /"([^"]*)"|'([^']*)'/g;
+
+/** Splits a command at unquoted spaces. A backslash is an ordinary character, because Windows paths contain them. */
+export function splitCommand(command: string | readonly string[]): string[] {
+  if (typeof command !== 'string') return [...command];
+  return (command.match(/(?:"[^"]*"|'[^']*'|[^\s"'])+/g) ?? []).map((word) => word.replace(quoted, '$1$2'));
+}
+
+/** Returns the first part of a command that only a shell could interpret, or an unmatched quote. */
+export function shellSyntaxIn(command: string): string | undefined {
+  return /^\s*\w+=|&&|\s&(?!\S)|[|<>`"']|;(?!\S)|\$[\w(]+/.exec(command.replace(quoted, '_'))?.[0].trim();
+}

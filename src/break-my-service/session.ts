@@ -1,0 +1,142 @@
+/** The entry point of Break My Service: starts the user's service, searches its scenarios and replays saved cases. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { unlessAborted } from '../common/platform/timeouts.ts';
+import type { AppCase, AppTest } from '../common/protocol/app/cases.ts';
+import type { AppReplayResult, AppSearchResult } from '../common/protocol/app/results.ts';
+import { text } from '../common/protocol/text.ts';
+import { newSeed } from '../engine/search/random.ts';
+import { startsJava } from '../servers/driver-hooks/java-launchers.ts';
+import { saveHistory } from './report/explain.ts';
+import { searchResultOf } from './report/search-result.ts';
+import { Behavior } from './run/behavior.ts';
+import { runCase } from './run/run-case.ts';
+import type { Trace } from './run/trace.ts';
+import { settleTime } from './run/workload.ts';
+import { learnPolls } from './search/learn.ts';
+import { replayCase, replayTest } from './search/replay.ts';
+import { type Condition, ScenarioRunner } from './search/scenario-runner.ts';
+import { type SearchLimits, searchScenario } from './search/search-scenario.ts';
+import { AppFileError } from './service-file/app-file-error.ts';
+import type { App } from './service-file/read.ts';
+import { splitCommand } from './service-file/syntax.ts';
+import { Deployment } from './system/deployment.ts';
+import { prepare } from './system/prepare.ts';
+import { type AppOptions, guarded, withSandbox } from './system/sandbox.ts';
+
+/**
+ * Starts the servers and the service, calls `use`, and then stops everything.
+ * @throws HumanError 'app-prepare-failed', 'app-start-failed', 'app-not-connected' or 'bad-app-file', an error from the
+ * runtime, or the signal's reason.
+ */
+export function withAppSession<T>(options: AppOptions, use: (session: AppSession) => Promise<T>): Promise<T> {
+  return withSandbox(options, async (sandbox) => {
+    const agent = usesJava(options.app) ? sandbox.sourceLines.prepareJava() : Promise.resolve();
+    const deployment = new Deployment(sandbox);
+    try {
+      await prepare(sandbox);
+      await unlessAborted(options.signal, agent);
+      await deployment.start();
+      return await use(new AppSession(deployment));
+    } finally {
+      await deployment.close();
+    }
+  });
+}
+
+function usesJava({ root, config: { start, workers = [] } }: App): boolean {
+  const isJavaProject = ['pom.xml', 'build.gradle', 'build.gradle.kts'].some((name) => existsSync(join(root, name)));
+  return isJavaProject || [start, ...workers].flatMap(splitCommand).some(startsJava);
+}
+
+/** Calls must not overlap, because all runs share the same servers. */
+export class AppSession {
+  readonly #deployment: Deployment;
+  readonly #condition: Condition = { health: 'good', isConnectionVerified: false, recoversAtStartup: false };
+  #idle: Trace | undefined;
+  #runner: ScenarioRunner | undefined;
+
+  constructor(deployment: Deployment) {
+    this.#deployment = deployment;
+  }
+
+  /** Aborted when the session is canceled, or when a program bypasses the sandbox. */
+  get signal(): AbortSignal {
+    return this.#deployment.sandbox.signal;
+  }
+
+  /** Searches a scenario, and saves any failure as a regression test. A canceled search returns its partial result. */
+  search(
+    scenario: string,
+    { seed = newSeed(), ...limits }: Omit<SearchLimits, 'seed'> & { readonly seed?: number | undefined },
+  ): Promise<AppSearchResult> {
+    return this.#report(async () => {
+      const runner = await this.runnerFor(scenario);
+      return searchResultOf(runner, await searchScenario(runner, { ...limits, seed }), seed);
+    });
+  }
+
+  replayTest({ scenario, order, faults }: AppTest): Promise<AppReplayResult> {
+    return this.#report(() => this.#replay({ scenario, order, faults }, replayTest));
+  }
+
+  replayCase(planned: AppCase): Promise<AppReplayResult> {
+    return this.#report(() => this.#replay(planned, replayCase));
+  }
+
+  /** Returns a runner that has completed the scenario's serial runs. */
+  async runnerFor(scenario: string): Promise<ScenarioRunner> {
+    const deployment = this.#deployment;
+    if (this.#runner?.scenario === scenario) return this.#runner;
+    deployment.sandbox.progress(
+      text(`${scenario}: running the requests one at a time`, `${scenario}：正在逐个发送请求`),
+    );
+    await this.#runner?.recover();
+    const isFirst = !this.#idle;
+    // The idle run also lets late startup work finish before the snapshot.
+    this.#idle ??= (
+      await runCase(deployment, new Behavior(), { scenario, order: [], faults: [] }, { purpose: 'observe' })
+    ).stage.trace;
+    const runner = new ScenarioRunner(deployment, new Behavior(), this.#condition, scenario);
+    learnPolls(runner.behavior, this.#idle, settleTime(deployment.sandbox.app.config));
+    if (isFirst) await deployment.save(runner.behavior.polls);
+    await runner.prepare();
+    this.#runner = runner;
+    return runner;
+  }
+
+  /** Every result and error leaves the session here, without credentials. */
+  async #report<T>(work: () => Promise<T>): Promise<T> {
+    const { sandbox } = this.#deployment;
+    return sandbox.credentials.json(await guarded(sandbox, work));
+  }
+
+  async #replay(planned: AppCase, replay: typeof replayCase): Promise<AppReplayResult> {
+    const { scenario, order } = planned;
+    const { app, progress } = this.#deployment.sandbox;
+    const last = Math.max(...order);
+    if (last > (app.config.scenarios[scenario]?.together?.length ?? 0)) {
+      throw new AppFileError(
+        app,
+        ['scenarios', scenario, 'together'],
+        text(
+          `the test needs request ${last} of the scenario "${scenario}", which this file does not define`,
+          `测试需要场景“${scenario}”的第 ${last} 个请求，但本文件没有定义它`,
+        ),
+        text('Restore the scenario, or update or delete the test.', '请恢复该场景，或者修改或删除这个测试。'),
+      );
+    }
+    const began = performance.now();
+    const runner = await this.runnerFor(scenario);
+    progress(text(`${scenario}: replaying`, `${scenario}：正在重放`));
+    const { run, verdict } = await replay(runner, planned);
+    if (verdict.outcome === 'holds') runner.effects.requireTested(runner.baseline.runs);
+    return {
+      scenario,
+      verdict,
+      warnings: [...run.warnings],
+      history: await saveHistory(run, verdict),
+      ms: Math.round(performance.now() - began),
+    };
+  }
+}

@@ -1,0 +1,255 @@
+/** The service's running processes: instances A and B, the workers and the spares. They outlive individual runs. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import type { CommandLine } from '../service-file/schema.ts';
+import { requireConnections } from './connection-check.ts';
+import type { AppCommand, Interceptor } from './gateway.ts';
+import type { AppSandbox } from './sandbox.ts';
+import { ServiceProcess } from './service-process.ts';
+
+export const instanceNames = ['A', 'B'] as const;
+const spareName = 'spare';
+/** How long a process may keep a command or transaction open after a run, in milliseconds. */
+const busyLimit = 2000;
+/** How long a restarted worker may take to send its first poll, in milliseconds. */
+const pollingLimit = 30_000;
+const maxScripts = 256;
+
+export class Deployment {
+  readonly sandbox: AppSandbox;
+  /** Receives the traffic of the current run. */
+  observer: Interceptor | undefined;
+  /** The Lua scripts that the service has sent. Later runs refer to them only by digest. */
+  readonly scripts = new Set<string>();
+  readonly #active = new Map<string, ServiceProcess>();
+  readonly #all = new Set<ServiceProcess>();
+  readonly #starts = new Set<Promise<unknown>>();
+  /** Each promise resolves with a ready spare, or with undefined if the spare failed to start. */
+  readonly #spares: Promise<ServiceProcess | undefined>[] = [];
+  /** Resolves when the current run ends. */
+  #run: Promise<void> | undefined;
+  #polls: ReadonlySet<string> = new Set();
+  #isSaved = false;
+  #isSpareWriting = false;
+  #startupWrites = false;
+  #hasStructuralChange = false;
+  #isClosed = false;
+
+  constructor(sandbox: AppSandbox) {
+    this.sandbox = sandbox;
+  }
+
+  /** The instances and workers. */
+  get processes(): ServiceProcess[] {
+    return [...this.#active.values()];
+  }
+
+  /** The processes that can send commands in a run, including ready spares. */
+  get running(): ServiceProcess[] {
+    return [...this.#all].filter(({ isReady, isStopped }) => isReady && !isStopped);
+  }
+
+  named(name: string): ServiceProcess {
+    const found = this.#active.get(name);
+    if (!found) throw new Error(`No process is named ${name}.`);
+    return found;
+  }
+
+  /** Starts the processes one at a time, because each may migrate the schema. */
+  async start(): Promise<void> {
+    const { app, progress } = this.sandbox;
+    const start = async (name: string, worker?: CommandLine): Promise<void> => {
+      const waiting = (reason: Text): void =>
+        progress(text(`Waiting for ${name} to start (${reason.en})`, `正在等待 ${name} 启动（${reason['zh-cn']}）`));
+      this.#active.set(name, await this.#launch(name, worker, waiting));
+    };
+    await start('A');
+    for (const [i, worker] of (app.config.workers ?? []).entries())
+      await start(i === 0 ? 'worker' : `worker-${i + 1}`, worker);
+    await requireConnections(this.sandbox, this.processes);
+    this.#startupWrites = false;
+    await start('B');
+  }
+
+  /**
+   * Saves the data that every later run starts with. Earlier runs do not reset anything.
+   * @param polls the shapes of the commands that the idle service sends
+   */
+  async save(polls: ReadonlySet<string>): Promise<void> {
+    await this.untilIdle();
+    await Promise.all([...this.sandbox.data.values()].map((server) => server.save()));
+    this.#polls = polls;
+    this.#isSaved = true;
+  }
+
+  /** Starts spares in the background. Only one starts at a time if the service writes data during startup. */
+  stockSpares(): void {
+    while (this.#spares.length < (this.#startupWrites ? 1 : 2)) {
+      const failed = (error: unknown): undefined =>
+        void this.sandbox.log(`A spare did not start: ${errorMessage(error).split('\n')[0]}`);
+      this.#spares.push(this.#launch(spareName).catch(failed));
+    }
+  }
+
+  async untilSpareIsReady(): Promise<void> {
+    await this.#spares[0];
+  }
+
+  async discardSpares(): Promise<void> {
+    const spares = this.#spares.splice(0);
+    await Promise.all([...this.#all].filter(({ name }) => name === spareName).map((one) => this.#stop(one)));
+    for (const spare of await Promise.all(spares)) if (spare) await this.#stop(spare);
+  }
+
+  /** Kills a process and replaces it. Returns whether a spare took over, in which case no startup code ran. */
+  async replace(old: ServiceProcess, mayUseSpare = true): Promise<boolean> {
+    const { name, worker } = old;
+    await this.#stop(old);
+    if (name === spareName) return true;
+    // A spare that writes during startup cannot become ready until the run ends.
+    const isAvailable = this.#spares.length > 0 && (!this.#run || (await Promise.race([this.#spares[0], undefined])));
+    const spare = mayUseSpare && !worker && isAvailable ? await this.#spares.shift() : undefined;
+    const isUsable = spare !== undefined && !spare.program.ending;
+    if (isUsable) spare.gateway.client.id = name;
+    this.#active.set(name, isUsable ? spare : await this.#launch(name, worker));
+    if (worker) await this.#untilPolling(this.named(name), old);
+    return isUsable;
+  }
+
+  /** A worker can connect long before it takes jobs, so its replacement is ready only when it polls too. */
+  async #untilPolling({ gateway, program }: ServiceProcess, old: ServiceProcess): Promise<void> {
+    const polls = [...old.gateway.shapes].filter((shape) => this.#polls.has(shape));
+    const deadline = performance.now() + pollingLimit;
+    while (
+      polls.length > 0 &&
+      !polls.some((shape) => gateway.shapes.has(shape)) &&
+      !program.ending &&
+      performance.now() < deadline
+    ) {
+      this.sandbox.signal.throwIfAborted();
+      await delay(20);
+    }
+  }
+
+  /** Replaces every process, so that no state remains in memory. */
+  async restartAll(): Promise<void> {
+    await Promise.all(this.processes.map((one) => this.#stop(one)));
+    await this.#untilSparesHaveWritten();
+    await this.#restore();
+    for (const one of this.processes) await this.replace(one);
+  }
+
+  /** Waits until no command or transaction is in progress. Returns the processes that are still busy at the limit. */
+  async untilIdle(): Promise<ServiceProcess[]> {
+    const deadline = performance.now() + busyLimit;
+    let stuck = this.running;
+    while (performance.now() < deadline) {
+      if (!this.running.some(({ gateway }) => gateway.isBusy)) return [];
+      stuck = stuck.filter(({ gateway }) => gateway.isBusy);
+      await delay(1);
+    }
+    return stuck;
+  }
+
+  /** Resets the servers' data, and calls `run` while no spare can change it. */
+  async withCleanState<T>(run: () => Promise<T>): Promise<T> {
+    if (!this.#isSaved) return run();
+    const dead = this.processes.filter(({ program }) => program.ending);
+    for (const one of new Set([...dead, ...(await this.untilIdle())])) await this.replace(one);
+    await this.#untilSparesHaveWritten();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#run = promise;
+    try {
+      await this.#restore().catch(async (error: unknown) => {
+        this.sandbox.log(`Restarting the service. ${errorMessage(error)}`);
+        await this.discardSpares();
+        await this.restartAll();
+        await this.#restore();
+      });
+      const result = await run();
+      await this.sandbox.isolation.connections.check();
+      return result;
+    } finally {
+      this.observer = undefined;
+      this.#run = undefined;
+      resolve();
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.allSettled([...[...this.#all].map((one) => this.#stop(one)), ...this.#starts]);
+  }
+
+  async #untilSparesHaveWritten(): Promise<void> {
+    if (this.#isSpareWriting) await Promise.all(this.#spares);
+    this.#isSpareWriting = false;
+  }
+
+  async #restore(): Promise<void> {
+    const thorough = this.#hasStructuralChange;
+    this.#hasStructuralChange = false;
+    try {
+      await Promise.all([...this.sandbox.data.values()].map((server) => server.restore(thorough)));
+    } catch (error) {
+      this.#hasStructuralChange = true;
+      throw new HumanError(
+        'app-reset-failed',
+        text(
+          `The sandbox's data could not be reset: ${errorMessage(error)}.`,
+          `无法重置沙箱中的数据：${errorMessage(error)}。`,
+        ),
+        text(
+          'Check that the scenario does not alter existing tables, then run the test again.',
+          '请确认场景不会修改已有表的结构，然后重新运行。',
+        ),
+      );
+    }
+  }
+
+  #launch(name: string, worker?: CommandLine, waiting?: (reason: Text) => void): Promise<ServiceProcess> {
+    let launched: ServiceProcess | undefined;
+    const isStartingSpare = (): boolean => name === spareName && !launched?.isReady;
+    const interceptor: Interceptor = {
+      before: (command) => {
+        this.#note(command);
+        const writes = command.statement.role === 'write' || command.statement.role === 'lock';
+        this.#startupWrites ||= writes && !worker && !launched?.isReady;
+        if (!isStartingSpare()) return this.observer?.before(command);
+        // Startup code may seed or recover data. It waits for the current run, and the next run waits for it.
+        this.#isSpareWriting ||= writes;
+        return writes ? this.#run : undefined;
+      },
+      after: (command, reply) => (isStartingSpare() ? undefined : this.observer?.after(command, reply)),
+      closed: (connection) => this.observer?.closed(connection),
+    };
+    const start = ServiceProcess.launch(this.sandbox, name, interceptor, worker).then(async (one) => {
+      launched = one;
+      this.#all.add(one);
+      try {
+        if (this.#isClosed || (name === spareName && this.#spares.length === 0)) await one.stop();
+        await one.untilReady(waiting);
+        return one;
+      } catch (error) {
+        await this.#stop(one);
+        throw error;
+      } finally {
+        this.#starts.delete(start);
+      }
+    });
+    this.#starts.add(start);
+    return start;
+  }
+
+  #note({ statement, operation, args }: AppCommand): void {
+    this.#hasStructuralChange ||= statement.isStructural;
+    const script = operation === 'redis.eval' ? args[0] : operation === 'redis.script' ? args[1] : undefined;
+    if (typeof script === 'string' && this.scripts.size < maxScripts) this.scripts.add(script);
+  }
+
+  async #stop(one: ServiceProcess): Promise<void> {
+    await one.stop();
+    this.#all.delete(one);
+  }
+}

@@ -1,0 +1,65 @@
+/** Builds the command line and the environment that point a user's command at the sandbox. */
+
+import { ownerEnvironment } from '../../common/platform/processes/owned-resources.ts';
+import { connectionVariables } from '../../inspector/sandbox/environment-variables.ts';
+import { connectionUrl, jdbcUrl } from '../../servers/core/connection-url.ts';
+import type { App } from '../service-file/read.ts';
+import type { CommandLine } from '../service-file/schema.ts';
+import { splitCommand } from '../service-file/syntax.ts';
+import { expand, type serverProperties, type Variables } from '../service-file/variables.ts';
+import type { Endpoints } from './gateway.ts';
+
+export interface Launch {
+  readonly argv: readonly string[];
+  readonly cwd: string;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+function serverVariables(endpoints: Endpoints): Variables {
+  const entries = [...endpoints].flatMap(([kind, endpoint]) => {
+    const { host, port, user, password, database } = endpoint;
+    const values: Record<(typeof serverProperties)[number], unknown> = {
+      ...{ host, port, user, password, database },
+      url: connectionUrl(kind, endpoint),
+      jdbcUrl: jdbcUrl(kind, endpoint),
+      hosts: `${host}:${port}`,
+    };
+    return Object.entries(values).map(([name, value]) => [`${kind}.${name}`, value]);
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Returns a launch with only the variables that the sandbox and the service file set. */
+export function ownLaunchOf(
+  { root, config }: App,
+  command: CommandLine,
+  endpoints: Endpoints,
+  own: Variables & { readonly port: number },
+): Launch {
+  const variables = { ...own, ...serverVariables(endpoints) };
+  const configured = Object.entries(config.env ?? {}).map(([name, value]) => [name, expand(String(value), variables)]);
+  return {
+    argv: splitCommand(command).map((word) => expand(word, variables)),
+    cwd: root,
+    env: {
+      PYTHONUNBUFFERED: '1',
+      PORT: String(own.port),
+      SERVER_PORT: String(own.port),
+      ...connectionVariables(endpoints),
+      ...Object.fromEntries(configured),
+    },
+  };
+}
+
+/** @param isolation has the changes to the inherited environment */
+export function launchOf(
+  { app, isolation }: { readonly app: App; readonly isolation: { readonly variables: NodeJS.ProcessEnv } },
+  command: CommandLine,
+  endpoints: Endpoints,
+  own: Variables & { readonly port: number },
+): Launch {
+  const launch = ownLaunchOf(app, command, endpoints, own);
+  // libpq prefers an inherited PGHOSTADDR or PGSERVICE to PGHOST.
+  const { ELECTRON_RUN_AS_NODE, PGHOSTADDR, PGSERVICE, ...inherited } = process.env;
+  return { ...launch, env: { ...inherited, ...isolation.variables, ...launch.env, ...ownerEnvironment() } };
+}

@@ -1,0 +1,114 @@
+/** Sends a service file's requests to an instance. Redirects are never followed, so requests stay on this machine. */
+import { type Agent, request as httpRequest, type IncomingHttpHeaders } from 'node:http';
+import type { Credentials } from '../isolation/credentials.ts';
+import { parseExact, stringifyExact } from '../service-file/exact-json.ts';
+import type { AppRequest } from '../service-file/schema.ts';
+import { patterns, valueAt } from '../service-file/syntax.ts';
+import { expand, expandJson, type Variables } from '../service-file/variables.ts';
+
+/** The number of characters that are kept of a response body. */
+const maxBody = 2 ** 20;
+
+export interface HttpTarget {
+  readonly host: string;
+  readonly port: number;
+  readonly agent: Agent;
+  /** Learns the credentials in each request and response. */
+  readonly credentials?: Credentials;
+}
+
+export interface HttpResponse {
+  /**
+   * Undefined if no complete response arrived. `body` then describes the error. If the body reports a failure, this is
+   * the status that the failure stands for.
+   */
+  readonly status: number | undefined;
+  /** Set if the body reports a failure. `detail` names the field, as in 'code 401'. */
+  readonly failure?: { readonly httpStatus: number; readonly detail: string };
+  readonly headers: IncomingHttpHeaders;
+  readonly body: string;
+}
+
+function expandAll(fields: AppRequest['headers'], variables: Variables): [string, string][] {
+  return Object.entries(fields ?? {}).map(([name, value]) => [name, expand(String(value), variables)]);
+}
+
+function contentOf({ json, form, body }: AppRequest, variables: Variables): [type?: string, content?: string] {
+  if (json !== undefined) return ['application/json', stringifyExact(expandJson(json, variables))];
+  if (form) return ['application/x-www-form-urlencoded', String(new URLSearchParams(expandAll(form, variables)))];
+  return body === undefined ? [] : ['text/plain; charset=utf-8', expand(body, variables)];
+}
+
+export interface Exchange {
+  /** Never rejects. */
+  readonly response: Promise<HttpResponse>;
+  cancel(reason: string): void;
+}
+
+export function startRequest(target: HttpTarget, request: AppRequest, saved: Variables = {}): Exchange {
+  const { host, port, agent, credentials } = target;
+  const variables = { ...saved, port };
+  const [, method, template = ''] = patterns.request.exec(request.send) ?? [];
+  const path = expand(template.trim(), variables, encodeURIComponent).replace(/[^!-~]+/g, (part) =>
+    encodeURI(part.toWellFormed()),
+  );
+  const [type, content] = contentOf(request, variables);
+  const headers = expandAll(request.headers, variables);
+  credentials?.sent(path, headers, content);
+  const { promise: response, resolve } = Promise.withResolvers<HttpResponse>();
+  const fail = ({ message }: Error): void => resolve({ status: undefined, headers: {}, body: message });
+  const outgoing = httpRequest({ host, port, agent, method, path }, (incoming) => {
+    let body = '';
+    incoming.setEncoding('utf8').on('data', (chunk: string) => {
+      if (body.length < maxBody) body += chunk;
+    });
+    incoming.on('error', fail).on('end', () => {
+      credentials?.received(incoming.headers['set-cookie'], body);
+      resolve({ status: incoming.statusCode, headers: incoming.headers, body });
+    });
+  }).on('error', fail);
+  if (type) outgoing.setHeader('Content-Type', type).setHeader('Content-Length', Buffer.byteLength(content ?? ''));
+  for (const [name, value] of headers) {
+    outgoing.setHeader(name, Buffer.from(value.replace(/\p{Cc}/gu, '')).toString('latin1'));
+  }
+  outgoing.end(content === undefined ? undefined : Buffer.from(content));
+  return { response, cancel: (reason) => void outgoing.destroy(new Error(reason)) };
+}
+
+/** Sends a request with a time limit in milliseconds. */
+export async function send(
+  target: HttpTarget,
+  request: AppRequest,
+  limit: number,
+  saved?: Variables,
+): Promise<HttpResponse> {
+  const { response, cancel } = startRequest(target, request, saved);
+  const timer = setTimeout(cancel, limit, 'timeout');
+  return response.finally(() => clearTimeout(timer));
+}
+
+/** Returns a JSON body as a value, and any other body as text. */
+export function parsedBody({ body }: HttpResponse): unknown {
+  try {
+    return parseExact(body);
+  } catch {
+    return body;
+  }
+}
+
+/** Returns the part of a response that a `save` selector names. */
+export function select(response: HttpResponse, selector: string): unknown {
+  if (selector.startsWith('$')) return valueAt(parsedBody(response), selector);
+  const name = selector.slice(selector.indexOf(':') + 1).trim();
+  if (selector.startsWith('header:')) return response.headers[name.toLowerCase()]?.toString();
+  const cookie = response.headers['set-cookie']?.findLast((one) => one.startsWith(`${name}=`));
+  return cookie?.slice(name.length + 1).split(';')[0];
+}
+
+/** Formats a response for a message, such as '404 Not found'. */
+export function describeResponse({ status, failure, body }: HttpResponse): string {
+  const content = (/^\s*</.test(body) ? body.slice(0, 5000).replace(/<head>.*?<\/head>|<[^<>]*>|&nbsp;/gs, ' ') : body)
+    .replace(/\s+/g, ' ')
+    .trim();
+  return `${failure?.httpStatus ?? status ?? ''} ${content.length > 120 ? `${content.slice(0, 120)}…` : content}`.trim();
+}

@@ -1,0 +1,120 @@
+/** Runs one of the user's commands and keeps the end of its output. */
+import type { ChildProcess } from 'node:child_process';
+import { stripVTControlCharacters } from 'node:util';
+import spawn from 'cross-spawn';
+import { forgetProcess, recordProcess } from '../../common/platform/processes/owned-resources.ts';
+import { killTree } from '../../common/platform/processes/process-tree.ts';
+import { unlessAborted } from '../../common/platform/timeouts.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { redactOutput } from '../../common/redaction/process-secrets.ts';
+import type { Launch } from './environment.ts';
+
+const limits = { keptLines: 300, lineLength: 4000, loggedLines: 2000 } as const;
+/** How long to wait for the remaining output after an exit, in milliseconds. A descendant can keep the pipes open. */
+const drainMs = 200;
+
+export class Program {
+  /** Resolves with a clause such as 'exited with code 1'. */
+  readonly ended: Promise<Text>;
+  ending: Text | undefined;
+  readonly #child: ChildProcess;
+  readonly #lines: string[] = [];
+  #lineCount = 0;
+  #killed: Promise<void> | undefined;
+
+  constructor({ argv: [executable = '', ...args], cwd, env }: Launch, log: (line: string) => void) {
+    // A separate process group keeps Ctrl+C from reaching the program, and includes the children of a launcher.
+    const detached = process.platform !== 'win32';
+    const child = spawn(executable, args, { cwd, env, detached, windowsHide: true, stdio: ['ignore', 'pipe', 'pipe'] });
+    this.#child = child;
+    if (child.pid !== undefined) recordProcess(child.pid);
+    for (const stream of [child.stdout, child.stderr]) {
+      let partial = '';
+      stream?.setEncoding('utf8').on('data', (chunk: string) => {
+        const lines = (partial + chunk).split('\n').map((line) => line.slice(0, limits.lineLength));
+        partial = lines.pop() ?? '';
+        for (const line of lines) this.#add(line, log);
+      });
+      stream?.on('end', () => this.#add(partial, log));
+    }
+    this.ended = new Promise((resolve) => {
+      child.on('error', ({ code }: NodeJS.ErrnoException) => {
+        this.ending =
+          code === 'ENOENT'
+            ? text(`could not run because ${executable} was not found`, `无法运行：找不到 ${executable}`)
+            : text(`could not run ${executable} (${code})`, `无法运行 ${executable}（${code}）`);
+        resolve(this.ending);
+      });
+      child.once('exit', (code, signal) => {
+        const ending = signal
+          ? text(`was killed by ${signal}`, `被 ${signal} 终止`)
+          : text(`exited with code ${code}`, `已退出（退出码 ${code}）`);
+        this.ending = ending;
+        forgetProcess(child.pid ?? 0);
+        const timer = setTimeout(resolve, drainMs, ending);
+        child.once('close', () => {
+          clearTimeout(timer);
+          resolve(ending);
+        });
+      });
+    });
+  }
+
+  get pid(): number | undefined {
+    return this.#child.pid;
+  }
+
+  get succeeded(): boolean {
+    return this.#child.exitCode === 0;
+  }
+
+  /** The last lines of output. Long stack traces are shortened, so that they do not displace the error message. */
+  get output(): string {
+    const isFrame = (line = ''): boolean => /^\s+at /.test(line);
+    const lines = this.#lines.filter((_, i, all) => ![0, 1, 2, 3].every((back) => isFrame(all[i - back])));
+    return redactOutput(lines.slice(-40).join('\n'));
+  }
+
+  /** Appends the program's output to a message. */
+  withOutput({ en, 'zh-cn': zh }: Text): Text {
+    const { output } = this;
+    return output
+      ? text(`${en}\n${output}`, `${zh}\n${output}`)
+      : text(`${en} It printed nothing.`, `${zh}它没有任何输出。`);
+  }
+
+  /** Waits for the program to exit, and kills it if the signal is aborted first. */
+  async finish(signal: AbortSignal): Promise<Text> {
+    try {
+      return await unlessAborted(signal, this.ended);
+    } finally {
+      await this.kill();
+    }
+  }
+
+  /** Kills the program and its descendants without letting them clean up. */
+  kill(): Promise<void> {
+    this.#killed ??= this.#kill();
+    return this.#killed;
+  }
+
+  async #kill(): Promise<void> {
+    const { pid, stdout, stderr } = this.#child;
+    if (pid === undefined) return;
+    if (!this.ending) await killTree(pid);
+    try {
+      if (process.platform !== 'win32') process.kill(-pid, 'SIGKILL');
+    } catch {
+      // The process group is already empty.
+    }
+    await this.ended;
+    for (const stream of [stdout, stderr]) stream?.destroy();
+  }
+
+  #add(raw: string, log: (line: string) => void): void {
+    const line = stripVTControlCharacters(raw).trimEnd();
+    if (line === '') return;
+    if (this.#lines.push(line) > limits.keptLines) this.#lines.shift();
+    if (++this.#lineCount <= limits.loggedLines) log(redactOutput(line));
+  }
+}

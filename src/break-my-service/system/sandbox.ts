@@ -1,0 +1,86 @@
+/** Starts the servers for a service. They are never shared with the Inspector's sandbox, because every run resets them. */
+
+import type { RunHeader } from '../../common/protocol/history.ts';
+import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { Text } from '../../common/protocol/text.ts';
+import { ServerSet } from '../../engine/servers/server-set.ts';
+import { SourceLines } from '../../inspector/origins/source-lines.ts';
+import { applicationAccount } from '../../inspector/sandbox/accounts.ts';
+import { accessFor } from '../../inspector/sandbox/saved-access.ts';
+import { type ServerOptions, startServers } from '../../inspector/sandbox/servers.ts';
+import type { Endpoint } from '../../servers/core/admin.ts';
+import type { AppData } from '../../servers/core/app-data.ts';
+import { MariaDbData } from '../../servers/mariadb/app-data.ts';
+import { PostgresData } from '../../servers/postgres/app-data.ts';
+import { RedisData } from '../../servers/redis/app-data.ts';
+import { ZooKeeperData } from '../../servers/zookeeper/app-data.ts';
+import { Credentials } from '../isolation/credentials.ts';
+import { Isolation } from '../isolation/isolation.ts';
+import type { App } from '../service-file/read.ts';
+import type { GatewayOptions } from './gateway.ts';
+
+const dataTypes: Readonly<Record<InspectedKind, new (endpoint: Endpoint) => AppData>> = {
+  postgres: PostgresData,
+  mariadb: MariaDbData,
+  redis: RedisData,
+  zookeeper: ZooKeeperData,
+};
+
+export interface AppOptions extends Omit<ServerOptions, 'progress'> {
+  readonly app: App;
+  progress(message: Text, fraction?: number): void;
+}
+
+export interface AppSandbox extends AppOptions, GatewayOptions, Pick<RunHeader, 'runtime' | 'services'> {
+  readonly data: ReadonlyMap<InspectedKind, AppData>;
+  readonly isolation: Isolation;
+}
+
+/**
+ * Runs `use` with running servers, and stops them afterward. The sandbox's signal is also aborted if a program
+ * bypasses the sandbox.
+ */
+export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSandbox) => Promise<T>): Promise<T> {
+  const credentials = new Credentials(options.app.config);
+  const isolation = await Isolation.open(options.app);
+  const sourceLines = await SourceLines.open();
+  const set = new ServerSet({ log: options.log });
+  const data = new Map<InspectedKind, AppData>();
+  try {
+    const wanted = await Promise.all(
+      options.app.servers.map(async (kind) => ({ kind, ...(await accessFor(undefined, kind, () => {})) })),
+    );
+    const servers = await startServers(set, wanted, { ...options, progress: ({ text }) => options.progress(text) });
+    const endpoints = new Map<InspectedKind, Endpoint>();
+    for (const { kind, node, password } of servers) {
+      const account = await applicationAccount(kind, node.endpoint, password);
+      endpoints.set(kind, account);
+      data.set(kind, new dataTypes[kind](account));
+      await data.get(kind)?.configure?.();
+    }
+    const services = servers.map(({ kind, node }) => ({ id: kind, kind, version: node.version }));
+    const [signal, runtime] = [
+      AbortSignal.any([options.signal, isolation.connections.signal]),
+      set.runtime?.kind ?? '',
+    ];
+    const sandbox = { ...options, signal, sourceLines, endpoints, data, services, runtime, isolation, credentials };
+    return await guarded(sandbox, () => use(sandbox));
+  } finally {
+    await Promise.all([...data.values(), sourceLines, isolation].map((resource) => resource.close()));
+    await set.close();
+  }
+}
+
+/** Redacts the errors of `work`. If a program has bypassed the sandbox, that error replaces any other outcome. */
+export async function guarded<T>({ isolation, credentials }: AppSandbox, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work().finally(() => isolation.connections.signal.throwIfAborted());
+  } catch (error) {
+    throw credentials.error(error);
+  }
+}
+
+/** Returns the named SQL database, or the default one. */
+export function databaseOf({ data }: AppSandbox, server?: InspectedKind): AppData | undefined {
+  return data.get(server ?? 'postgres') ?? data.get('mariadb');
+}

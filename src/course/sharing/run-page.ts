@@ -1,0 +1,69 @@
+/** Exports a run as a single HTML file that opens offline, without Distributed Lab installed. */
+
+import { historyElement, jsonInPage } from '../../common/history/html-embedding.ts';
+import { type LabInfo, mine } from '../../common/protocol/catalogue.ts';
+import { codeChoices } from '../../common/protocol/client-choices.ts';
+import type { History } from '../../common/protocol/history.ts';
+import { sharedIds } from '../../common/protocol/shared-run.ts';
+import type { Language } from '../../common/protocol/text.ts';
+import { offlinePage, writePage } from './offline-page.ts';
+import { type MaskableWords, redactRun, type WholeRun } from './redact-run.ts';
+import { filesNamed, readFiles, type SourceLocations } from './source-files.ts';
+
+/** The opening tag of the element that contains the `SharedRun`. */
+const runOpeningTag = `<script type="application/json" id="${sharedIds.run}">`;
+
+export interface ShareOptions extends SourceLocations {
+  readonly lab: LabInfo;
+  /** The learner's file, if the run used it. */
+  readonly mine?: string | undefined;
+  /** The folder that contains the page's script and style sheet. */
+  readonly assets: string;
+  /** Language of the page title. */
+  readonly language: Language;
+  /**
+   * Given the passwords that look like ordinary words, returns the subset to mask. By default, every password is
+   * masked.
+   */
+  readonly maskable?: MaskableWords;
+}
+
+/**
+ * Writes a run to an HTML page.
+ * @param page the output path. Any existing file is replaced.
+ * @throws HumanError 'page-unwritable' if the file cannot be written
+ */
+export async function sharePage(history: History, page: string, sharing: ShareOptions): Promise<void> {
+  await writePage(page, await pageOf(await withFiles(history, sharing), sharing));
+}
+
+/** Bundles a run with its lab description and source files, and removes local folder paths. */
+async function withFiles(history: History, sharing: ShareOptions): Promise<WholeRun> {
+  const { scene, client } = history.header;
+  const { folder, card, exercise, ...lab } = sharing.lab;
+  const main = client === mine ? sharing.mine : codeChoices(lab).find(({ id }) => id === client)?.file;
+  // List the client's main source file first.
+  const named = [...new Set([...(main === undefined ? [] : [main]), ...filesNamed(history)])];
+  const files = await readFiles(named, history.header.startedAt, sharing);
+  const scenes = lab.scenes.filter(({ id }) => id === scene);
+  const whole: WholeRun = {
+    history,
+    shared: { lab: { ...lab, scenes, exercise: { ...exercise, task: undefined, hints: [], languages: [] } }, files },
+  };
+  const own = folder === undefined ? named : [...named, folder];
+  return redactRun(whole, own, sharing.maskable);
+}
+
+function pageOf({ history, shared }: WholeRun, { assets, language }: ShareOptions): Promise<string> {
+  const verdict = history.events.findLast((event) => event.type === 'verdict');
+  const headline = verdict?.summary?.consequence ?? verdict?.sentence;
+  const { title } = shared.lab;
+  return offlinePage({
+    assets,
+    bundle: 'shared',
+    language,
+    title: headline ? `${headline[language]} · ${title[language]}` : title[language],
+    fallback: headline ?? title,
+    data: `${runOpeningTag}${jsonInPage(shared)}</script>\n${historyElement(history)}`,
+  });
+}

@@ -1,0 +1,64 @@
+/** Collects the source files to include with a shared run. */
+import { stat } from 'node:fs/promises';
+import { isAbsolute } from 'node:path';
+import { readUserFile } from '../../common/platform/files/size-limits.ts';
+import { decodeSource } from '../../common/platform/files/text-encoding.ts';
+import { isReadable } from '../../common/platform/programming-languages.ts';
+import type { History, SourceLine } from '../../common/protocol/history.ts';
+import type { SharedFile } from '../../common/protocol/shared-run.ts';
+import { text } from '../../common/protocol/text.ts';
+import { documentPath, readDocument } from '../documents/read-document.ts';
+
+/** The locations to search for source files. */
+export interface SourceLocations {
+  /** The folder that contains the built-in labs and patterns. */
+  readonly package: string;
+  /** Returns whether a local file belongs to the run. A history is untrusted and can name any file. */
+  readonly isOwn: (file: string) => boolean;
+}
+
+/** Returns the distinct source files that a history refers to. */
+export function filesNamed({ events }: History): string[] {
+  const lines = events.flatMap((event): SourceLine[] => {
+    const line = 'line' in event && event.line ? [event.line] : [];
+    return event.type === 'verdict' ? [...line, ...(event.places ?? []).map((place) => place.line)] : line;
+  });
+  return [...new Set(lines.map(({ file }) => file))];
+}
+
+/**
+ * Reads source files, skipping any that are missing.
+ * @param files paths as they appear in the history
+ * @param startedAt the run's start time in ISO 8601 format
+ */
+export async function readFiles(
+  files: readonly string[],
+  startedAt: string,
+  locations: SourceLocations,
+): Promise<SharedFile[]> {
+  const read = await Promise.all(files.map((file) => readShared(file, Date.parse(startedAt), locations)));
+  return read.filter((file) => file !== undefined);
+}
+
+/** @param startedAt the run's start time, in milliseconds since the Unix epoch */
+async function readShared(
+  file: string,
+  startedAt: number,
+  locations: SourceLocations,
+): Promise<SharedFile | undefined> {
+  try {
+    if (!isAbsolute(file)) {
+      const read = (language: 'en' | 'zh-cn'): Promise<string> =>
+        readDocument(locations.package, documentPath(file), language);
+      return { file, code: text(await read('en'), await read('zh-cn')), isNewer: false };
+    }
+    // Read only files that belong to the run, because a malicious history could refer to a file that contains
+    // passwords.
+    if (!isReadable(file) || !locations.isOwn(file)) return undefined;
+    const [code, { mtimeMs }] = await Promise.all([readUserFile(file).then(decodeSource), stat(file)]);
+    return { file, code: text(code, code), isNewer: mtimeMs > startedAt };
+  } catch {
+    // The file was moved or deleted after the run, so the page omits it.
+    return undefined;
+  }
+}

@@ -1,0 +1,122 @@
+/** Summarizes a failed lock run. Adds the decisive event to the verdict, and a cause if the verdict has none. */
+
+import type { HistoryEvent } from '../../../../common/protocol/history.ts';
+import { type Text, text } from '../../../../common/protocol/text.ts';
+import { explainResponse } from '../../../../engine/checkers/core/explain-response.ts';
+import { commandName } from '../../../../engine/checkers/core/message-formatting.ts';
+import { type Operation, observerLag } from '../../../../engine/checkers/core/operations.ts';
+import { acquiredEvent, callsOf, commandsOf, type Finding, type LockRun } from './lock-run.ts';
+import { explainTakeover, isUnfenced, sentWrite } from './takeovers.ts';
+
+/** The first and last operation that the verdict cites. They can be the same. */
+interface Cited {
+  readonly first: Operation;
+  readonly last: Operation;
+}
+
+export function failure(run: LockRun): Finding | undefined {
+  const { verdict, operations } = run;
+  const all = verdict.operations.flatMap((op) => operations.get(op) ?? []);
+  const [first, last] = [all[0], all.at(-1)];
+  if (!first || !last) return undefined;
+  const cited = { first, last };
+  return {
+    consequence: verdict.sentence,
+    explanation: [verdict.cause ?? causeOf(run, cited)],
+    decisive: damageOf(run, cited) ?? last.completion ?? last.invoke,
+    evidence: [...all, operations.get(verdict.guilty ?? -1)].map((one) => one?.completion),
+    ...(verdict.name === 'overtaken' ? { evidence: [first.invoke, last.invoke] } : {}),
+    ...(verdict.name === 'stale-write' ? staleWrite(run, cited) : {}),
+  };
+}
+
+function damageOf(run: LockRun, { first, last }: Cited): HistoryEvent | undefined {
+  const { events, verdict } = run;
+  const { from, to } = verdict.interval ?? {};
+  const holder = run.holders.find(({ invoke }) => invoke.op === last.invoke.op);
+  switch (verdict.name) {
+    case 'held-by-two':
+      return holder && acquiredEvent(holder, Math.min(to ?? 0, holder.completion.time + observerLag));
+    case 'stale-write':
+      return events.find(({ type, time }) => type === 'state' && time === to);
+    case 'orphan-node':
+      return events.find(({ type, time }) => type === 'state' && time === from);
+    case 'waited-for-itself':
+      return commandsOf(run, first).find(
+        ({ invoke, completion }) =>
+          invoke.time > last.invoke.time && invoke.key === run.key && completion?.type === 'ok',
+      )?.completion;
+    case 'thundering-herd': {
+      const start = first.invoke.time;
+      const end = callsOf(run, 'release').find(({ invoke }) => invoke.time > start)?.invoke.time ?? verdict.time;
+      return events.findLast(({ type, time }) => type === 'watch' && time > start && time < end) ?? first.completion;
+    }
+    case 'lock-without-lease':
+      return run.faults.findLast(({ target }) => target === first.invoke.process);
+    case 'without-majority':
+      return last.completion;
+    default:
+      return holder && acquiredEvent(holder);
+  }
+}
+
+function causeOf(run: LockRun, { first, last }: Cited): Text | undefined {
+  const [a, b] = [first.invoke.process, last.invoke.process];
+  switch (run.verdict.name) {
+    case 'waited-for-itself':
+    case 'refused-its-own': {
+      const command = commandName(last.invoke.operation);
+      return text(
+        `The ${command} took effect on the server, but ${a} did not recognize the lock as its own. A retry must check whether the lock already contains the client's token.`,
+        `${command} 已在服务器上生效，但 ${a} 没有认出这是自己的锁。重试时应先检查锁里是不是自己的令牌。`,
+      );
+    }
+    case 'overtaken':
+      return text(
+        `The lock is not fair: it was not reserved for the longest waiter, so ${b}'s later request succeeded before ${a}'s. A FIFO queue of waiters prevents this.`,
+        `这把锁不公平：它没有留给等得最久的客户端，所以后来的 ${b} 抢在了 ${a} 前面。让等待者按先后排队可以避免。`,
+      );
+    case 'lock-without-lease':
+      return text(
+        `${a}'s lock was never deleted, and a lock without a lease never expires.`,
+        `${a} 的锁一直没有被删除，而没有租约的锁永远不会过期。`,
+      );
+    case 'gave-up-its-lock':
+      if (sentWrite(run, first)) return explainResponse(run.operations, first.invoke.op).cause;
+      return text(
+        `${a} treated a dropped connection as a lost lock. A ZooKeeper lock lasts until the session expires.`,
+        `${a} 把连接中断当成了丢锁。ZooKeeper 的锁在会话过期之前一直有效。`,
+      );
+    case 'held-by-two':
+    case 'never-granted': {
+      const isUngranted = run.holders.some(({ invoke, grant }) => invoke.op === last.invoke.op && !grant);
+      if (!isUngranted && run.verdict.name === 'held-by-two') return undefined;
+      return (
+        explainResponse(run.operations, last.invoke.op).cause ??
+        text(
+          `${b}'s acquire returned although no server showed ${b} as the owner.`,
+          `没有服务器显示 ${b} 是持有者，${b} 的 acquire 却返回了成功。`,
+        )
+      );
+    }
+    default:
+      return undefined;
+  }
+}
+
+/** Adds how the stale writer lost the lock. The verdict explains only why the store accepted the write. */
+function staleWrite(run: LockRun, { first: newer, last: late }: Cited): Partial<Finding> {
+  const [a, b] = [late.invoke.process, newer.invoke.process];
+  const consequence = text(`${a}'s stale write overwrote ${b}'s write.`, `${a} 的过期写入覆盖了 ${b} 的写入。`);
+  const { time } = late.invoke;
+  const takeover = run.takeovers.find(
+    ({ previous }) => previous.name === a && previous.completion.time <= time && time <= previous.until,
+  );
+  if (!takeover) return { consequence };
+  const wasInFlight = commandsOf(run, late).every(({ invoke }) => invoke.time < takeover.next.completion.time);
+  const unfenced = text(
+    `${a}'s write ${wasInFlight ? 'was already in flight and ' : ''}carried no fencing token, so the store could not reject it.`,
+    `${a} 的写入${wasInFlight ? '已经发出，又' : ''}没有带隔离令牌，存储无从拒绝。`,
+  );
+  return { consequence, explanation: [explainTakeover(run, takeover), isUnfenced(run) ? unfenced : run.verdict.cause] };
+}

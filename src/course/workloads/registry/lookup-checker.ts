@@ -1,0 +1,254 @@
+/**
+ * Checks registry lookups and explains any failures. A lookup must never return a stale address, and it must succeed
+ * when a quorum is available.
+ */
+
+import { formatDuration } from '../../../common/protocol/duration.ts';
+import type { HistoryEvent } from '../../../common/protocol/history.ts';
+import { type Text, text } from '../../../common/protocol/text.ts';
+import { blame } from '../../../engine/checkers/core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../../engine/checkers/core/check-result.ts';
+import { formatList } from '../../../engine/checkers/core/message-formatting.ts';
+import { childrenOf, lastCommandOf, type Operations, operationsOf } from '../../../engine/checkers/core/operations.ts';
+import { type Cluster, clusterOf, electionOf, type Lookup, lookupsOf } from './lookup-history.ts';
+import type { Registry } from './registry.ts';
+
+/** How long a client must wait for a response before it may give up, in nanoseconds. */
+const timeout = 500e6;
+/** The time allowed for a client to reconnect after a fault. */
+const recoveryNs = 10e9;
+
+/**
+ * @param mode Pass 'retried' if the workload repeats lookups until they succeed. A single lookup may then also fail after
+ * any fault, or while its client is busy with another lookup.
+ */
+export function checkLookups(events: readonly HistoryEvent[], registry: Registry, mode?: 'retried'): CheckResult {
+  const operations = operationsOf(events);
+  const lookups = lookupsOf(events, registry);
+  const outdated = lookups.find((lookup) => lookup.outdated !== undefined);
+  if (outdated) return staleReadResult(events, operations, outdated);
+  const cluster = clusterOf(events);
+  const lastByClient = new Map(lookups.map((lookup) => [lookup.client, lookup]));
+  const lasting = lookups.find(
+    (lookup) => lastByClient.get(lookup.client) === lookup && isPermanentFailure(cluster, lookup),
+  );
+  if (lasting) return permanentFailureResult(operations, lasting);
+  const isContended = ({ op, client, from, to }: Lookup): boolean =>
+    lookups.some((other) => other.op !== op && other.client === client && other.from < to && other.to > from);
+  const isExcused = (lookup: Lookup): boolean => mode === 'retried' && (cluster.lastFault >= 0 || isContended(lookup));
+  const refusal = lookups.find(
+    (lookup) =>
+      lookup.address === undefined && !isExcused(lookup) && shouldHaveSucceeded(cluster, operations, registry, lookup),
+  );
+  if (refusal) return refusalResult(operations, registry, refusal);
+  const known = lookups.filter(({ address }) => address !== undefined).length;
+  if (known === 0)
+    return inconclusive('nobody-answered', text('No lookup returned an address.', '没有客户端得到过地址。'));
+  const election = electionSentence(events);
+  const refused = refusalSentence(lookups);
+  const sentence = text(
+    `${refused.en}There were no stale reads.${election.en}`,
+    `${refused['zh-cn']}没有读到旧地址。${election['zh-cn']}`,
+  );
+  return passed('no-stale-read', sentence);
+}
+
+function staleReadResult(events: readonly HistoryEvent[], operations: Operations, lookup: Lookup): CheckResult {
+  const { op, client, address = '', outdated = 0, to } = lookup;
+  const age = formatDuration(to - outdated);
+  const sentence =
+    outdated === 0
+      ? text(
+          `${client} returned '${address}', which was never registered.`,
+          `${client} 返回了“${address}”，这个地址从未注册过。`,
+        )
+      : text(
+          `${client} returned ${address} for payments, but the service had moved ${age} earlier.`,
+          `${client} 返回的 payments 地址是 ${address}，可这个地址 ${age} 前就变了。`,
+        );
+  const cause = outdated === 0 ? undefined : whyOutdated(events, operations, lookup);
+  const last = lastCommandOf(operations, op);
+  // If the lookup sent no commands, it must have used a cached address. Attribute the failure to the earlier read that
+  // populated the cache.
+  const source = last === op ? lastReadBefore(operations, lookup) : last;
+  return {
+    outcome: 'violated',
+    name: outdated === 0 ? 'made-up-answer' : 'stale-read',
+    sentence,
+    ...(cause ? { cause } : {}),
+    operations: [op],
+    ...blame(operations, source),
+    interval: { from: outdated, to },
+  };
+}
+
+/**
+ * Finds the command that originally fetched a cached address, and returns its operation ID. If no command is found,
+ * returns the lookup's own ID.
+ */
+function lastReadBefore(operations: Operations, { op, client, from, address = '' }: Lookup): number {
+  // Match only the host, because Consul returns the port in a separate field.
+  const [host = ''] = address.split(':');
+  const read = [...operations.values()].findLast(
+    ({ invoke, completion }) =>
+      invoke.process === client &&
+      invoke.service !== undefined &&
+      completion?.type === 'ok' &&
+      completion.time <= from &&
+      JSON.stringify(completion.value ?? '').includes(host),
+  );
+  return read?.invoke.op ?? op;
+}
+
+function whyOutdated(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+  { op, server, client, from, to }: Lookup,
+): Text {
+  const commands = [...operations.values()].filter(({ invoke }) => invoke.parent === op);
+  const has = (name: string): boolean =>
+    commands.some(
+      ({ invoke, completion }) =>
+        invoke.operation.endsWith(`.${name}`) && completion?.type === 'ok' && completion.time <= to,
+    );
+  if (commands.length === 0) {
+    return text(
+      `${client} did not query ${server}. It returned a cached address as if it were current.`,
+      `${client} 根本没有查询 ${server}，把缓存里的地址当成了最新的。`,
+    );
+  }
+  if (!has('get') && !has('exists') && !has('children')) {
+    return text(
+      `${server} did not respond, so the client returned a cached address as if it were current.`,
+      `${server} 没有响应，客户端就把缓存里的地址当成最新的返回了。`,
+    );
+  }
+  const cluster = clusterOf(events);
+  const role = cluster.roleAt(server, from);
+  const cut = cluster.faultAt(server, from);
+  const since = cut ? formatDuration(from - cut.time) : undefined;
+  if (role === 'undecided') {
+    return text(
+      `${server} had detected that it had no leader, but this read mode still allows it to return local data.`,
+      `${server} 已经发现没有 Leader，但这种读模式仍允许它返回本地数据。`,
+    );
+  }
+  const cutOff = text(
+    since
+      ? `${server} had been isolated for ${since} without detecting the partition`
+      : `${server} was lagging behind the other servers`,
+    since ? `${server} 与其他服务器断开了 ${since}，自己还不知道` : `${server} 落后于其他服务器`,
+  );
+  const other = electionOf(events)?.leader;
+  if (role !== 'leader' || !cut || other === undefined) {
+    return text(
+      `${cutOff.en}. It serves reads from local data and does not check with its peers.`,
+      `${cutOff['zh-cn']}：它直接用本地数据响应读请求，不向其他服务器确认。`,
+    );
+  }
+  return has('sync')
+    ? text(
+        `${cutOff.en}, and ${other} had become the leader. ${client}'s sync did not help, because the old leader handled it without contacting a quorum.`,
+        `${cutOff['zh-cn']} Leader 已经换成了 ${other}。sync 由 Leader 独自处理，而 ${client} 连的正是旧 Leader。`,
+      )
+    : text(
+        `${cutOff.en}, and ${other} had become the leader. The old leader still served the read from local data.`,
+        `${cutOff['zh-cn']} Leader 已经换成了 ${other}：它直接用本地数据响应读请求，不向其他服务器确认。`,
+      );
+}
+
+/**
+ * Returns whether a lookup should have succeeded. Success is required when all of these conditions are met:
+ * - No fault had affected the client, its server or the link between them.
+ * - The server belonged to a majority that had a leader.
+ * - No request had been pending for longer than `timeout` when the lookup ended.
+ */
+function shouldHaveSucceeded(
+  cluster: Cluster,
+  operations: Operations,
+  { servers }: Registry,
+  { op, client, server, from, to }: Lookup,
+): boolean {
+  // On a busy machine, a request can legitimately time out even if the server is healthy.
+  const waited = childrenOf(operations, op).some(
+    ({ invoke, completion }) => to - invoke.time > timeout && (completion === undefined || completion.time > to),
+  );
+  const excused = [server, client, `${client}>${server}`].some((target) => cluster.firstFaultOn(target) <= to);
+  const served = (time: number): boolean => serves(cluster, server, time);
+  const together = servers.filter((one) => !cluster.faultAt(one, from) && !cluster.faultAt(one, to));
+  const hasLeader = together.some(
+    (one) => cluster.roleAt(one, from) === 'leader' && cluster.roleAt(one, to) === 'leader',
+  );
+  return !waited && !excused && served(from) && served(to) && hasLeader && together.length > servers.length / 2;
+}
+
+function refusalResult(
+  operations: Operations,
+  { registered }: Registry,
+  { op, client, server, from, to }: Lookup,
+): CheckResult {
+  return {
+    outcome: 'violated',
+    name: 'needless-refusal',
+    sentence: text(
+      `${client} returned no address for payments, although ${server} was part of the majority.`,
+      `${client} 没有返回 payments 的地址，可 ${server} 明明在多数派那边。`,
+    ),
+    cause: text(
+      `${client} gave up even though it could have read '${registered}' from ${server}. To the caller, 'unknown' is no better than an outage.`,
+      `${registered} 在这台服务器上一直可读：这时还返回“未知”，和宕机没有区别。`,
+    ),
+    operations: [op],
+    ...blame(operations, lastCommandOf(operations, op)),
+    interval: { from, to },
+  };
+}
+
+/** Returns whether a lookup failed long after the last fault, when its server had already recovered. */
+function isPermanentFailure(cluster: Cluster, { address, server, from }: Lookup): boolean {
+  if (address !== undefined) return false;
+  const since = from - recoveryNs;
+  const isFaultFree = cluster.lastFault <= since && !cluster.faultAt(server, from);
+  return isFaultFree && [since, from].every((time) => serves(cluster, server, time));
+}
+
+function serves(cluster: Cluster, server: string, time: number): boolean {
+  return ['leader', 'follower'].includes(cluster.roleAt(server, time) ?? '');
+}
+
+function permanentFailureResult(operations: Operations, { op, client, server, from, to }: Lookup): CheckResult {
+  const last = lastCommandOf(operations, op);
+  const cause = text(
+    `${client} has stopped sending requests to ${server}.`,
+    `${client} 已经不再向 ${server} 发请求了。`,
+  );
+  return {
+    outcome: 'violated',
+    name: 'never-succeeded',
+    sentence: text(
+      `Long after the fault ended, ${client} still returned no address for payments.`,
+      `故障早已恢复，${client} 却仍然没有返回 payments 的地址。`,
+    ),
+    ...(last === op ? { cause } : {}),
+    operations: [op],
+    ...blame(operations, last),
+    interval: { from: from - recoveryNs, to },
+  };
+}
+
+function electionSentence(events: readonly HistoryEvent[]): Text {
+  const election = electionOf(events);
+  if (!election) return text('', '');
+  const length = formatDuration(election.length);
+  return text(
+    ` The majority had no leader for ${length} before electing ${election.leader}.`,
+    `多数派有 ${length} 没有 Leader，之后选出了 ${election.leader}。`,
+  );
+}
+
+function refusalSentence(lookups: readonly Lookup[]): Text {
+  const clients = new Set(lookups.flatMap(({ address, client }) => (address === undefined ? [client] : [])));
+  if (clients.size === 0) return text('', '');
+  const { en, 'zh-cn': zh } = formatList([...clients].sort());
+  return text(`${en} could not confirm the address and returned 'unknown'. `, `${zh} 无法确认地址，返回了“未知”。`);
+}

@@ -1,0 +1,107 @@
+/** Reads the history of a registry lab: the servers' addresses and roles, and the response to each lookup. */
+
+import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import { activeFaults, type FaultAt, statesByService } from '../../../engine/checkers/core/history-indexes.ts';
+import { type Operation, operationsOf, statesOf } from '../../../engine/checkers/core/operations.ts';
+import { clientOf, hasAddress, type Registry, roleKey } from './registry.ts';
+
+/** A completed lookup. */
+export interface Lookup {
+  readonly operation: Operation;
+  readonly op: number;
+  readonly client: string;
+  readonly server: string;
+  /** Start time in nanoseconds since the run began. */
+  readonly from: number;
+  readonly to: number;
+  /** The returned address, or undefined if the lookup returned 'unknown' or threw. */
+  readonly address: string | undefined;
+  /**
+   * The time at which a stale address was replaced, in nanoseconds. It is 0 if the address was never registered, and
+   * undefined if the result was not stale.
+   */
+  readonly outdated: number | undefined;
+}
+
+/** Returns all completed lookups, ordered by start time. */
+export function lookupsOf(
+  events: readonly HistoryEvent[],
+  { servers, registered }: Omit<Registry, 'hasSessions'>,
+): Lookup[] {
+  const replacedAt = replacementTimes(statesOf(events, registered));
+  return [...operationsOf(events).values()].flatMap((operation) => {
+    const { invoke, completion } = operation;
+    if (invoke.operation !== 'lookup' || !completion) return [];
+    const { op, process: client, time: from } = invoke;
+    const address = completion.type === 'ok' && hasAddress(completion.value) ? completion.value.address : undefined;
+    const since = address === undefined ? undefined : replacedAt(address);
+    const outdated = since !== undefined && since < from ? since : undefined;
+    const server = servers.find((one) => clientOf(one) === client) ?? '';
+    return { operation, op, client, server, from, to: completion.time, address, outdated };
+  });
+}
+
+/**
+ * Returns a function that looks up when an address was replaced. The function returns 0 for an address that was never
+ * registered. The order of the addresses is inferred from each server's reports. Servers report only committed values,
+ * so an address is considered replaced as soon as any server reports a newer address.
+ */
+function replacementTimes(states: readonly ServerState[]): (address: string) => number | undefined {
+  const firstReport = new Map<string, number>();
+  for (const { value, time } of states) if (value && !firstReport.has(value)) firstReport.set(value, time);
+  const reportedAt = (address: string): number => firstReport.get(address) ?? 0;
+  const replaced = new Map<string, number>();
+  // Walk backward through the reports, and track the addresses that each server went on to report. Only the oldest
+  // address that differs from the current address is needed, so keeping the two oldest addresses is enough.
+  const successors = new Map<string, readonly string[]>();
+  for (const { service, value } of states.toReversed()) {
+    if (!value) continue;
+    const others = (successors.get(service) ?? []).filter((address) => address !== value);
+    if (others[0])
+      replaced.set(value, Math.min(reportedAt(others[0]), replaced.get(value) ?? Number.POSITIVE_INFINITY));
+    successors.set(service, [...others, value].sort((a, b) => reportedAt(a) - reportedAt(b)).slice(0, 2));
+  }
+  return (address) => (firstReport.has(address) ? replaced.get(address) : 0);
+}
+
+/** The history of server roles and faults during a run. All times are in nanoseconds. */
+export interface Cluster {
+  /** Returns the role that a server had last reported at `time`. */
+  roleAt(server: string, time: number): string | undefined;
+  readonly faultAt: FaultAt;
+  /** Returns the time of the target's first fault, or Infinity if it had none. */
+  firstFaultOn(target: string): number;
+  /** Time of the most recent fault event (start or end), or -Infinity if the run had no faults. */
+  readonly lastFault: number;
+}
+
+export function clusterOf(events: readonly HistoryEvent[]): Cluster {
+  const rolesOf = statesByService(events, roleKey);
+  const faults = events.filter((event) => event.type === 'fault');
+  const byTarget = Map.groupBy(faults, ({ target }) => target);
+  return {
+    roleAt: (server, time) => rolesOf(server).findLast({ to: time })?.value ?? undefined,
+    faultAt: activeFaults(events),
+    firstFaultOn: (target) => byTarget.get(target)?.[0]?.time ?? Number.POSITIVE_INFINITY,
+    lastFault: faults.at(-1)?.time ?? Number.NEGATIVE_INFINITY,
+  };
+}
+
+/**
+ * Returns the new leader and the election duration in nanoseconds. The duration is measured from the moment the old
+ * leader was isolated. Returns undefined if no leader was isolated or no new leader was elected.
+ */
+export function electionOf(
+  events: readonly HistoryEvent[],
+): { readonly leader: string; readonly length: number } | undefined {
+  const { roleAt } = clusterOf(events);
+  for (const cut of events) {
+    if (cut.type !== 'fault' || cut.fault !== 'cut' || cut.phase !== 'begin') continue;
+    if (roleAt(cut.target, cut.time) !== 'leader') continue;
+    const isNew = (state: ServerState): boolean =>
+      state.value === 'leader' && state.service !== cut.target && state.time > cut.time;
+    const next = statesOf(events, roleKey).find(isNew);
+    return next && { leader: next.service, length: next.time - cut.time };
+  }
+  return undefined;
+}

@@ -1,0 +1,164 @@
+/** Summarizes a run against a quorum-based registry, and classifies the decisive lookup as CP or AP. */
+
+import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import type { ComparedValue } from '../../../common/protocol/run-summary.ts';
+import { type Text, text } from '../../../common/protocol/text.ts';
+import { type Operation, statesOf } from '../../../engine/checkers/core/operations.ts';
+import type { Lab } from '../../lab.ts';
+import type { CheckedRun, Summarizer } from '../../summarize-run.ts';
+import { type Claim, checkerClaim, claim, summaryOf } from '../services/run-explanation.ts';
+import {
+  addressRow,
+  ap,
+  cp,
+  type LookupContext,
+  lookupContexts,
+  lookupRow,
+  noTradeOff,
+  readOf,
+} from './lookup-context.ts';
+import { clusterOf } from './lookup-history.ts';
+import { roleKey } from './registry.ts';
+
+/** @param lab a lab whose scenes come from `registryScenes` */
+export function lookupSummarizer({ services, scenes }: Lab): Summarizer {
+  const registered = scenes[0]?.watch.find((key) => key !== roleKey) ?? '';
+  return (run) => {
+    const lookups = lookupContexts(run.events, { servers: services.map(({ id }) => id), registered });
+    const failed = run.verdict.outcome === 'violated';
+    const refusals = lookups.filter(({ address }) => address === undefined);
+    const lookup = failed
+      ? lookups.find(({ op }) => run.verdict.operations.includes(op))
+      : (refusals.find(({ partition }) => partition) ?? refusals[0] ?? lookups.at(-1));
+    if (!lookup || (failed && lookup.address !== undefined && lookup.outdated === undefined)) return undefined;
+    const other = lookups.find(
+      ({ client, current, partition, address, outdated }) =>
+        !outdated && client !== lookup.client && current === lookup.current && !partition && address,
+    );
+    const claims = (failed ? explainStaleRead(run, lookup) : explainPass(run, lookup, lookups)) ?? [checkerClaim(run)];
+    return summaryOf(consequenceOf(run, lookup), { claims, decisive: lookup.operation.completion }, [
+      addressRow(lookup),
+      clientRow(lookup, failed),
+      other && clientRow(other, false),
+    ]);
+  };
+}
+
+function clientRow(lookup: LookupContext, isRefusalWrong: boolean): ComparedValue {
+  const { client, partition } = lookup;
+  const label = partition
+    ? text(`${client}, during partition`, `${client}（分区期间）`)
+    : text(`${client}'s lookup`, `${client} 的查询结果`);
+  return lookupRow(label, lookup, isRefusalWrong);
+}
+
+function consequenceOf({ verdict }: CheckedRun, { client, address, outdated }: LookupContext): Text {
+  if (outdated)
+    return text(
+      `${client} returned the stale address ${address} after payments had moved.`,
+      `payments 已经迁移，${client} 却返回了旧地址 ${address}。`,
+    );
+  if (verdict.outcome === 'violated') return verdict.sentence;
+  return address === undefined
+    ? text(
+        `${client} returned 'unknown' instead of risking a stale address.`,
+        `${client} 返回了“未知”，没有冒险给出旧地址。`,
+      )
+    : text('Every lookup returned the current address of payments.', '每次查询都返回了 payments 的最新地址。');
+}
+
+/** Finds the event in which another server succeeded the lookup's partitioned server as leader. */
+function successorOf(
+  events: readonly HistoryEvent[],
+  { server, partition, to }: LookupContext,
+): ServerState | undefined {
+  if (!partition || clusterOf(events).roleAt(server, partition.time) !== 'leader') return undefined;
+  return statesOf(events, roleKey).find(
+    ({ service, value, time }) => service !== server && value === 'leader' && time > partition.time && time <= to,
+  );
+}
+
+function describePartition(events: readonly HistoryEvent[], lookup: LookupContext): Claim {
+  const { server, partition, current } = lookup;
+  const move = partition && current && current.time > partition.time ? current : undefined;
+  const successor = successorOf(events, lookup);
+  const role = successor ? text('The old leader, ', '旧 Leader ') : text('', '');
+  const missed = move ? text(' and missed the address change', '，错过了地址变更') : text('', '');
+  const sentence = text(
+    `${role.en}${server}${successor ? ',' : ''} was partitioned${missed.en}.`,
+    `${role['zh-cn']}${server} 被网络分区隔离${missed['zh-cn']}。`,
+  );
+  return claim(sentence, partition, successor, move);
+}
+
+function explainStaleRead({ events }: CheckedRun, lookup: LookupContext): Claim[] | undefined {
+  if (!lookup.outdated || !lookup.partition) return undefined;
+  const tradeOff = text(
+    `This lookup chose ${ap.en} over ${cp.en}.`,
+    `这次查询选择了 ${ap['zh-cn']}，而不是 ${cp['zh-cn']}。`,
+  );
+  return [describePartition(events, lookup), staleSource(events, lookup), claim(tradeOff)];
+}
+
+function staleSource(events: readonly HistoryEvent[], lookup: LookupContext): Claim {
+  const { client, server, from, answered, unanswered } = lookup;
+  const read = readOf(lookup, lookup.address)?.invoke;
+  if (!read) {
+    const sentence = unanswered[0]
+      ? text(`It did not serve the request, so ${client} used its cache.`, `它没有处理请求，${client} 就用了本地缓存。`)
+      : text(`${client} used its cache without reading the address.`, `${client} 没有读取地址，直接用了本地缓存。`);
+    return claim(sentence, unanswered[0]?.invoke);
+  }
+  if (/[?&]stale/.test(JSON.stringify(read.value)))
+    return claim(
+      text('The `?stale` mode let it answer from its local copy.', '`?stale` 模式允许它直接用本地副本响应。'),
+      read,
+    );
+  if (!successorOf(events, lookup) || clusterOf(events).roleAt(server, from) !== 'leader')
+    return claim(text('It still served the read from its local copy.', '它仍然用本地副本响应了读请求。'), read);
+  const sync = answered.find(isSync)?.invoke;
+  const served = sync ? text('`sync` and the read', ' `sync` 和读请求') : text('the read', '读请求');
+  const sentence = text(
+    `Still acting as leader (split brain), it served ${served.en} without a quorum.`,
+    `它仍以 Leader 自居（脑裂），未经多数派确认就处理了${served['zh-cn']}。`,
+  );
+  return claim(sentence, sync, read);
+}
+
+function explainPass(
+  { events }: CheckedRun,
+  lookup: LookupContext,
+  all: readonly LookupContext[],
+): Claim[] | undefined {
+  if (lookup.address !== undefined && all.every(({ partition }) => !partition))
+    return [claim(noTradeOff, lookup.current)];
+  const [blocked] = lookup.unanswered;
+  if (lookup.address !== undefined || !lookup.partition || !blocked) return undefined;
+  const tradeOff = text(
+    `This lookup chose ${cp.en} over ${ap.en}.`,
+    `这次查询选择了 ${cp['zh-cn']}，而不是 ${ap['zh-cn']}。`,
+  );
+  return [describePartition(events, lookup), claim(describeBlocked(blocked), blocked.invoke), claim(tradeOff)];
+}
+
+function describeBlocked(command: Operation): Text {
+  const { process, operation, value } = command.invoke;
+  if (isSync(command))
+    return text(`${process}'s \`sync\` could not reach a leader.`, `${process} 的 \`sync\` 联系不上 Leader。`);
+  if (/\.(set|create|put|delete|multi)$/.test(operation))
+    return text(
+      `${process} guards its read with a write, which got no quorum.`,
+      `${process} 用一次写入来确认读到的是最新值，而这次写入得不到多数派确认。`,
+    );
+  if (/[?&]consistent/.test(JSON.stringify(value)))
+    return text(
+      `${process}'s \`?consistent\` read got no quorum.`,
+      `${process} 的 \`?consistent\` 读得不到多数派确认。`,
+    );
+  return text(
+    `Without a leader to reach, it did not serve ${process}'s read.`,
+    `它联系不上 Leader，没有处理 ${process} 的读请求。`,
+  );
+}
+
+const isSync = ({ invoke }: Operation): boolean => invoke.operation.endsWith('.sync');

@@ -1,0 +1,24 @@
+/** Builds the rows of a summary's table of values. */
+import type { ComparedValue } from '../../../common/protocol/run-summary.ts';
+import { type Text, text } from '../../../common/protocol/text.ts';
+
+/** Strings and numbers are shown unchanged in both languages. */
+export type Cell = Text | string | number;
+
+/** The value of something that does not exist. */
+export const none: Text = text('none', '无');
+
+export function cellText(cell: Cell): Text {
+  return typeof cell === 'object' ? cell : text(String(cell), String(cell));
+}
+
+/** @param wrong needed only if `expected` describes several acceptable values, as in 'at most 1' */
+export function compared(label: Cell, before: Cell, after: Cell, expected: Cell, wrong?: boolean): ComparedValue {
+  return {
+    label: cellText(label),
+    before: cellText(before),
+    after: cellText(after),
+    expected: cellText(expected),
+    wrong: wrong ?? cellText(after).en !== cellText(expected).en,
+  };
+}

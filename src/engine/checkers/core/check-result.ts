@@ -1,0 +1,20 @@
+import type { HistoryEvent, Verdict } from '../../../common/protocol/history.ts';
+import type { Text } from '../../../common/protocol/text.ts';
+
+/** A checker's result: the part of a verdict that depends only on the history. */
+export interface CheckResult
+  extends Pick<Verdict, 'sentence' | 'cause' | 'operations' | 'guilty' | 'line' | 'interval' | 'figures'> {
+  readonly outcome: 'holds' | 'violated' | 'unknown';
+  /** Identifier of the finding, such as 'held-by-two'. It is the same in every lab, regardless of the wording. */
+  readonly name: string;
+}
+
+export type LockChecker = (events: readonly HistoryEvent[], key: string) => CheckResult;
+
+export function passed(name: string, sentence: Text, operations: number[] = []): CheckResult {
+  return { outcome: 'holds', name, sentence, operations };
+}
+
+export function inconclusive(name: string, sentence: Text, operations: number[] = []): CheckResult {
+  return { outcome: 'unknown', name, sentence, operations };
+}

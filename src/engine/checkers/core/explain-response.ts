@@ -1,0 +1,41 @@
+/** Explains violations in which a client mistook a negative response for success. */
+
+import { serverName } from '../../../common/protocol/server-kinds.ts';
+import { text } from '../../../common/protocol/text.ts';
+import { blame, type Explanation } from './blame.ts';
+import { commandPhrase } from './message-formatting.ts';
+import { lastCommandOf, type Operations } from './operations.ts';
+
+/**
+ * Attributes a violation to an operation's last command. A cause is reported in two cases: the server refused that
+ * command, or the operation sent no commands at all.
+ */
+export function explainResponse(operations: Operations, op: number): Partial<Explanation> {
+  const last = lastCommandOf(operations, op);
+  const blamed = blame(operations, last);
+  const command = operations.get(last);
+  if (!command) return blamed;
+  const { process, operation, service = '' } = command.invoke;
+  if (last === op) {
+    const cause = text(
+      `${process}'s ${operation} sent no commands to any server.`,
+      `${process} 的 ${operation} 没有向任何服务器发出命令。`,
+    );
+    return { cause, ...blamed };
+  }
+  const refusal = command.completion?.type === 'ok' ? refusalIn(command.completion.value) : undefined;
+  if (refusal === undefined) return blamed;
+  const [name, phrase] = [serverName(service), commandPhrase(command.invoke)];
+  const cause = text(
+    `${name} returned ${refusal} for ${process}'s ${phrase}.`,
+    `${name} 对 ${process} 的 ${phrase} 返回的是 ${refusal}。`,
+  );
+  return { cause, ...blamed };
+}
+
+/** Formats a response that indicates the command had no effect. Returns undefined for any other response. */
+function refusalIn(reply: unknown): string | undefined {
+  if (reply === null) return 'nil';
+  if (reply === 0 || reply === false) return String(reply);
+  return (reply as { rowCount?: unknown } | undefined)?.rowCount === 0 ? 'rowCount 0' : undefined;
+}

@@ -1,0 +1,86 @@
+/**
+ * Indexes shared by several checkers. Building an index scans the whole history, so do not build indexes inside loops.
+ */
+
+import type { Fault, HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import { faultIntervalsOf, type Interval } from './fault-intervals.ts';
+import {
+  type GroupedIndex,
+  IntervalIndex,
+  indexByGroup,
+  indexByTime,
+  indexIntervals,
+  memoized,
+} from './interval-index.ts';
+import { type Operation, type Operations, statesOf } from './operations.ts';
+
+/** Caches one index per history. The index is rebuilt if events have been added to the history. */
+export function cachedByHistory<T>(
+  build: (events: readonly HistoryEvent[]) => T,
+): (events: readonly HistoryEvent[]) => T {
+  const cache = new WeakMap<readonly HistoryEvent[], { readonly length: number; readonly index: T }>();
+  return (events) => {
+    const known = cache.get(events);
+    if (known?.length === events.length) return known.index;
+    const index = build(events);
+    cache.set(events, { length: events.length, index });
+    return index;
+  };
+}
+
+export function indexStates(events: readonly HistoryEvent[], key: string): IntervalIndex<ServerState> {
+  return new IntervalIndex(statesOf(events, key), ({ time }) => time);
+}
+
+export function statesByService(events: readonly HistoryEvent[], key: string): GroupedIndex<string, ServerState> {
+  return indexByTime(statesOf(events, key), ({ service }) => service);
+}
+
+/**
+ * Indexes each process's operations by invocation time. If `name` or `key` is given, only matching operations are
+ * included.
+ */
+export function operationsByProcess(
+  operations: Operations,
+  name?: string,
+  key?: string,
+): GroupedIndex<string, Operation> {
+  const selected = [...operations.values()].filter(
+    ({ invoke }) => (name === undefined || invoke.operation === name) && (key === undefined || invoke.key === key),
+  );
+  return indexByGroup(
+    selected,
+    ({ invoke }) => invoke.process,
+    ({ invoke }) => invoke.time,
+  );
+}
+
+export function faultsByProcess(events: readonly HistoryEvent[]): GroupedIndex<string, Interval> {
+  return memoized((process) => indexIntervals(faultIntervalsOf(events, process)));
+}
+
+/** Finds the most recent fault that is active on `target` at `time`, and returns the fault's `begin` event. */
+export type FaultAt = (target: string, time: number) => Fault | undefined;
+
+export function activeFaults(events: readonly HistoryEvent[]): FaultAt {
+  const spans: { readonly begin: Fault; end: number }[] = [];
+  const open = new Map<string, { end: number }>();
+  for (const event of events) {
+    if (event.type !== 'fault') continue;
+    const id = `${event.id} ${event.target}`;
+    const ended = open.get(id);
+    if (ended) ended.end = event.time;
+    open.delete(id);
+    if (event.phase === 'end') continue;
+    const span = { begin: event, end: Number.POSITIVE_INFINITY };
+    spans.push(span);
+    open.set(id, span);
+  }
+  const on = indexByGroup(
+    spans,
+    ({ begin }) => begin.target,
+    ({ begin }) => begin.time,
+    ({ end }) => end,
+  );
+  return (target, time) => on(target).findLast({ from: time, to: time }, ({ end }) => end > time)?.begin;
+}

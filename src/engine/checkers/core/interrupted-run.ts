@@ -1,0 +1,27 @@
+import { kindOf } from '../../../common/protocol/failure-kinds.ts';
+import { text } from '../../../common/protocol/text.ts';
+import type { CheckResult } from './check-result.ts';
+
+/** Returns whether a violation is proven only if the workload ran to its end. */
+export function needsFinishedRun(result: CheckResult): boolean {
+  return kindOf(result) === 'final-state';
+}
+
+/**
+ * Returns the result for a run that was killed. The result is inconclusive unless the partial history already shows an
+ * irreversible violation, because other problems might have been resolved if the run had continued.
+ */
+export function checkInterruptedRun(soFar: CheckResult): CheckResult {
+  const kind = kindOf(soFar);
+  if (soFar.outcome === 'violated' && (kind === 'safety' || kind === 'exclusion')) return soFar;
+  return {
+    outcome: 'unknown',
+    name: 'broken-off',
+    sentence: text(
+      'This run was killed before it finished, so the result is inconclusive.',
+      '这次运行中途被终止，无法得出结论。',
+    ),
+    cause: text('Run the scene again to get a verdict.', '要得到结论，请重新运行场景。'),
+    operations: [],
+  };
+}

@@ -1,0 +1,159 @@
+/** Pairs a history's events into operations and provides queries on them. */
+import type {
+  Completion,
+  HistoryEvent,
+  Invoke,
+  Life,
+  ServerState,
+  SourceLine,
+} from '../../../common/protocol/history.ts';
+
+/** A client operation, which consists of an invocation event and its completion event. */
+export interface Operation {
+  readonly invoke: Invoke;
+  /** Undefined if the operation never completed. */
+  readonly completion: Completion | undefined;
+}
+
+export type Completed = Operation & { readonly completion: Completion };
+
+/** A history's operations, keyed by `op`, in order of invocation. */
+export type Operations = ReadonlyMap<number, Operation>;
+
+/** Returns all operations in a history, keyed by `op`, in order of invocation. */
+export function operationsOf(events: readonly HistoryEvent[]): Operations {
+  const operations = new Map<number, { invoke: Invoke; completion: Completion | undefined }>();
+  for (const event of events) {
+    if (event.type === 'invoke') operations.set(event.op, { invoke: event, completion: undefined });
+    else if (event.type === 'ok' || event.type === 'fail' || event.type === 'info') {
+      const operation = operations.get(event.op);
+      if (operation !== undefined) operation.completion = event;
+    }
+  }
+  return operations;
+}
+
+export function operationsNamed(operations: Operations, name: string, key: string): Operation[] {
+  return [...operations.values()].filter(({ invoke }) => invoke.operation === name && invoke.key === key);
+}
+
+/** Returns the successful `acquire` calls for `key`, in order of completion. */
+export function successfulAcquires(operations: Operations, key: string): Completed[] {
+  return operationsNamed(operations, 'acquire', key)
+    .filter((operation): operation is Completed => operation.completion?.type === 'ok')
+    .sort((a, b) => a.completion.time - b.completion.time);
+}
+
+/** Returns whether the response was lost or is still outstanding. */
+export function isUnanswered({ completion }: Operation): boolean {
+  return completion === undefined || completion.type === 'info';
+}
+
+/**
+ * Returns the latest time (ns) at which an operation could have taken effect. This is Infinity for a request without a
+ * response, because the request may still be in flight.
+ */
+export function latestEffect({ completion }: Operation): number {
+  return completion === undefined || completion.type === 'info' ? Number.POSITIVE_INFINITY : completion.time;
+}
+
+/** Returns whether an operation definitely had no effect because it failed or returned nil, 0 or false. */
+export function wasRefused({ invoke, completion }: Operation): boolean {
+  if (completion?.type === 'fail') return true;
+  // ZooKeeper returns no value for a successful delete.
+  if (invoke.operation.endsWith('.delete')) return false;
+  return completion?.type === 'ok' && [null, 0, false].includes(completion.value as null);
+}
+
+/** Returns whether the named command can set a key's value. */
+export function isWrite(operation: string): boolean {
+  return /\.(set|setnx|setex|psetex|getset|eval|evalsha|fcall)$/.test(operation);
+}
+
+/** Returns an operation's source line. If no line was recorded, searches the chain of parent operations. */
+export function lineOf(operations: Operations, op: number): SourceLine | undefined {
+  // Limit the number of steps, because parent references in a corrupted history can form a cycle.
+  let steps = operations.size;
+  for (let at = operations.get(op); at !== undefined && steps-- > 0; at = parentOf(operations, at)) {
+    const line = at.invoke.line ?? at.completion?.line;
+    if (line !== undefined) return line;
+  }
+  return undefined;
+}
+
+/** Caches one index per operations map. The index is rebuilt if operations have been added to the map. */
+export function cachedIndex<T>(build: (operations: Operations) => T): (operations: Operations) => T {
+  const cache = new WeakMap<Operations, { readonly size: number; readonly index: T }>();
+  return (operations) => {
+    const known = cache.get(operations);
+    if (known?.size === operations.size) return known.index;
+    const index = build(operations);
+    cache.set(operations, { size: operations.size, index });
+    return index;
+  };
+}
+
+const byParent = cachedIndex((operations) => Map.groupBy(operations.values(), ({ invoke }) => invoke.parent));
+
+/** Returns the operations that `op` issued, in order, or the top-level operations if `op` is undefined. */
+export function childrenOf(operations: Operations, op: number | undefined): readonly Operation[] {
+  return byParent(operations).get(op) ?? [];
+}
+
+/** Returns the ID of an operation's last command. If the operation sent no commands, returns the operation's ID. */
+export function lastCommandOf(operations: Operations, op: number): number {
+  return childrenOf(operations, op).at(-1)?.invoke.op ?? op;
+}
+
+/** Returns the operation that issued the given operation. */
+export function parentOf(operations: Operations, { invoke }: Operation): Operation | undefined {
+  return invoke.parent === undefined ? undefined : operations.get(invoke.parent);
+}
+
+/**
+ * Returns an operation's key. For a command, returns the parent operation's key if the command has no key or uses a
+ * prefixed form of the parent's key.
+ */
+export function keyOf(operations: Operations, operation: Operation): string | undefined {
+  const { key } = operation.invoke;
+  const parentKey = parentOf(operations, operation)?.invoke.key;
+  return key === undefined || (parentKey && key.endsWith(parentKey)) ? parentKey : key;
+}
+
+/**
+ * Allowed delay between a client seeing a change and the observer reporting it, in ns. The delay arises because the
+ * observer uses a separate connection.
+ */
+export const observerLag = 250e6;
+
+/** Returns the observed server states of a key, in order. */
+export function statesOf(events: readonly HistoryEvent[], key: string): ServerState[] {
+  return events.filter((event) => event.type === 'state' && event.key === key) as ServerState[];
+}
+
+/** Finds the process's first exit event at or after the given invocation. */
+export function exitAfter(events: readonly HistoryEvent[], { process, time }: Invoke): Life | undefined {
+  return events.find(
+    (event): event is Life =>
+      event.type === 'life' && event.of === process && event.phase === 'exit' && event.time >= time,
+  );
+}
+
+/** Returns whether a freeze fault was active on `process` at `time` (ns). */
+export function wasFrozen(events: readonly HistoryEvent[], process: string, time: number): boolean {
+  let frozen = false;
+  for (const event of events) {
+    if (event.time > time) break;
+    if (event.type === 'fault' && event.fault === 'freeze' && event.target === process)
+      frozen = event.phase === 'begin';
+  }
+  return frozen;
+}
+
+/** Returns whether an operation's arguments name a prepared transaction. XA IDs have two parts: 'order-1,accounts'. */
+export function mentionsTransaction({ invoke }: Operation, prepared: string): boolean {
+  const args = JSON.stringify(invoke.value ?? '');
+  return prepared.split(',').every((part) => args.includes(part));
+}
+
+export const succeeded = ({ completion }: Operation): boolean => completion?.type === 'ok';

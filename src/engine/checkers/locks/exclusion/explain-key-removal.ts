@@ -1,0 +1,126 @@
+/** Finds the command that deleted a lock's key while the lock was held, and explains the deletion. */
+
+import { formatDuration } from '../../../../common/protocol/duration.ts';
+import type { HistoryEvent } from '../../../../common/protocol/history.ts';
+import { text } from '../../../../common/protocol/text.ts';
+import { blame, type Explanation } from '../../core/blame.ts';
+import type { Interval } from '../../core/fault-intervals.ts';
+import { commandName } from '../../core/message-formatting.ts';
+import {
+  childrenOf,
+  keyOf,
+  latestEffect,
+  type Operation,
+  type Operations,
+  operationsNamed,
+  parentOf,
+  statesOf,
+  wasFrozen,
+  wasRefused,
+} from '../../core/operations.ts';
+import type { Hold } from '../model/hold-intervals.ts';
+
+/**
+ * Finds the operation that deleted `key` within the time window. Returns undefined if there is no candidate or more
+ * than one.
+ */
+export function findRemoval(operations: Operations, key: string, window: Interval): Operation | undefined {
+  const possible: Operation[] = [];
+  for (const operation of operations.values()) {
+    if (operation.invoke.time > window.to || latestEffect(operation) < window.from) continue;
+    if (removes(operations, operation, key)) possible.push(operation);
+  }
+  return possible.length === 1 ? possible[0] : undefined;
+}
+
+/**
+ * Returns whether an operation could have deleted the key. Candidates are DEL and similar commands, scripts run by a
+ * release, and releases with no recorded commands.
+ */
+function removes(operations: Operations, operation: Operation, key: string): boolean {
+  const { invoke } = operation;
+  if (keyOf(operations, operation) !== key || wasRefused(operation)) return false;
+  if (/\.(del|delete|unlink|getdel|delex)$/.test(invoke.operation)) return true;
+  if (/\.(eval|evalsha|fcall)$/.test(invoke.operation))
+    return parentOf(operations, operation)?.invoke.operation === 'release';
+  return invoke.operation === 'release' && childrenOf(operations, invoke.op).length === 0;
+}
+
+/**
+ * Explains an overlap caused by a command that deleted the holder's lock. The explanation also says why the command's
+ * sender did not own the lock.
+ * @param window the period in which the key was deleted
+ */
+export function explainRemoval(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+  key: string,
+  removal: Operation,
+  loser: Hold,
+  window: Interval,
+): Explanation {
+  const { process, operation, op, time } = removal.invoke;
+  const command = commandName(operation);
+  const whose = process === loser.process ? text('its own', '自己') : text(`${loser.process}'s`, ` ${loser.process} `);
+  const at = formatDuration(time);
+  const why = explainOwnership(events, operations, key, removal, window);
+  return {
+    cause: text(
+      `${process}'s ${command} at ${at} deleted ${whose.en} lock${why.en}.`,
+      `${process} 在 ${at} 执行的 ${command} 删掉了${whose['zh-cn']}的锁${why['zh-cn']}。`,
+    ),
+    ...blame(operations, op),
+  };
+}
+
+/** Explains why the deleting process did not hold the lock. Returns empty text if the history does not show why. */
+function explainOwnership(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+  key: string,
+  removal: Operation,
+  window: Interval,
+): { en: string; 'zh-cn': string } {
+  const { process, time } = removal.invoke;
+  const nothing = text('', '');
+  const last = operationsNamed(operations, 'acquire', key).findLast(
+    ({ invoke }) => invoke.process === process && invoke.index < removal.invoke.index,
+  );
+  if (last === undefined || last.completion?.type === 'fail') {
+    return text(`, even though ${process} had not acquired it`, `：${process} 自己根本没有拿到锁`);
+  }
+  if (last.completion?.type !== 'ok') return nothing;
+  const expiredAt = leaseEnd(events, key, last);
+  if (expiredAt === undefined) return nothing;
+  const frozen = wasFrozen(events, process, expiredAt)
+    ? text(`, while ${process} was frozen`, `（当时 ${process} 卡住了）`)
+    : nothing;
+  if (expiredAt <= time) {
+    const before = formatDuration(time - expiredAt);
+    return text(
+      `. ${process}'s own lease had expired ${before} earlier${frozen.en}`,
+      `：${process} 自己的租约早在 ${before} 前就到期了${frozen['zh-cn']}`,
+    );
+  }
+  if (expiredAt > window.from) return nothing;
+  return text(
+    `. The command was delayed until after ${process}'s own lease had expired`,
+    `：它在路上耽搁太久，到达时 ${process} 自己的租约已经到期`,
+  );
+}
+
+/**
+ * Returns a lease's expiration time as calculated by the client, in ns. If the client reported no lease, returns the
+ * expiration time observed on the server.
+ */
+function leaseEnd(events: readonly HistoryEvent[], key: string, acquire: Operation): number | undefined {
+  const lease = acquire.completion?.lease;
+  if (lease !== undefined) return lease.from + lease.length;
+  let owner: string | null = null;
+  for (const state of statesOf(events, key)) {
+    const since = state.time >= acquire.invoke.time;
+    if (since && state.cause === 'expired' && owner === acquire.invoke.process) return state.time;
+    owner = state.owner;
+  }
+  return undefined;
+}

@@ -1,0 +1,265 @@
+/**
+ * Explains why two clients held a lock at the same time. The explanation is based only on the history. The evidence
+ * consists of the changes to the key between the two acquisitions and the commands that could have made those changes.
+ */
+import { formatDuration } from '../../../../common/protocol/duration.ts';
+import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
+import { serverName } from '../../../../common/protocol/server-kinds.ts';
+import { text } from '../../../../common/protocol/text.ts';
+import { blame, type Explanation } from '../../core/blame.ts';
+import { explainResponse } from '../../core/explain-response.ts';
+import type { Interval } from '../../core/fault-intervals.ts';
+import { commandPhrase } from '../../core/message-formatting.ts';
+import {
+  childrenOf,
+  isWrite,
+  keyOf,
+  latestEffect,
+  type Operations,
+  operationsOf,
+  parentOf,
+  statesOf,
+  wasFrozen,
+  wasRefused,
+} from '../../core/operations.ts';
+import type { Hold, Overlap } from '../model/hold-intervals.ts';
+import { acquisitionsOf } from '../model/server-grants.ts';
+import { explainRemoval, findRemoval } from './explain-key-removal.ts';
+import { explainEarlyEntry, explainOldSession } from './explain-queue-jump.ts';
+
+/**
+ * A client's loss of a lock. `granted` and `gone` are the server states observed when the lock was granted and when it
+ * was lost.
+ */
+interface Loss {
+  readonly loser: Hold;
+  readonly granted: ServerState;
+  readonly gone: ServerState;
+}
+
+/** Explains a mutual exclusion violation on `key`. Returns undefined if the history does not establish the cause. */
+export function explainExclusion(
+  events: readonly HistoryEvent[],
+  key: string,
+  violation: Overlap,
+): Explanation | undefined {
+  const operations = operationsOf(events);
+  const neverEntitled =
+    explainOldSession(events, operations, key, violation) ??
+    explainEarlyEntry(events, operations, key, violation) ??
+    explainUngranted(events, operations, key, violation);
+  if (neverEntitled) return neverEntitled;
+  const loss = findLoss(statesOf(events, key), operations, violation);
+  if (loss === undefined) return explainUnseen(events, operations, key, violation);
+  const { loser, granted, gone } = loss;
+  if (gone.value === null && gone.cause === 'expired') return explainExpiry(events, operations, loser, gone);
+  if (wasRestarted(events, granted, gone)) {
+    const [name, at] = [serverName(gone.service), formatDuration(gone.time)];
+    return {
+      cause: text(
+        `${name} restarted and came back up at ${at} without ${loser.process}'s lock.`,
+        `${name} 重启过，${at} 恢复时，${loser.process} 的锁已经没了。`,
+      ),
+    };
+  }
+  if (gone.cause === 'seen') return undefined;
+  // Search only until the second holder's acquire returned, because the lock was necessarily lost by then.
+  const window = { from: grantedFrom(operations, loser), to: Math.min(gone.time, violation.from) };
+  if (gone.value !== null && gone.session === undefined) return explainOverwriting(operations, key, loss, window);
+  const removal = findRemoval(operations, key, window);
+  if (removal !== undefined) return explainRemoval(events, operations, key, removal, loser, window);
+  // An ephemeral node is usually deleted by the client that owns it, so the deletion does not explain the overlap.
+  if (granted.session !== undefined) return undefined;
+  const at = formatDuration(gone.time);
+  return {
+    cause: text(
+      `The key was deleted at ${at}, while ${loser.process} held the lock.`,
+      `key 在 ${at} 被删掉了，而当时锁在 ${loser.process} 手里。`,
+    ),
+  };
+}
+
+/** Explains an overlap caused by a client that reported success although no observed server had granted it the lock. */
+function explainUngranted(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+  key: string,
+  { first, second }: Overlap,
+): Explanation | undefined {
+  const service = statesOf(events, key)[0]?.service;
+  if (service === undefined) return undefined;
+  const wrong = acquisitionsOf(events, key).findLast(
+    ({ invoke: { op }, grant }) => grant === undefined && (op === first.op || op === second.op),
+  );
+  if (!wrong) return undefined;
+  const { op, process } = wrong.invoke;
+  const { cause: response, ...blamed } = explainResponse(operations, op);
+  const cause = response
+    ? text(
+        `${process} never actually acquired the lock: ${response.en}`,
+        `${process} 从未拿到过锁：${response['zh-cn']}`,
+      )
+    : text(
+        `${serverName(service)} never granted ${key} to ${process}.`,
+        `${serverName(service)} 从未把 ${key} 授予 ${process}。`,
+      );
+  return { cause, ...blamed };
+}
+
+/**
+ * Explains an overlap when the history contains no server states. In that case, the only detectable cause is a command
+ * that deleted the key. A deletion is reported only if the acquisition order is certain and the first holder's lease
+ * had not expired.
+ */
+function explainUnseen(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+  key: string,
+  { first, second, from }: Overlap,
+): Explanation | undefined {
+  const won = operations.get(first.op)?.completion;
+  if (won?.lease === undefined || grantedFrom(operations, second) < first.from) return undefined;
+  const window = { from: grantedFrom(operations, first), to: from };
+  const removal = findRemoval(operations, key, window);
+  return removal && explainRemoval(events, operations, key, removal, first, window);
+}
+
+/** Determines how the earlier holder lost the lock before the server granted it to the later holder. */
+function findLoss(
+  states: readonly ServerState[],
+  operations: Operations,
+  { first, second }: Overlap,
+): Loss | undefined {
+  const [one, two] = [grantOf(states, operations, first), grantOf(states, operations, second)];
+  if (one === -1 || two === -1) return undefined;
+  const loser = one < two ? first : second;
+  const granted = states[Math.min(one, two)];
+  const gone = states
+    .slice(Math.min(one, two) + 1)
+    .find((state) => state.service === granted?.service && state.owner !== loser.process);
+  return granted && gone && { loser, granted, gone };
+}
+
+/**
+ * Returns the index of the server state that shows the holder receiving the lock. Returns -1 if there is no such state.
+ */
+function grantOf(states: readonly ServerState[], operations: Operations, hold: Hold): number {
+  const acquire = operations.get(hold.op);
+  const token = acquire?.completion?.token;
+  const withSameToken = [...operations.values()].filter(({ completion }) => completion?.token === token);
+  if (token !== undefined && withSameToken.length === 1) return states.findIndex((state) => state.value === token);
+  // After a lost response, the server may grant the lock twice during one `acquire` call. Use the last grant before the
+  // process calls `acquire` again.
+  const since = acquire?.invoke.time ?? hold.from;
+  const until = nextAcquire(operations, hold);
+  const owners = new Map<string, string | null>();
+  let last = -1;
+  for (const [i, { service, owner, time }] of states.entries()) {
+    if (owner === hold.process && time >= since && time < until && owners.get(service) !== owner) last = i;
+    owners.set(service, owner);
+  }
+  return last;
+}
+
+/** Returns the start time of the process's next `acquire` call, in ns. */
+function nextAcquire(operations: Operations, hold: Hold): number {
+  for (const { invoke } of operations.values()) {
+    if (invoke.operation !== 'acquire' || invoke.process !== hold.process || invoke.op === hold.op) continue;
+    if (invoke.time >= hold.from) return invoke.time;
+  }
+  return Number.POSITIVE_INFINITY;
+}
+
+/** Returns when the successful command was sent (ns), which is a lower bound on the time of the grant. */
+function grantedFrom(operations: Operations, hold: Hold): number {
+  const winning = childrenOf(operations, hold.op).findLast((one) => one.completion?.type === 'ok' && !wasRefused(one));
+  return (winning ?? operations.get(hold.op))?.invoke.time ?? hold.from;
+}
+
+function explainExpiry(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+  loser: Hold,
+  gone: ServerState,
+): Explanation {
+  const at = formatDuration(gone.time);
+  const process = loser.process;
+  const cause = wasFrozen(events, process, gone.time)
+    ? text(
+        `${process}'s lease expired at ${at}, while ${process} was frozen. It resumed as if it still held the lock.`,
+        `${process} 的租约在 ${at} 到期，当时 ${process} 卡住了，醒来还以为锁在自己手里。`,
+      )
+    : text(
+        `${process}'s lease expired at ${at}, but ${process} continued as if it still held the lock.`,
+        `${process} 的租约在 ${at} 到期，${process} 却不知道，还以为锁在自己手里。`,
+      );
+  return { cause, ...blame(operations, loser.op) };
+}
+
+function explainOverwriting(
+  operations: Operations,
+  key: string,
+  { loser, granted, gone }: Loss,
+  window: Interval,
+): Explanation | undefined {
+  const { owner } = gone;
+  if (owner === null) return undefined;
+  const inFlight = [...operations.values()].filter(
+    (one) =>
+      isWrite(one.invoke.operation) &&
+      !wasRefused(one) &&
+      keyOf(operations, one) === key &&
+      one.invoke.time <= window.to &&
+      latestEffect(one) >= window.from,
+  );
+  const writes = inFlight.filter(({ invoke }) => invoke.process === owner);
+  // The value names the new owner, not the writer: a release can hand the lock to a waiter.
+  const handover = inFlight.findLast(
+    (one) =>
+      one.invoke.process !== loser.process &&
+      one.invoke.process !== owner &&
+      one.invoke.time >= Math.min(granted.time, loser.from) &&
+      parentOf(operations, one)?.invoke.operation === 'release',
+  )?.invoke;
+  const changed = formatDuration(gone.time);
+  if (
+    handover &&
+    !writes.some(({ invoke, completion }) => invoke.operation.includes('set') && completion?.type === 'ok')
+  ) {
+    const [command, sent] = [commandPhrase(handover), formatDuration(handover.time)];
+    return {
+      cause: text(
+        `${handover.process}'s release sent ${command} at ${sent}, while ${loser.process} held the lock. By ${changed}, the lock had passed to ${owner}.`,
+        `${handover.process} 的 release 在 ${sent} 发送了 ${command}，而当时锁在 ${loser.process} 手里。到 ${changed}，锁已被转给 ${owner}。`,
+      ),
+      ...blame(operations, handover.op),
+    };
+  }
+  const [write] = writes;
+  if (!write) {
+    return {
+      cause: text(
+        `The lock passed to ${owner} at ${changed}, while ${loser.process} still held it.`,
+        `锁在 ${changed} 被转给了 ${owner}，而当时它还在 ${loser.process} 手里。`,
+      ),
+    };
+  }
+  const at = formatDuration(writes.length === 1 ? write.invoke.time : gone.time);
+  return {
+    cause: text(
+      `${owner}'s SET at ${at} overwrote the lock while ${loser.process} still held it.`,
+      `${owner} 在 ${at} 的 SET 直接覆盖了 ${loser.process} 持有的锁。`,
+    ),
+    ...(writes.length === 1 ? blame(operations, write.invoke.op) : {}),
+  };
+}
+
+function wasRestarted(events: readonly HistoryEvent[], granted: ServerState, gone: ServerState): boolean {
+  return events.some((event) => {
+    if (event.index <= granted.index || event.index >= gone.index) return false;
+    if (event.type === 'life') return event.of === gone.service && event.phase === 'exit';
+    return (
+      event.type === 'fault' && event.target === gone.service && (event.fault === 'kill' || event.fault === 'restart')
+    );
+  });
+}

@@ -1,0 +1,44 @@
+/** Explains why a slow but healthy client lost its lock, based on its lease renewals. */
+import { formatDuration } from '../../../../common/protocol/duration.ts';
+import type { HistoryEvent } from '../../../../common/protocol/history.ts';
+import { text } from '../../../../common/protocol/text.ts';
+import { blame, type Explanation } from '../../core/blame.ts';
+import { childrenOf, lastCommandOf, operationsOf } from '../../core/operations.ts';
+import type { RequestedWrite } from './store-writes.ts';
+
+/**
+ * Attributes a lost lock to the last renewal attempt. If the client never tried to renew the lease, attributes the loss
+ * to the `acquire` call.
+ */
+export function explainMissedRenewal(
+  events: readonly HistoryEvent[],
+  { write, turn }: RequestedWrite,
+): Partial<Explanation> {
+  const operations = operationsOf(events);
+  if (!turn) return blame(operations, lastCommandOf(operations, write.invoke.op));
+  const { op, process, to } = turn;
+  const acquiredAt = operations.get(op)?.completion?.time ?? turn.from;
+  // Background renewals are recorded as children of the `acquire` call, even though they are sent after that call
+  // returns.
+  const last = childrenOf(operations, op).findLast(({ invoke }) => invoke.time > acquiredAt && invoke.time < to);
+  const expiredAt = formatDuration(to);
+  if (!last) {
+    const cause = text(
+      `${process} never renewed its lease, which expired at ${expiredAt}.`,
+      `${process} 从未续租，租约在 ${expiredAt} 到期。`,
+    );
+    return { cause, ...blame(operations, lastCommandOf(operations, op)) };
+  }
+  const at = formatDuration(last.invoke.time);
+  const failed = last.completion?.type !== 'ok' || last.completion.time > to;
+  const cause = failed
+    ? text(
+        `${process}'s renewal at ${at} failed and was not retried before the lease expired at ${expiredAt}.`,
+        `${process} 在 ${at} 的续租失败了，之后没有再试，租约在 ${expiredAt} 到期。`,
+      )
+    : text(
+        `${process} last renewed its lease at ${at}, and the lease expired at ${expiredAt}.`,
+        `${process} 最后一次续租是在 ${at}，租约在 ${expiredAt} 到期。`,
+      );
+  return { cause, ...blame(operations, last.invoke.op) };
+}

@@ -1,0 +1,100 @@
+/** Explains why the store accepted a previous holder's write after a newer holder's write. */
+import { formatDuration } from '../../../../common/protocol/duration.ts';
+import type { HistoryEvent } from '../../../../common/protocol/history.ts';
+import { type Text, text } from '../../../../common/protocol/text.ts';
+import { blame, type Explanation } from '../../core/blame.ts';
+import { childrenOf, type Operations, operationsOf, wasFrozen } from '../../core/operations.ts';
+import type { AcceptedWrite, StaleWrite } from './store-writes.ts';
+
+export function explainStale(events: readonly HistoryEvent[], { newer, late }: StaleWrite): Explanation {
+  const operations = operationsOf(events);
+  return {
+    cause: sentToken(operations, newer, late) ?? tokens(operations, newer, late) ?? noToken(events, late),
+    ...blame(operations, commandOf(operations, late) ?? late.write.invoke.op),
+  };
+}
+
+/** Explains a stale write by the token in its arguments. Returns undefined if the arguments add no information. */
+function sentToken(operations: Operations, newer: AcceptedWrite, late: AcceptedWrite): Text | undefined {
+  const [a, b] = [late.write.invoke.process, newer.write.invoke.process];
+  const [own, theirs] = [late, newer].map(({ turn }) => fenceOfTurn(operations, turn?.op));
+  const args = operations.get(commandOf(operations, late) ?? -1)?.invoke.value;
+  if (own === undefined || !Array.isArray(args)) return undefined;
+  const sent = args.map(String);
+  if (!sent.includes(String(own))) {
+    if (late.fence === undefined || late.fence <= own || !sent.includes(String(late.fence))) return undefined;
+    return text(
+      `${a} acquired the lock with fencing token ${own}, but its write carried ${late.fence}, so the store could not detect the stale write.`,
+      `${a} 拿锁时得到的令牌是 ${own}，写入时带的却是 ${late.fence}，存储因此无法识别这次过期写入。`,
+    );
+  }
+  if (theirs !== undefined && (newer.fence ?? 0n) < theirs) {
+    return text(
+      `${a}'s write carried fencing token ${own}, but ${b}'s token ${theirs} had not been stored in the row.`,
+      `${a} 的写入带了令牌 ${own}，但 ${b} 写入之后，行里并没有存下 ${b} 的令牌 ${theirs}。`,
+    );
+  }
+  const isCompared = /\bwhere\b.*\bfence\b/is.test(sent[0] ?? '');
+  if (theirs !== undefined && newer.fence === theirs && (own >= theirs || !isCompared)) return undefined;
+  return text(
+    `${a}'s write carried the outdated fencing token ${own}, but the store still accepted it after ${b}'s write.`,
+    `${a} 的写入带的是旧令牌 ${own}，存储却在 ${b} 写入之后仍然接受了它。`,
+  );
+}
+
+/**
+ * Explains why fencing tokens did not prevent a stale write: either the tokens did not increase, or they were never
+ * compared. Returns undefined if the row did not contain the newer holder's token.
+ */
+function tokens(operations: Operations, newer: AcceptedWrite, late: AcceptedWrite): Text | undefined {
+  const [a, b] = [late.write.invoke.process, newer.write.invoke.process];
+  if (newer.fence === undefined || newer.fence !== fenceOfTurn(operations, newer.turn?.op)) return undefined;
+  const token = fenceOfTurn(operations, late.turn?.op);
+  if (token !== undefined && token >= newer.fence) {
+    return text(
+      `${b} acquired the lock later, but its fencing token (${newer.fence}) was not greater than ${a}'s (${token}), so the store could not detect the stale write.`,
+      `${b} 拿锁更晚，令牌 ${newer.fence} 却不比 ${a} 的 ${token} 大：存储分不清谁来迟了。`,
+    );
+  }
+  return text(
+    `The row already contained ${b}'s fencing token ${newer.fence}, but ${a}'s write${token === undefined ? '' : ` (token ${token})`} was not checked against it.`,
+    `行里已经是 ${b} 的令牌 ${newer.fence}，而 ${a} 的写入${token === undefined ? '' : `（令牌 ${token}）`}没有和它比较。`,
+  );
+}
+
+function noToken(events: readonly HistoryEvent[], { write, turn, state }: AcceptedWrite): Text {
+  const a = write.invoke.process;
+  const written = formatDuration(state.time);
+  if (!turn || turn.to >= state.time) {
+    return text(
+      `${a}'s write arrived at ${written}, and the store had no way to detect that it was stale.`,
+      `${a} 的写入在 ${written} 到达存储，而存储无从知道它来迟了。`,
+    );
+  }
+  const lostAt = formatDuration(Math.min(turn.told ?? turn.to, state.time));
+  return wasFrozen(events, a, turn.to)
+    ? text(
+        `${a}'s write at ${written} carried no fencing token, so the store could not reject it. ${a} had lost the lock at ${lostAt} while frozen.`,
+        `${a} 在 ${written} 的写入没有带令牌，存储无从拒绝。${a} 的锁在 ${lostAt} 就没了，当时 ${a} 卡住了。`,
+      )
+    : text(
+        `${a}'s write at ${written} carried no fencing token, so the store could not reject it. ${a} had lost the lock at ${lostAt}.`,
+        `${a} 在 ${written} 的写入没有带令牌，存储无从拒绝。${a} 的锁在 ${lostAt} 就没了。`,
+      );
+}
+
+/** Returns the fencing token from an `acquire` call, or undefined if there is no numeric token. */
+export function fenceOfTurn(operations: Operations, acquire: number | undefined): bigint | undefined {
+  const fence = acquire === undefined ? undefined : operations.get(acquire)?.completion?.fence;
+  return fence !== undefined && /^\d+$/.test(fence) ? BigInt(fence) : undefined;
+}
+
+/**
+ * Returns the command that sent a write to the store, by finding the last command whose arguments contain the written
+ * value.
+ */
+function commandOf(operations: Operations, { write: { invoke } }: AcceptedWrite): number | undefined {
+  const value = String(invoke.value);
+  const carries = (args: unknown): boolean => Array.isArray(args) && args.some((arg) => `${arg}`.includes(value));
+  return childrenOf(operations, invoke.op).findLast((one) => carries(one.invoke.value))?.invoke.op;
+}

@@ -1,0 +1,190 @@
+import { formatDuration } from '../../../../common/protocol/duration.ts';
+import type { HistoryEvent, Invoke } from '../../../../common/protocol/history.ts';
+import { text } from '../../../../common/protocol/text.ts';
+import type { CheckResult } from '../../core/check-result.ts';
+import { explainResponse } from '../../core/explain-response.ts';
+import { faultsByProcess, operationsByProcess } from '../../core/history-indexes.ts';
+import { childrenOf, operationsOf } from '../../core/operations.ts';
+import { describeOrderedWrites } from './describe-ordered-writes.ts';
+import { explainMissedRenewal } from './explain-missed-renewal.ts';
+import { explainStale } from './explain-stale-write.ts';
+import { askedAt, type Turn, type TurnsOf } from './lock-turns.ts';
+import type { RequestedWrite, Store } from './store-writes.ts';
+import { acceptedWrites, findStale, requestedWrites } from './store-writes.ts';
+
+/** Options for checking that a store accepts writes in the order in which the lock was granted. */
+export interface WritesOptions {
+  /** The resource that the lock protects. */
+  readonly store: Store;
+  /** Extracts the lock's ownership periods from a history. Each type of lock needs its own implementation. */
+  readonly turnsOf: TurnsOf;
+  /** A process that is slow but otherwise healthy. All of its writes must be accepted. */
+  readonly slow?: string;
+}
+
+/**
+ * A safety margin in ns. A client is allowed to skip a write this close to losing its lock, because the client may
+ * already consider its lease expired.
+ */
+const slack = 100e6;
+
+/**
+ * Checks the writes protected by `key`, using the state observed in the store and on the lock servers.
+ *
+ * Once the store has accepted a lock holder's write, it must reject writes from all earlier holders. Two clients may
+ * believe they hold the lock at the same time, as long as no stale write is accepted. A client must not report success
+ * for a write that the store never accepted, or the reverse. A client that holds the lock must not skip a write unless
+ * a fault interfered. The result is inconclusive if nothing was written.
+ */
+export function checkWrites(events: readonly HistoryEvent[], key: string, options: WritesOptions): CheckResult {
+  const { store, turnsOf, slow } = options;
+  const turns = turnsOf(events, key);
+  const taken = acceptedWrites(events, key, store, turns);
+  const stale = findStale(taken, turns);
+  if (stale) {
+    const { newer, late } = stale;
+    const [a, b] = [late.write.invoke.process, newer.write.invoke.process];
+    const after = formatDuration(late.state.time - newer.state.time);
+    return {
+      outcome: 'violated',
+      name: 'stale-write',
+      sentence: text(
+        `The store accepted ${a}'s stale write ${after} after ${b}'s, even though the lock had passed from ${a} to ${b}. ${b}'s write was lost.`,
+        `锁已经从 ${a} 转到了 ${b} 手里，${b} 写完 ${after} 之后，存储却又接受了 ${a} 的写入：${b} 写的被盖掉了。`,
+      ),
+      operations: [newer.write.invoke.op, late.write.invoke.op],
+      interval: { from: newer.state.time, to: late.state.time },
+      ...explainStale(events, stale),
+    };
+  }
+  const asked = requestedWrites(events, key, turns, taken);
+  return (
+    checkFalseSuccess(events, asked) ??
+    checkFalseRejection(events, asked) ??
+    checkSkippedWrite(events, key, asked) ??
+    workLost(events, asked, slow) ?? {
+      outcome: taken.length > 0 ? 'holds' : 'unknown',
+      ...describeOrderedWrites(events, key, store, { turns, taken, asked }),
+      operations: [],
+    }
+  );
+}
+
+/** Detects a client that reported a successful write even though the store never accepted that write. */
+function checkFalseSuccess(events: readonly HistoryEvent[], asked: readonly RequestedWrite[]): CheckResult | undefined {
+  const claimed = asked.find(
+    ({ write: { completion }, taken }) => !taken && completion?.type === 'ok' && completion.value !== false,
+  );
+  if (!claimed) return undefined;
+  const { op, process, time } = claimed.write.invoke;
+  return {
+    outcome: 'violated',
+    name: 'false-success',
+    sentence: text(
+      `${process} reported a successful write, but the store never accepted it.`,
+      `${process} 报告写入成功，其实存储没有接受这次写入。`,
+    ),
+    operations: [op],
+    ...explainResponse(operationsOf(events), op),
+    interval: { from: time, to: claimed.write.completion?.time ?? time },
+  };
+}
+
+/** Detects a client that reported a rejected write, although the store accepted it and answered every command. */
+function checkFalseRejection(
+  events: readonly HistoryEvent[],
+  asked: readonly RequestedWrite[],
+): CheckResult | undefined {
+  const operations = operationsOf(events);
+  const denied = asked.find(
+    ({ write: { invoke, completion }, taken }) =>
+      taken &&
+      completion?.value === false &&
+      childrenOf(operations, invoke.op).every((one) => one.completion?.type === 'ok'),
+  );
+  if (!denied) return undefined;
+  const { op, process } = denied.write.invoke;
+  return {
+    outcome: 'violated',
+    name: 'invalid-result',
+    sentence: text(
+      `${process}'s write() returned false, although the store accepted the write.`,
+      `存储接受了 ${process} 的写入，它的 write() 却返回了 false。`,
+    ),
+    operations: [op],
+    ...explainResponse(operations, op),
+  };
+}
+
+/** Detects a client that skipped a write even though it held the lock and was not affected by any fault. */
+function checkSkippedWrite(
+  events: readonly HistoryEvent[],
+  key: string,
+  asked: readonly RequestedWrite[],
+): CheckResult | undefined {
+  const operations = operationsOf(events);
+  const releasesOf = operationsByProcess(operations, 'release', key);
+  const faultsOf = faultsByProcess(events);
+  for (const { write, turn, taken } of asked) {
+    const { invoke, completion } = write;
+    if (taken || !turn || completion?.type !== 'ok') continue;
+    const release = releasesOf(invoke.process).find({ from: invoke.time }, (one) => one.invoke.time > invoke.time);
+    const released = release?.invoke.time ?? completion.time + slack;
+    if (released > turn.to) continue;
+    const since = askedAt(operations, turn);
+    const fault = faultsOf(invoke.process).find(
+      { from: since, to: completion.time },
+      ({ from, to }) => from < completion.time && to > since,
+    );
+    if (fault) continue;
+    return wroteNothing(events, invoke, turn, completion.time);
+  }
+  return undefined;
+}
+
+function wroteNothing(
+  events: readonly HistoryEvent[],
+  { process, op, time }: Invoke,
+  turn: Turn,
+  to: number,
+): CheckResult {
+  return {
+    outcome: 'violated',
+    name: 'held-and-wrote-nothing',
+    sentence: text(
+      `${process} held the lock but wrote nothing, so its work was lost.`,
+      `${process} 持有锁却什么也没写进去：${process} 的活白干了。`,
+    ),
+    operations: [turn.op, op],
+    ...explainResponse(operationsOf(events), op),
+    interval: { from: time, to },
+  };
+}
+
+/**
+ * Reports a violation if the store did not accept one of the slow process's writes, typically because the process lost
+ * its lock.
+ */
+function workLost(
+  events: readonly HistoryEvent[],
+  asked: readonly RequestedWrite[],
+  slow: string | undefined,
+): CheckResult | undefined {
+  const lost = asked.find(({ write, taken }) => write.invoke.process === slow && write.completion && !taken);
+  if (!lost) return undefined;
+  const { invoke, completion } = lost.write;
+  if (lost.turn && completion && completion.time <= lost.turn.to)
+    return wroteNothing(events, invoke, lost.turn, completion.time);
+  const operations = [...(lost.turn ? [lost.turn.op] : []), invoke.op];
+  return {
+    outcome: 'violated',
+    name: 'lost-while-working',
+    sentence: text(
+      `${slow} was slow but still running when it lost the lock, and its last write was rejected.`,
+      `${slow} 只是慢了些，却干到一半丢了锁，最后一次写入被拒绝了。`,
+    ),
+    operations,
+    ...explainMissedRenewal(events, lost),
+    interval: { from: lost.turn?.to ?? invoke.time, to: completion?.time ?? invoke.time },
+  };
+}

@@ -1,0 +1,120 @@
+/**
+ * Lists a store's accepted writes in order, and matches each write to the period when its writer held the lock.
+ *
+ * Writes must follow the lock acquisition order. An earlier holder's write must not be stored after a later holder's
+ * write. Fencing tokens enforce this order. See Martin Kleppmann, "How to do distributed locking",
+ * https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
+ */
+
+import type { Completion, HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
+import { indexByTime } from '../../core/interval-index.ts';
+import { type Operation, operationsNamed, operationsOf } from '../../core/operations.ts';
+import type { Turn } from './lock-turns.ts';
+
+/** The resource that a lock protects: one row in a store that reports every change in the order it was applied. */
+export interface Store {
+  /** The row's key in the history, such as 'orders/order-42'. */
+  readonly row: string;
+  /** Parses the row. A scene writes each value only once, so the value identifies the write. */
+  read(row: string): { readonly value: string; readonly fence: bigint | undefined };
+}
+
+/** One change to the row. */
+export interface AcceptedWrite {
+  readonly state: ServerState;
+  /** The write that caused the change. */
+  readonly write: Operation;
+  /** The writer's ownership period, or undefined if no server had granted the lock to the writer. */
+  readonly turn: Turn | undefined;
+  /** The fencing token stored with the value, if any. */
+  readonly fence: bigint | undefined;
+}
+
+/** A write from an earlier lock holder that the store accepted after a later holder's write. */
+export interface StaleWrite {
+  /** The last write that the store accepted before the stale write. */
+  readonly newer: AcceptedWrite;
+  readonly late: AcceptedWrite;
+}
+
+/** A write that the workload requested, and whether the store accepted it. */
+export interface RequestedWrite {
+  readonly write: Operation;
+  readonly turn: Turn | undefined;
+  readonly taken: boolean;
+}
+
+/** Returns the row changes caused by requested writes, ignoring polled samples and updates that keep the same value. */
+export function acceptedWrites(
+  events: readonly HistoryEvent[],
+  key: string,
+  store: Store,
+  turns: readonly Turn[],
+): readonly AcceptedWrite[] {
+  const writes = new Map(
+    operationsNamed(operationsOf(events), 'write', key).map((write) => [String(write.invoke.value), write]),
+  );
+  const turnOf = turnFinder(events, key, turns);
+  const taken: AcceptedWrite[] = [];
+  let before: string | undefined;
+  for (const state of events) {
+    if (state.type !== 'state' || state.key !== store.row || state.value === null || state.cause === 'seen') continue;
+    const { value, fence } = store.read(state.value);
+    const write = writes.get(value);
+    if (write && value !== before) taken.push({ state, write, fence, turn: turnOf(write) });
+    before = value;
+  }
+  return taken;
+}
+
+/**
+ * Returns the first stale write. A write is stale if the store has already accepted a write from a later lock holder.
+ */
+export function findStale(taken: readonly AcceptedWrite[], turns: readonly Turn[]): StaleWrite | undefined {
+  const ranks = new Map(turns.map((turn, rank) => [turn, rank]));
+  let newest = -1;
+  let newer: AcceptedWrite | undefined;
+  for (const late of taken) {
+    const rank = late.turn ? (ranks.get(late.turn) ?? -1) : -1;
+    if (rank === -1) continue;
+    if (newer && rank < newest) return { newer, late };
+    newest = rank;
+    newer = late;
+  }
+  return undefined;
+}
+
+/** Returns every write that the workload requested for `key`, in order of invocation. */
+export function requestedWrites(
+  events: readonly HistoryEvent[],
+  key: string,
+  turns: readonly Turn[],
+  taken: readonly AcceptedWrite[],
+): RequestedWrite[] {
+  const turnOf = turnFinder(events, key, turns);
+  const ops = new Set(taken.map(({ write }) => write.invoke.op));
+  return operationsNamed(operationsOf(events), 'write', key).map((write) => ({
+    write,
+    turn: turnOf(write),
+    taken: ops.has(write.invoke.op),
+  }));
+}
+
+/**
+ * Returns a function that finds the ownership period for a write, based on the writer's most recent successful acquire.
+ */
+function turnFinder(
+  events: readonly HistoryEvent[],
+  key: string,
+  turns: readonly Turn[],
+): (write: Operation) => Turn | undefined {
+  const acquired = events.filter(
+    (event): event is Completion => event.type === 'ok' && event.operation === 'acquire' && event.key === key,
+  );
+  const wonBy = indexByTime(acquired, ({ process }) => process);
+  const turnsByAcquire = Map.groupBy(turns, ({ op }) => op);
+  return ({ invoke }) => {
+    const won = wonBy(invoke.process).findLast({ to: invoke.time });
+    return won && turnsByAcquire.get(won.op)?.[0];
+  };
+}

@@ -1,0 +1,213 @@
+import { formatDuration } from '../../../common/protocol/duration.ts';
+import type { HistoryEvent, Invoke, ServerState } from '../../../common/protocol/history.ts';
+import { serverName } from '../../../common/protocol/server-kinds.ts';
+import { text } from '../../../common/protocol/text.ts';
+import { blame } from '../core/blame.ts';
+import { type CheckResult, inconclusive, type LockChecker } from '../core/check-result.ts';
+import { explainResponse } from '../core/explain-response.ts';
+import { indexStates, operationsByProcess } from '../core/history-indexes.ts';
+import { type GroupedIndex, type IntervalIndex, indexByGroup, indexByTime } from '../core/interval-index.ts';
+import { childrenOf, type Operation, type Operations, operationsOf, statesOf, wasRefused } from '../core/operations.ts';
+import { checkMissingLease } from './leases/missing-lease.ts';
+import { withInferredOwners } from './model/infer-owners.ts';
+import { type Acquisition, acquisitionsOf, type Grant, withGrantedLeases } from './model/server-grants.ts';
+
+/** How long a key may still be reported as held after its release completes, in ns. */
+const slack = 100e6;
+
+/**
+ * Checks a lock against the observed server state. First runs `check` using the leases that the server granted. If
+ * `check` finds no violation, three more rules are verified:
+ * - An `acquire` call must succeed only if the server granted the lock.
+ * - Every `release` call must free the lock.
+ * - The lock must expire if its holder freezes.
+ */
+export function checkLock(history: readonly HistoryEvent[], key: string, check: LockChecker): CheckResult {
+  const events = withInferredOwners(history, key);
+  const acquisitions = acquisitionsOf(events, key);
+  const result = check(withGrantedLeases(events, acquisitions), key);
+  if (result.outcome === 'violated') {
+    const [op] = result.operations.slice(-1);
+    // A lock that never appeared on any server exists only in the clients' memory.
+    const isLocalOnly = op !== undefined && acquisitions.length > 0 && statesOf(events, key).length === 0;
+    return isLocalOnly ? { ...result, ...explainResponse(operationsOf(events), op) } : result;
+  }
+  return (
+    checkGranted(events, key, acquisitions) ??
+    checkReleased(events, key, acquisitions) ??
+    checkMissingLease(events, key, acquisitions) ??
+    result
+  );
+}
+
+function checkGranted(
+  events: readonly HistoryEvent[],
+  key: string,
+  acquisitions: readonly Acquisition[],
+): CheckResult | undefined {
+  const ungranted = acquisitions.filter(({ grant }) => grant === undefined);
+  if (ungranted.length === 0) return undefined;
+  const operations = operationsOf(events);
+  const states = events.filter((event) => event.type === 'state');
+  const nodes = indexByTime(states, (state) => `${state.owner} ${state.key}`);
+  const wrong = ungranted.find(({ invoke }) => !wasMissedByObserver(operations, nodes, key, invoke));
+  if (!wrong) return undefined;
+  const { op, process, time } = wrong.invoke;
+  return {
+    outcome: 'violated',
+    name: 'never-granted',
+    sentence: text(
+      `${process} believed it held ${key}, but no server had granted it the lock.`,
+      `${process} 以为自己拿到了 ${key}，其实没有哪台服务器给过它。`,
+    ),
+    operations: [op],
+    ...explainResponse(operations, op),
+    interval: { from: time, to: wrong.completion.time },
+    ...explainSharedToken(operations, key, wrong),
+  };
+}
+
+/** Explains a successful SET that cannot be matched to a grant, because another client sent the same token. */
+function explainSharedToken(
+  operations: Operations,
+  key: string,
+  { invoke: { op, process }, completion }: Acquisition,
+): Partial<CheckResult> {
+  const tokenOf = ({ invoke: { operation, value } }: Operation): unknown =>
+    /\.set(nx)?$/.test(operation) && Array.isArray(value) && value[0] === key ? value[1] : undefined;
+  const set = childrenOf(operations, op).findLast((one) => tokenOf(one) !== undefined);
+  if (set?.completion?.type !== 'ok' || wasRefused(set)) return {};
+  const other = [...operations.values()].find(
+    (one) => one.invoke.process !== process && one.invoke.time < completion.time && tokenOf(one) === tokenOf(set),
+  )?.invoke.process;
+  if (other === undefined) return {};
+  return {
+    sentence: text(
+      `${process} locked ${key} with a token that does not identify the holder.`,
+      `${process} 给 ${key} 加锁时用的标识无法区分持有者。`,
+    ),
+    cause: text(
+      `${process}'s SET succeeded, but ${other} sent the same token, so either client can mistake the other's lock for its own.`,
+      `${process} 的 SET 成功了，但 ${other} 也发送过相同的标识，双方都可能把对方的锁当成自己的。`,
+    ),
+    ...blame(operations, set.invoke.op),
+  };
+}
+
+/**
+ * Returns whether the observer missed an ephemeral node that an `acquire` call successfully created. A ZooKeeper watch
+ * only signals that something changed, so the node may be deleted before the observer can read it.
+ */
+function wasMissedByObserver(
+  operations: Operations,
+  nodes: GroupedIndex<string, ServerState>,
+  key: string,
+  acquire: Invoke,
+): boolean {
+  const made = childrenOf(operations, acquire.op).findLast(
+    ({ invoke: { operation, value }, completion }) =>
+      operation === 'zookeeper.create' &&
+      completion?.type === 'ok' &&
+      Array.isArray(value) &&
+      String(value[2]).startsWith('ephemeral'),
+  );
+  const node = String(made?.completion?.value);
+  const seen = nodes(`${acquire.process} ${node}`).find({ from: acquire.time }, ({ value }) => value !== null);
+  return `${node}/`.startsWith(`${key}/`) && !seen;
+}
+
+/**
+ * Returns whether a process's lock is tied to a session. A client may abandon its session before the server expires the
+ * session.
+ */
+function isTiedToSession(events: readonly HistoryEvent[], key: string, process: string): boolean {
+  return events.some(
+    (event) =>
+      event.type === 'state' && event.owner === process && event.key.startsWith(`${key}/`) && Boolean(event.session),
+  );
+}
+
+function checkReleased(
+  events: readonly HistoryEvent[],
+  key: string,
+  acquisitions: readonly Acquisition[],
+): CheckResult | undefined {
+  const operations = operationsOf(events);
+  const states = indexStates(events, key);
+  const releasesOf = operationsByProcess(operations, 'release', key);
+  const wonBy = indexByGroup(
+    acquisitions,
+    ({ invoke }) => invoke.process,
+    ({ invoke }) => invoke.time,
+  );
+  for (const { invoke, completion, grant } of acquisitions) {
+    if (!grant) continue;
+    const release = releasesOf(invoke.process).find({ from: completion.time });
+    if (release?.completion?.type !== 'ok') continue;
+    const next = wonBy(invoke.process).find({ from: invoke.time }, (one) => one.invoke.time > invoke.time);
+    const turn = { from: invoke, release: release.invoke, next: next?.invoke };
+    const until = keptUntil(grant, release.completion.value === false ? undefined : () => heldAgain(states, turn));
+    const over = until - release.completion.time;
+    if (over < slack) continue;
+    const { op, process } = release.invoke;
+    const [name, length] = [serverName(grant.state.service), formatDuration(over)];
+    if (release.completion.value === false && !grant.gone && isTiedToSession(events, key, process)) {
+      const sentence = text(
+        `${process} reported that it no longer held ${key}, but ${process}'s session still owned the lock on ${name} when the run ended.`,
+        `${process} 报告已不再持有 ${key}，但到运行结束时，${name} 上的锁仍属于 ${process} 的会话。`,
+      );
+      return inconclusive('left-to-its-session', sentence, [op]);
+    }
+    return {
+      outcome: 'violated',
+      name: 'not-released',
+      sentence: text(
+        `${process} released ${key}, but it stayed locked on ${name} for another ${length}.`,
+        `${process} 已经释放 ${key}，可它在 ${name} 上又锁了 ${length}。`,
+      ),
+      operations: [invoke.op, op],
+      ...explainResponse(operations, op),
+      interval: { from: release.completion.time, to: until },
+    };
+  }
+  return undefined;
+}
+
+/**
+ * Returns the last time that the lock was still held on the server, or 0 if the lock was explicitly removed.
+ * @param again computes the result if the lock ended without expiring, for example because the key was overwritten
+ */
+function keptUntil({ gone, seen }: Grant, again: () => number = () => 0): number {
+  if (!gone) return seen;
+  return gone.cause === 'expired' ? gone.at : again();
+}
+
+interface Turn {
+  readonly from: Invoke;
+  readonly release: Invoke;
+  /** The next `acquire` call from the same process. */
+  readonly next: Invoke | undefined;
+}
+
+/**
+ * Detects a value that a process left in the key after releasing the lock. A value is left behind when a client
+ * acquires a lock twice, possibly unknowingly, but releases it only once. Returns the last time that the value existed.
+ * Returns 0 if no value was left behind or if the value was explicitly removed.
+ */
+function heldAgain(states: IntervalIndex<ServerState>, { from, release, next }: Turn): number {
+  const isOwn = ({ owner }: ServerState): boolean => owner === from.process;
+  const before = states.filter({ from: from.time, to: release.time }, isOwn);
+  const held = new Set(before.map(({ value }) => value));
+  const isLater = ({ time }: ServerState): boolean => time > release.time && !(next && time >= next.time);
+  let until = 0;
+  const other = states.find({ from: release.time, to: next?.time }, (state) => {
+    if (!isLater(state)) return false;
+    if (!isOwn(state) || !held.has(state.value)) return true;
+    until = state.time;
+    return false;
+  });
+  if (!other) return until;
+  // Ignore everything after the first change in value. Later changes may have unrelated causes, such as a server
+  // restart.
+  return until > 0 && other.cause === 'expired' ? other.time : 0;
+}

@@ -1,0 +1,50 @@
+/** Detects a lock that never expires, which blocks every other client if its holder freezes or crashes. */
+
+import { formatDuration } from '../../../../common/protocol/duration.ts';
+import type { HistoryEvent } from '../../../../common/protocol/history.ts';
+import { text } from '../../../../common/protocol/text.ts';
+import { blame } from '../../core/blame.ts';
+import type { CheckResult } from '../../core/check-result.ts';
+import { lastCommandOf, operationsNamed, operationsOf } from '../../core/operations.ts';
+import type { Acquisition } from '../model/server-grants.ts';
+
+/** A client that is still waiting after this many lease durations is assumed to wait forever. */
+const maxLeasesWaited = 2;
+
+/**
+ * Detects a lock that has no server-side expiration and is still blocking a waiter long after the requested lease
+ * should have ended. Session-based locks are exempt because they need no lease.
+ */
+export function checkMissingLease(
+  events: readonly HistoryEvent[],
+  key: string,
+  acquisitions: readonly Acquisition[],
+): CheckResult | undefined {
+  const operations = operationsOf(events);
+  const end = events.reduce((latest, { time }) => Math.max(latest, time), 0);
+  for (const { invoke, grant } of acquisitions) {
+    const requestedLease = Number(invoke.value) * 1e6;
+    if (!grant || !(requestedLease > 0) || grant.state.left !== null || grant.state.session || grant.gone) continue;
+    const waiting = operationsNamed(operations, 'acquire', key).find(
+      (other) =>
+        other.invoke.process !== invoke.process &&
+        other.completion === undefined &&
+        end - Math.max(other.invoke.time, grant.state.time) > maxLeasesWaited * requestedLease,
+    );
+    if (!waiting) continue;
+    const from = Math.max(waiting.invoke.time, grant.state.time);
+    const [length, holder, waiter] = [formatDuration(end - from), invoke.process, waiting.invoke.process];
+    return {
+      outcome: 'violated',
+      name: 'lock-without-lease',
+      sentence: text(
+        `${holder} acquired ${key} without a lease. ${waiter} waited ${length} for the lock and would have waited forever.`,
+        `${holder} 加锁 ${key} 时没有设租约：${waiter} 等了 ${length}，而且会一直等下去。`,
+      ),
+      operations: [invoke.op, waiting.invoke.op],
+      ...blame(operations, lastCommandOf(operations, invoke.op)),
+      interval: { from, to: end },
+    };
+  }
+  return undefined;
+}

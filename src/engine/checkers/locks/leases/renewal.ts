@@ -1,0 +1,120 @@
+import { formatDuration } from '../../../../common/protocol/duration.ts';
+import type { Completion, HistoryEvent } from '../../../../common/protocol/history.ts';
+import { text } from '../../../../common/protocol/text.ts';
+import { blame } from '../../core/blame.ts';
+import type { CheckResult } from '../../core/check-result.ts';
+import { faultsByProcess, operationsByProcess } from '../../core/history-indexes.ts';
+import { indexByGroup, indexByTime } from '../../core/interval-index.ts';
+import {
+  childrenOf,
+  lastCommandOf,
+  type Operation,
+  type Operations,
+  operationsNamed,
+  operationsOf,
+  statesOf,
+} from '../../core/operations.ts';
+import { explainMissedRenewal } from '../fencing/explain-missed-renewal.ts';
+import { askedAt, type Turn, turnsAtOneServer } from '../fencing/lock-turns.ts';
+import { isSlowOrLost } from '../lock-results.ts';
+
+/** A holder that works this long past its lease, in ns, has really outlasted it. */
+const expiryMargin = 100e6;
+
+/**
+ * Checks that a working holder keeps renewing its lease on a single server. After a fault, the holder may stop its work
+ * through `lost` instead, and it is excused if too little of the lease remained for another renewal. An excused holder
+ * must still stop in time, which `checkStoppedAfterLoss` requires.
+ */
+export function checkRenewal(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
+  const operations = operationsOf(events);
+  const worksBy = operationsByProcess(operations, 'work', key);
+  const acquiresBy = indexByGroup(
+    operationsNamed(operations, 'acquire', key),
+    ({ invoke }) => invoke.process,
+    ({ invoke }) => invoke.op,
+  );
+  const invokedBy = operationsByProcess(operations);
+  const faultsOf = faultsByProcess(events);
+  const statesBy = indexByTime(statesOf(events, key), ({ owner }) => owner);
+  for (const turn of turnsAtOneServer(events, key)) {
+    const { process, op, to } = turn;
+    const acquire = acquiresBy(process).find({ from: op });
+    const next = acquiresBy(process).find({ from: op }, (one) => one !== acquire);
+    const acquired = acquire?.completion?.time ?? to;
+    const work = worksBy(process).find({ from: acquired });
+    const ended = work?.completion;
+    if (!work || ended?.type !== 'ok' || (next && next.invoke.time < ended.time)) continue;
+    const lease = Number(acquire?.invoke.value) * 1e6;
+    const faults = faultsOf(process).filter(
+      { from: turn.from - lease, to: ended.time },
+      (one) => one.from < ended.time && one.to > turn.from - lease,
+    );
+    const lastChance = to - 0.55 * lease;
+    // A time skip can end a lease just after a successful renewal. That renewal does not excuse the expiration.
+    const hasRenewed = ({ invoke, completion }: Operation): boolean =>
+      completion?.type === 'ok' &&
+      completion.time - invoke.time < lease / 3 &&
+      statesBy(process).find(
+        { from: invoke.time, to },
+        ({ time, left }) => time + (left ?? 0) > invoke.time + 0.9 * lease,
+      ) !== undefined;
+    const tried = childrenOf(operations, op).some(
+      (one) => one.invoke.time > lastChance && one.invoke.time < to && isSlowOrLost(one) && !hasRenewed(one),
+    );
+    const isStopped = ended.value === false;
+    const inDoubtFrom = askedAt(operations, turn);
+    const isExcused = faults.some(
+      (one) => one.to > lastChance || (one.to > inDoubtFrom && (one.from < acquired || isStopped)),
+    );
+    if (isExcused || tried) continue;
+    if (ended.time < to + expiryMargin) {
+      const sent = invokedBy(process).filter({ from: turn.from - lease, to: ended.time });
+      if (!isStopped || sent.some((one) => one.invoke.service && isSlowOrLost(one, lease / 6))) continue;
+      // A connection that an earlier fault broke can fail a renewal without a trace, but only one that was due.
+      const renewed = statesBy(process).findLast({ to: ended.time });
+      const isOverdue = renewed?.left != null && renewed.time + renewed.left - ended.time < lease / 3;
+      if (isOverdue || !faultsOf(process).find({ to: ended.time }))
+        return gaveUp(operations, key, turn, ended, isOverdue);
+      continue;
+    }
+    return {
+      outcome: 'violated',
+      name: 'lost-while-working',
+      sentence: text(
+        `${process} was still working and could reach the server, but it lost ${key}.`,
+        `${process} 仍在执行业务，也连得上服务器，却丢掉了 ${key}。`,
+      ),
+      operations: [op, work.invoke.op],
+      ...explainMissedRenewal(events, { write: work, turn, taken: false }),
+      interval: { from: to, to: ended.time },
+    };
+  }
+  return undefined;
+}
+
+/** @param isOverdue Whether most of the lease had passed without a renewal. */
+function gaveUp(
+  operations: Operations,
+  key: string,
+  { process, op, from }: Turn,
+  stopped: Completion,
+  isOverdue: boolean,
+): CheckResult {
+  const cause = text(
+    `${process} let its lease run down without renewing it, and signaled \`lost\` at ${formatDuration(stopped.time)}. Check that an earlier error or lock cannot disable the watchdog.`,
+    `${process} 没有续租，任由租约耗尽，然后在 ${formatDuration(stopped.time)} 触发了 \`lost\`。请检查之前的错误或之前的锁是否会让看门狗失效。`,
+  );
+  return {
+    outcome: 'violated',
+    name: 'gave-up-its-lock',
+    sentence: text(
+      `${process} stopped its work under ${key}, although it could reach the server and no renewal had failed.`,
+      `${process} 连得上服务器，也没有续租失败，却中止了 ${key} 保护的业务。`,
+    ),
+    ...(isOverdue && { cause }),
+    operations: [op, stopped.op],
+    ...blame(operations, lastCommandOf(operations, op)),
+    interval: { from, to: stopped.time },
+  };
+}

@@ -1,0 +1,142 @@
+/**
+ * Checks a lock under arbitrary faults. The checker reports only behavior that is impossible for a correct lock. Any
+ * behavior that could result from an injected fault is allowed.
+ */
+
+import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import type { CheckResult } from '../core/check-result.ts';
+import { longestFaultFree } from '../core/fault-intervals.ts';
+import { faultsByProcess, indexStates } from '../core/history-indexes.ts';
+import { childrenOf, observerLag, operationsOf, statesOf, successfulAcquires } from '../core/operations.ts';
+import { checkExclusion } from './exclusion/mutual-exclusion.ts';
+import { checkLock } from './granted-and-released.ts';
+import { checkLeaseValidity } from './leases/overstated-lease.ts';
+import { withInferredOwners } from './model/infer-owners.ts';
+import { acquisitionsOf, lastResponseOf, withGrantedLeases } from './model/server-grants.ts';
+import { checkLiveness } from './waiting/liveness.ts';
+import { findUnknownGrants, isSelfWait, selfWaitViolation } from './waiting/waiting-for-own-lock.ts';
+
+/** Limits on how long a client may wait before the checker reports a violation. */
+export interface WaitLimits {
+  /**
+   * Time allowed for a client to discover that it holds the lock, in milliseconds. Timing starts when the client
+   * detects a lost response. Only the longest uninterrupted period without a fault counts. Omit this limit for clients
+   * that handle a lost response by releasing the lock.
+   */
+  readonly toFindItself?: number;
+  /** A client is considered stuck after this many milliseconds without progress. */
+  readonly quiet: number;
+}
+
+/**
+ * Checks for the following violations, in order:
+ * - Two clients held the lock at the same time.
+ * - A client reported success, but the lock was never granted or never released.
+ * - A client waited for a lock that it already held.
+ * - A client was stuck.
+ * - A client overestimated its lease.
+ */
+export function checkLockUnderFaults(history: readonly HistoryEvent[], key: string, limits: WaitLimits): CheckResult {
+  const events = withInferredOwners(history, key);
+  const exclusion = checkExclusion(withGrantedLeases(events, acquisitionsOf(events, key)), key);
+  if (exclusion.outcome === 'violated') return exclusion;
+  return (
+    checkGrantsAndReleases(events, key) ??
+    checkUnansweredAcquires(events, key) ??
+    (limits.toFindItself === undefined ? undefined : waitedForItself(events, key, limits.toFindItself * 1e6)) ??
+    checkLiveness(events, key, limits.quiet) ??
+    checkLeaseValidity(events, key) ??
+    exclusion
+  );
+}
+
+/**
+ * Detects an `acquire` or `release` call that reported success but had no effect on the server. Ignores violations that
+ * could result from an injected fault.
+ */
+function checkGrantsAndReleases(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
+  const result = checkLock(events, key, checkExclusion);
+  if (result.outcome !== 'violated') return undefined;
+  if (!events.some(({ type }) => type === 'fault')) return result;
+  const operations = operationsOf(events);
+  const op = result.operations.at(-1) ?? -1;
+  const blamed = operations.get(op);
+  if (!blamed?.completion) return undefined;
+  if (blamed.invoke.operation === 'acquire') {
+    const { invoke, completion } = blamed;
+    return mayHaveOwned(events, key, invoke.process, invoke.time, completion.time) ? undefined : result;
+  }
+  // A `release` call may leave the key in place in two cases. Either a response was lost, or the client sent no command
+  // because it considered its lease expired.
+  const commands = childrenOf(operations, op);
+  const answered = commands.length > 0 && commands.every(({ completion }) => completion?.type === 'ok');
+  return answered && blamed.completion.value !== false ? result : undefined;
+}
+
+/**
+ * Checks an `acquire` call that succeeded although all of its commands failed. The history is cut off at the client's
+ * next `acquire` call, whose grant would otherwise pass for a late report of this one.
+ */
+function checkUnansweredAcquires(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
+  const operations = operationsOf(events);
+  const unanswered = successfulAcquires(operations, key).find(
+    ({ invoke: { op } }) => childrenOf(operations, op).length > 0 && !lastResponseOf(operations, op),
+  );
+  if (!unanswered) return undefined;
+  const { process, time, op } = unanswered.invoke;
+  const next = events.findIndex(
+    (one) => one.type === 'invoke' && one.operation === 'acquire' && one.process === process && one.time > time,
+  );
+  const result = next < 0 ? undefined : checkGrantsAndReleases(events.slice(0, next), key);
+  return result?.operations.at(-1) === op ? result : undefined;
+}
+
+/**
+ * Returns whether the process owned the key during the interval. The process may have obtained the key in an earlier
+ * `acquire` call that received no response. Also returns true if a server fault could have hidden the acquisition from
+ * the observer.
+ */
+function mayHaveOwned(
+  events: readonly HistoryEvent[],
+  key: string,
+  process: string,
+  from: number,
+  to: number,
+): boolean {
+  const clients = new Set(events.flatMap((event) => (event.type === 'invoke' ? [event.process] : [])));
+  const blind = events.some((event) => {
+    if (event.type !== 'fault' || clients.has(event.target)) return false;
+    // Ignore an outage that covers the entire interval, because the server cannot have granted the lock while it was
+    // down.
+    if (event.fault === 'kill') return event.phase === 'begin' ? event.time >= from : event.time <= to + observerLag;
+    return event.fault === 'restart';
+  });
+  if (blind) return true;
+  let before: ServerState | undefined;
+  for (const state of statesOf(events, key)) {
+    if (state.time > to + observerLag) break;
+    if (state.time >= from && state.owner === process) return true;
+    if (state.time < from) before = state;
+  }
+  return before?.owner === process;
+}
+
+/**
+ * Finds a client that kept waiting for a lock even though it had enough time to discover that it was already the
+ * holder.
+ */
+function waitedForItself(events: readonly HistoryEvent[], key: string, limits: number): CheckResult | undefined {
+  const operations = operationsOf(events);
+  const states = indexStates(events, key);
+  const faultsOf = faultsByProcess(events);
+  const wrong = findUnknownGrants(events, key)
+    .filter(isSelfWait)
+    .find(({ process, unanswered, grantedAt }) => {
+      const detectedAt = operations.get(unanswered.op)?.completion?.time;
+      if (detectedAt === undefined) return false;
+      const gone = states.find({ from: grantedAt }, ({ time, owner }) => time > grantedAt && owner !== process);
+      const wait = { from: detectedAt, to: gone?.time ?? grantedAt };
+      return longestFaultFree(wait, faultsOf(process).filter(wait)) >= limits;
+    });
+  return wrong && selfWaitViolation(operations, key, wrong);
+}

@@ -1,0 +1,39 @@
+import { formatDuration } from '../../../../common/protocol/duration.ts';
+import type { HistoryEvent } from '../../../../common/protocol/history.ts';
+import { text } from '../../../../common/protocol/text.ts';
+import type { CheckResult } from '../../core/check-result.ts';
+import { statesOf } from '../../core/operations.ts';
+import { checkExclusion } from '../exclusion/mutual-exclusion.ts';
+
+/** How far apart the same lease may expire on different servers, in ns. */
+const slack = 100e6;
+
+/**
+ * Checks mutual exclusion on `key` when a server loses all its data. If the server stayed down until the lease expired,
+ * the result gives the downtime as the cause.
+ */
+export function checkDelayedRestart(events: readonly HistoryEvent[], key: string): CheckResult {
+  const result = checkExclusion(events, key);
+  if (result.outcome !== 'holds') return result;
+  const faults = events.filter((event) => event.type === 'fault');
+  const restart = faults.find(({ fault }) => fault === 'restart-empty');
+  if (!restart) return result;
+  const { target } = restart;
+  const gone = faults.findLast(
+    (event) =>
+      event.fault === 'kill' && event.phase === 'begin' && event.target === target && event.time <= restart.time,
+  );
+  if (!gone) return result;
+  const lease = statesOf(events, key).findLast(({ value, time }) => value !== null && time <= gone.time);
+  if (lease?.left == null || restart.time + slack < lease.time + lease.left) return result;
+  const downtime = formatDuration(restart.time - gone.time);
+  return {
+    ...result,
+    name: 'delayed-restart',
+    sentence: text(`${key} never had more than one holder.`, `${key} 从未被两个客户端同时持有。`),
+    cause: text(
+      `${target} lost its record of the lock, but it stayed down for ${downtime}, long enough for the lease to expire.`,
+      `${target} 丢失了锁的记录，但它停机了 ${downtime}，恢复时那份租约早已到期。`,
+    ),
+  };
+}

@@ -1,0 +1,94 @@
+import { formatDuration } from '../../../../common/protocol/duration.ts';
+import type { HistoryEvent } from '../../../../common/protocol/history.ts';
+import { type Text, text } from '../../../../common/protocol/text.ts';
+import { blame } from '../../core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
+import {
+  childrenOf,
+  isUnanswered,
+  type Operation,
+  type Operations,
+  operationsNamed,
+  operationsOf,
+} from '../../core/operations.ts';
+import { type QueueNode, queueNodesByOwner, shortNodeName } from '../model/znode-queue.ts';
+
+/** Time allowed for a client to delete a duplicate node from the queue, in ns. */
+const cleanupTimeout = 500e6;
+
+/**
+ * Checks that the queue for `key` contains no orphaned node after the response to a `create` request is lost. The
+ * result is inconclusive if no such response was lost or the affected `acquire` call never completed.
+ */
+export function checkOrphanNode(events: readonly HistoryEvent[], key: string): CheckResult {
+  const operations = operationsOf(events);
+  const end = events.at(-1)?.time ?? 0;
+  const nodesOf = queueNodesByOwner(events, key);
+  for (const acquire of operationsNamed(operations, 'acquire', key)) {
+    const create = childrenOf(operations, acquire.invoke.op).find(
+      (command) => command.invoke.operation.endsWith('.create') && isUnanswered(command),
+    );
+    if (!create) continue;
+    const nodes = nodesOf(acquire.invoke.process);
+    const during = { from: create.invoke.time, to: acquire.completion?.time ?? end };
+    const first = nodes.find(during);
+    const second = nodes.find(during, (node) => node !== first);
+    if (!first) continue;
+    const both = second ? Math.min(first.to, second.to, end) - second.from : 0;
+    if (second && both > cleanupTimeout) return orphaned(operations, key, { acquire, create, first, second, both });
+    if (acquire.completion?.type === 'ok') return found(acquire, first);
+  }
+  const sentence = text(
+    `No response was lost after a client's node joined the queue for ${key}.`,
+    `没有出现“节点已经进了 ${key} 的队列、响应却丢失”的情况。`,
+  );
+  return inconclusive('no-reply-lost', sentence);
+}
+
+interface Orphan {
+  readonly acquire: Operation;
+  readonly create: Operation;
+  readonly first: QueueNode;
+  readonly second: QueueNode;
+  /** How long both nodes existed, in ns. */
+  readonly both: number;
+}
+
+function orphaned(operations: Operations, key: string, { acquire, create, first, second, both }: Orphan): CheckResult {
+  const { process, op } = acquire.invoke;
+  const length = formatDuration(both);
+  return {
+    outcome: 'violated',
+    name: 'orphan-node',
+    sentence: text(
+      `Client ${process} queued behind its own orphaned node, ${shortNodeName(first)}, which blocked every client for ${length}.`,
+      `${process} 排在自己的节点后面却不知道：${shortNodeName(first)} 把所有人挡了 ${length}。`,
+    ),
+    cause: outcome(process, key, first, second),
+    operations: [op],
+    ...blame(operations, create.invoke.op),
+    interval: { from: second.from, to: second.from + both },
+  };
+}
+
+function outcome(process: string, key: string, first: QueueNode, second: QueueNode): Text {
+  const [one, two] = [shortNodeName(first), shortNodeName(second)];
+  const made = text(
+    `${process}'s CREATE added ${one} to the queue for ${key}, but the response was lost, so ${process} also created ${two}.`,
+    `${process} 的 CREATE 的响应丢了，其实 ${one} 已经在 ${key} 的队列里；${process} 又建了 ${two}。`,
+  );
+  if (first.end !== 'closeSession') return made;
+  return text(
+    `${made.en} The first node was not deleted until ${process}'s session ended.`,
+    `${made['zh-cn']}前一个要等 ${process} 的会话结束才会消失。`,
+  );
+}
+
+function found({ invoke, completion }: Operation, node: QueueNode): CheckResult {
+  const length = formatDuration((completion?.time ?? node.from) - node.from);
+  const sentence = text(
+    `The response to ${invoke.process}'s CREATE was lost, but ${invoke.process} recognized ${shortNodeName(node)} as its own node and acquired the lock ${length} after creating it.`,
+    `${invoke.process} 的 CREATE 的响应丢了；它认出 ${shortNodeName(node)} 就是自己的，节点建好 ${length} 后拿到了锁。`,
+  );
+  return passed('lost-reply-survived', sentence, [invoke.op]);
+}

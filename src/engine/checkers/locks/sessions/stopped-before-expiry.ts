@@ -1,0 +1,70 @@
+import { formatDuration } from '../../../../common/protocol/duration.ts';
+import type { HistoryEvent } from '../../../../common/protocol/history.ts';
+import { text } from '../../../../common/protocol/text.ts';
+import { blame } from '../../core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
+import { operationsOf } from '../../core/operations.ts';
+
+/**
+ * Checks a process that is disconnected from the lock servers. The process must stop its work and report the lock as
+ * lost before another client acquires `key`. The result is inconclusive if no other client acquired the lock, or if the
+ * work finished normally before that acquisition.
+ */
+export function checkStoppedBeforeExpiry(events: readonly HistoryEvent[], key: string, process: string): CheckResult {
+  const operations = operationsOf(events);
+  const all = [...operations.values()].filter(({ invoke }) => invoke.parent === undefined && invoke.key === key);
+  const own = all.find(({ invoke }) => invoke.process === process && invoke.operation === 'acquire');
+  const next = all.find(
+    ({ invoke, completion }) =>
+      invoke.process !== process &&
+      invoke.operation === 'acquire' &&
+      completion?.type === 'ok' &&
+      completion.time > (own?.completion?.time ?? Number.POSITIVE_INFINITY),
+  )?.completion;
+  const work = all.findLast(({ invoke }) => invoke.process === process && invoke.operation === 'work');
+  const stopped = work?.completion?.time ?? events.at(-1)?.time ?? 0;
+  if (!own || !next || !work || (stopped <= next.time && work.completion?.value !== false)) {
+    const sentence = text(
+      `No other client acquired ${key} while ${process} was in its critical section.`,
+      `${process} 拿着 ${key} 干活的时候，没有别人拿到它。`,
+    );
+    return inconclusive('nobody-took-over', sentence);
+  }
+  if (stopped > next.time) {
+    return {
+      outcome: 'violated',
+      name: 'worked-without-lock',
+      sentence: text(
+        `${process} kept working for ${formatDuration(stopped - next.time)} after ${next.process} acquired ${key}.`,
+        `${next.process} 已经拿到 ${key}，${process} 却还在干活，又干了 ${formatDuration(stopped - next.time)}。`,
+      ),
+      cause: text(
+        `${process} was out of contact with ZooKeeper for longer than the session timeout, but continued as if it still held the lock.`,
+        `${process} 与 ZooKeeper 失联已经超过会话超时，却还以为锁在手里。`,
+      ),
+      operations: [own.invoke.op, next.op],
+      ...blame(operations, work.invoke.op),
+      interval: { from: next.time, to: stopped },
+    };
+  }
+  const release = all.findLast(({ invoke }) => invoke.process === process && invoke.operation === 'release');
+  if (release?.completion?.type === 'ok' && release.completion.value !== false) {
+    return {
+      outcome: 'violated',
+      name: 'released-what-was-lost',
+      sentence: text(
+        `${process} reported that it released ${key}, but it had already lost the lock.`,
+        `${process} 报告已释放 ${key}，其实锁早就丢了。`,
+      ),
+      operations: [own.invoke.op, release.invoke.op],
+      ...blame(operations, release.invoke.op),
+      interval: { from: next.time, to: release.completion.time },
+    };
+  }
+  const before = formatDuration(next.time - stopped);
+  const sentence = text(
+    `${process} treated its lock as lost and stopped working ${before} before ${next.process} acquired ${key}.`,
+    `${next.process} 拿到 ${key} 之前 ${before}，${process} 就停了手，也知道锁已经丢了。`,
+  );
+  return passed('stopped-in-time', sentence);
+}

@@ -1,0 +1,80 @@
+/** Checks the deadline for the `lost` signal, which stops a holder's work. */
+import { formatDuration } from '../../../common/protocol/duration.ts';
+import type { HistoryEvent } from '../../../common/protocol/history.ts';
+import { text } from '../../../common/protocol/text.ts';
+import { blame } from '../core/blame.ts';
+import type { CheckResult } from '../core/check-result.ts';
+import { faultIntervalsOf } from '../core/fault-intervals.ts';
+import { operationsByProcess } from '../core/history-indexes.ts';
+import { indexByTime, memoized } from '../core/interval-index.ts';
+import { childrenOf, type Operation, operationsOf, statesOf } from '../core/operations.ts';
+import { turnsAtOneServer } from './fencing/lock-turns.ts';
+
+/** Work that is interrupted within this time, in ns, was refused from the start. */
+const refusalTime = 100e6;
+/** The allowance for late timers, in ns. */
+const schedulingLag = 100e6;
+
+/**
+ * Checks that a holder of `key` stops working within half a lease or session timeout of losing the lock. No network
+ * fault excuses it, because a client can tell the time without a server. A pause postpones the deadline.
+ * @param sessionTimeout In milliseconds. Omit it for a lock with a lease.
+ */
+export function checkStoppedAfterLoss(
+  events: readonly HistoryEvent[],
+  key: string,
+  sessionTimeout?: number,
+): CheckResult | undefined {
+  const operations = operationsOf(events);
+  const invokedBy = operationsByProcess(operations, undefined, key);
+  const statesBy = indexByTime(statesOf(events, key), ({ owner }) => owner);
+  // The observer can miss renewals while the server restarts.
+  const stoppages = events.filter((one) => one.type !== 'fault' || ['freeze', 'restart'].includes(one.fault));
+  const pausesOf = memoized((process: string) => faultIntervalsOf(stoppages, process));
+  for (const { process, op, from, to } of turnsAtOneServer(events, key)) {
+    const { invoke, completion } = operations.get(op) ?? {};
+    if (!invoke || !completion) continue;
+    // An injected pause can deliver the session's events between a response and the code that handles the response.
+    if (sessionTimeout && pausesOf(process).some((one) => one.from < completion.time && one.to > from)) continue;
+    const later = { from: completion.time };
+    const end = invokedBy(process).find(later, (one) => /^(acquire|release)$/.test(one.invoke.operation));
+    const limit = ((sessionTimeout ?? Number(invoke.value)) / 2) * 1e6;
+    for (const work of invokedBy(process).filter({ ...later, to: end?.invoke.time })) {
+      const until = work.invoke.operation === 'work' ? workedUntil(work) : undefined;
+      if (until === undefined || statesBy(process).find({ from: to, to: until }, ({ time }) => time > to)) continue;
+      const resumed = pausesOf(process).flatMap((one) => (one.from < until ? one.to : []));
+      if (until <= Math.max(to, ...resumed) + limit + schedulingLag) continue;
+      const [extra, at, within] = [until - to, to, limit].map((ns) => formatDuration(ns));
+      const cause = sessionTimeout
+        ? text(
+            `${process}'s session had expired by ${at}. Watch the session from the moment the lock is granted, and signal \`lost\` even if the session ends before \`acquire\` returns.`,
+            `${process} 的会话在 ${at} 已经过期。从拿到锁的那一刻起就要监听会话；即使会话在 \`acquire\` 返回之前结束，也要触发 \`lost\`。`,
+          )
+        : text(
+            `${process}'s lease expired at ${at}, so it had to signal \`lost\` within ${within}. Time the lease from the request that acquired or last renewed it, and check that time without waiting for Redis.`,
+            `${process} 的租约在 ${at} 到期，它应在 ${within} 之内触发 \`lost\`。请从加锁或最近一次成功续租的请求算起，到期检查不能等待 Redis 的响应。`,
+          );
+      const lastCommand = childrenOf(operations, op).findLast((one) => one.invoke.time < until);
+      return {
+        outcome: 'violated',
+        name: 'worked-without-lock',
+        sentence: text(
+          `${process} was still working ${extra} after it had lost ${key}.`,
+          `${process} 丢掉 ${key} 已经 ${extra}，却还在执行业务。`,
+        ),
+        cause,
+        operations: [op, work.invoke.op],
+        ...blame(operations, lastCommand?.invoke.op ?? op),
+        interval: { from: to, to: until },
+      };
+    }
+  }
+  return undefined;
+}
+
+/** Returns when the work ended, ignoring any scheduling lag beyond its requested length. */
+export function workedUntil({ invoke, completion }: Operation): number | undefined {
+  if (completion?.type !== 'ok' || typeof invoke.value !== 'number') return undefined;
+  if (completion.value === false && completion.time - invoke.time < refusalTime) return undefined;
+  return Math.min(completion.time, invoke.time + invoke.value * 1e6);
+}

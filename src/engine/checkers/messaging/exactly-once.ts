@@ -1,0 +1,123 @@
+import { formatDuration } from '../../../common/protocol/duration.ts';
+import type { HistoryEvent } from '../../../common/protocol/history.ts';
+import { type Text, text } from '../../../common/protocol/text.ts';
+import { blame, blameCommands } from '../core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
+import { lastCommandOf, operationsOf } from '../core/operations.ts';
+import { commandOf } from '../core/row-changes.ts';
+import {
+  confirmingOperation,
+  type EffectReader,
+  type ExpectationReader,
+  type ExpectedEffect,
+  effectsOf,
+  type ObservedEffect,
+} from './message-effects.ts';
+
+/** Options for checking that each message or request takes effect exactly once. */
+export interface ExactlyOnceOptions {
+  readonly effect: EffectReader;
+  readonly wanted: ExpectationReader;
+}
+
+/** A message or request that took effect the wrong number of times. */
+export type Miscount =
+  | { readonly kind: 'twice'; readonly first: ObservedEffect; readonly second: ObservedEffect }
+  | { readonly kind: 'unwanted'; readonly found: ObservedEffect }
+  | { readonly kind: 'never'; readonly wanted: ExpectedEffect };
+
+/** Returns the first duplicate, unexpected or missing effect, in that order of priority. */
+export function findMiscount(
+  found: readonly ObservedEffect[],
+  wanted: readonly ExpectedEffect[],
+): Miscount | undefined {
+  const first = new Map<string, ObservedEffect>();
+  for (const second of found) {
+    const before = first.get(second.id);
+    if (before) return { kind: 'twice', first: before, second };
+    first.set(second.id, second);
+  }
+  const ids = new Set(wanted.map(({ id }) => id));
+  const unwanted = found.find(({ id }) => !ids.has(id));
+  if (unwanted) return { kind: 'unwanted', found: unwanted };
+  const never = wanted.find(({ id, certain }) => certain && !first.has(id));
+  return never && { kind: 'never', wanted: never };
+}
+
+/**
+ * Checks that every confirmed message or request took effect exactly once. A request with an unknown outcome may take
+ * effect at most once. Other unconfirmed messages and requests must have no effect. Duplicate deliveries are allowed,
+ * because exactly-once processing combines at-least-once delivery with deduplication. The result is inconclusive if no
+ * effects were expected.
+ */
+export function checkExactlyOnce(events: readonly HistoryEvent[], options: ExactlyOnceOptions): CheckResult {
+  const found = effectsOf(events, options.effect);
+  const wanted = options.wanted(events);
+  const operations = operationsOf(events);
+  const miscount = findMiscount(found, wanted);
+  /** Reports a duplicate or unexpected effect as a violation. `last` is the effect that should not have occurred. */
+  const excess = (name: string, sentence: Text, first: ObservedEffect, last: ObservedEffect = first): CheckResult => ({
+    outcome: 'violated',
+    name,
+    sentence,
+    ...blameCommands(operations, commandOf(operations, first.state), commandOf(operations, last.state)),
+    interval: { from: first.state.time, to: last.state.time },
+  });
+  switch (miscount?.kind) {
+    case 'twice':
+      return excess('duplicate-effect', twice(miscount.first, miscount.second), miscount.first, miscount.second);
+    case 'unwanted':
+      return excess('unconfirmed-effect', unwanted(miscount.found), miscount.found);
+    case 'never': {
+      const { time } = miscount.wanted;
+      const op = confirmingOperation(operations, miscount.wanted);
+      return {
+        outcome: 'violated',
+        name: 'missing-effect',
+        sentence: never(miscount.wanted),
+        operations: op === undefined ? [] : [op],
+        ...(op === undefined ? {} : blame(operations, lastCommandOf(operations, op))),
+        interval: { from: time, to: events.at(-1)?.time ?? time },
+      };
+    }
+    default:
+      return wanted.length > 0
+        ? passed('exactly-once', once(found, wanted))
+        : inconclusive('nothing-due', once(found, wanted));
+  }
+}
+
+function twice({ id, state: first }: ObservedEffect, { state: second }: ObservedEffect): Text {
+  const [a, b] = [first.time, second.time].map(formatDuration);
+  return text(
+    `${id} took effect twice: ${first.key} at ${a} and ${second.key} at ${b}.`,
+    `${id} 生效了两次：${a} 的 ${first.key} 和 ${b} 的 ${second.key}。`,
+  );
+}
+
+function unwanted({ id, state }: ObservedEffect): Text {
+  const at = formatDuration(state.time);
+  return text(
+    `${id} took effect at ${at} (${state.key}), even though it was never confirmed.`,
+    `${id} 没有得到确认，却在 ${at} 生效了（${state.key}）。`,
+  );
+}
+
+function never({ id, by, time }: ExpectedEffect): Text {
+  const at = formatDuration(time);
+  return text(
+    `${by} confirmed ${id} at ${at}, but it never took effect.`,
+    `${by} 在 ${at} 就确认了 ${id}，它却一直没有生效。`,
+  );
+}
+
+function once(found: readonly ObservedEffect[], wanted: readonly ExpectedEffect[]): Text {
+  if (wanted.length === 0)
+    return text('No message or request was expected to take effect.', '没有需要生效的消息或请求。');
+  const [one] = found;
+  if (one && found.length === 1) return text(`${one.id} took effect exactly once.`, `${one.id} 恰好生效了一次。`);
+  const all = found.length === 2 ? 'Both' : `All ${found.length}`;
+  return found.length === 0
+    ? text('Nothing was confirmed, and nothing took effect.', '没有确认过什么，也没有什么生效。')
+    : text(`${all} operations took effect exactly once.`, `${found.length} 个操作全部生效，每个恰好一次。`);
+}

@@ -1,0 +1,96 @@
+/** Extracts the observed and expected effects of messages and requests from a history. */
+import type { HistoryEvent, Invoke, ServerState } from '../../../common/protocol/history.ts';
+import type { Operation, Operations } from '../core/operations.ts';
+import { operationsOf } from '../core/operations.ts';
+import { changesOf, commandOf, operationOf } from '../core/row-changes.ts';
+
+/** The effect of a message or request, as shown by a row change. */
+export interface Effect {
+  /** The message or request ID. */
+  readonly id: string;
+}
+
+/**
+ * Returns the effect that a row change represents, if any. For a deleted row, `state.value` is null.
+ * @param madeIn returns the operation that made the change, for rows that do not identify their message
+ */
+export type EffectReader = (
+  state: ServerState,
+  before: string | null,
+  madeIn: () => Operation | undefined,
+) => Effect | undefined;
+
+export interface ObservedEffect extends Effect {
+  readonly state: ServerState;
+}
+
+/** A message or request that should take effect exactly once. */
+export interface ExpectedEffect {
+  readonly id: string;
+  /** False if the outcome is unknown, in which case the effect is allowed but not required. */
+  readonly certain: boolean;
+  /**
+   * The time when the message or request was confirmed, in ns since the start of the run. If the outcome is unknown,
+   * the invocation time is used.
+   */
+  readonly time: number;
+  /** The process or service that confirmed the message or request. */
+  readonly by: string;
+  /** The reason for expecting this effect: either a committed row or the ID of an acknowledged operation. */
+  readonly proof: number | ServerState;
+}
+
+/** Returns the expected effects of the messages or requests in a history. */
+export type ExpectationReader = (events: readonly HistoryEvent[]) => readonly ExpectedEffect[];
+
+/** Returns all effects in the order that the servers reported them. */
+export function effectsOf(events: readonly HistoryEvent[], effectIn: EffectReader): ObservedEffect[] {
+  const operations = operationsOf(events);
+  return changesOf(events).flatMap(({ state, before }) => {
+    const effect = effectIn(state, before, () => operationOf(operations, state));
+    return effect ? { ...effect, state } : [];
+  });
+}
+
+/**
+ * Returns a reader that expects one effect per committed row, such as an outbox row. A row is ignored if `idIn` returns
+ * undefined.
+ */
+export function committed(idIn: (state: ServerState) => string | undefined): ExpectationReader {
+  return (events) => {
+    const expected = new Map<string, ExpectedEffect>();
+    for (const state of events) {
+      if (state.type !== 'state' || state.value === null) continue;
+      const id = idIn(state);
+      if (id === undefined || expected.has(id)) continue;
+      expected.set(id, { id, certain: true, time: state.time, by: state.by ?? state.service, proof: state });
+    }
+    return [...expected.values()];
+  };
+}
+
+/**
+ * Returns a reader that expects one effect for each successful request. If a request received no response, its effect
+ * is optional.
+ */
+export function acknowledged(idIn: (invoke: Invoke) => string | undefined): ExpectationReader {
+  return (events) => {
+    const expected = new Map<string, ExpectedEffect>();
+    for (const { invoke, completion } of operationsOf(events).values()) {
+      const id = idIn(invoke);
+      if (id === undefined || completion?.type === 'fail' || expected.get(id)?.certain) continue;
+      const certain = completion?.type === 'ok';
+      const time = certain ? completion.time : invoke.time;
+      expected.set(id, { id, certain, time, by: invoke.process, proof: invoke.op });
+    }
+    return [...expected.values()];
+  };
+}
+
+/**
+ * Returns the operation that confirmed the message or request, or undefined if the history does not identify that
+ * operation.
+ */
+export function confirmingOperation(operations: Operations, { proof }: ExpectedEffect): number | undefined {
+  return typeof proof === 'number' ? proof : commandOf(operations, proof)?.invoke.parent;
+}

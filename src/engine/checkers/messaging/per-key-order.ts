@@ -1,0 +1,52 @@
+/** Checks that messages with the same key take effect in the order they were sent. */
+
+import type { HistoryEvent } from '../../../common/protocol/history.ts';
+import { text } from '../../../common/protocol/text.ts';
+import { blameCommands } from '../core/blame.ts';
+import type { CheckResult } from '../core/check-result.ts';
+import { IntervalIndex } from '../core/interval-index.ts';
+import { operationsOf } from '../core/operations.ts';
+import { commandOf } from '../core/row-changes.ts';
+import { type EffectReader, effectsOf } from './message-effects.ts';
+
+/**
+ * Returns a violation if a message took effect out of order, or undefined otherwise.
+ * @param sent IDs of messages with the same key, in the order they were sent
+ */
+export function checkKeyOrder(
+  events: readonly HistoryEvent[],
+  effect: EffectReader,
+  sent: readonly string[],
+): CheckResult | undefined {
+  const ranks = new Map([...new Set(sent)].map((id, rank) => [id, rank]));
+  const found = effectsOf(events, effect).flatMap((one) => {
+    const rank = ranks.get(one.id);
+    return rank === undefined ? [] : [{ ...one, rank }];
+  });
+  const byRank = new IntervalIndex(
+    [...found.entries()],
+    ([, { rank }]) => rank,
+    ([position]) => position,
+  );
+  for (const [i, early] of found.entries()) {
+    // Find the first message that was sent before `early` but took effect after it.
+    const late = byRank.find({ from: i, to: early.rank - 1 })?.[1];
+    if (!late) continue;
+    const operations = operationsOf(events);
+    return {
+      outcome: 'violated',
+      name: 'message-overtaken',
+      sentence: text(
+        `${early.id} took effect before ${late.id}, which has the same key and was sent first.`,
+        `${early.id} 抢在 ${late.id} 前面生效了，可两条消息的 key 相同，先发的是 ${late.id}。`,
+      ),
+      cause: text(
+        'The messages were processed concurrently. Finish each message before starting the next one with the same key.',
+        '两条消息是并发处理的。同一个 key 的消息，要等上一条处理完，才能处理下一条。',
+      ),
+      ...blameCommands(operations, commandOf(operations, early.state)),
+      interval: { from: early.state.time, to: late.state.time },
+    };
+  }
+  return undefined;
+}

@@ -1,0 +1,104 @@
+import { formatDuration } from '../../../common/protocol/duration.ts';
+import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import { text } from '../../../common/protocol/text.ts';
+import { blameCommands } from '../core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
+import { formatCount, formatList, formatTimes } from '../core/message-formatting.ts';
+import { type Operation, operationsOf } from '../core/operations.ts';
+import { commandOf } from '../core/row-changes.ts';
+import { type EffectReader, effectsOf } from './message-effects.ts';
+
+/** Options for checking that a poison message is dead-lettered without blocking other keys. */
+export interface PoisonOptions {
+  readonly effect: EffectReader;
+  /** The message that always fails. */
+  readonly poison: string;
+  /** Later messages with the same key, which must wait. */
+  readonly behind: readonly string[];
+  /** Messages with other keys, which must not be affected. */
+  readonly others: readonly string[];
+  /** Returns the message ID and attempt count if the row records a dead letter. */
+  parked(state: ServerState): { readonly id: string; readonly tries: number } | undefined;
+}
+
+/**
+ * Checks the handling of a poison message, which fails on every attempt. Messages with other keys must not be blocked.
+ * Later messages with the same key must not overtake the poison message. The poison message must be recorded as a dead
+ * letter so that an operator can find it. The result is inconclusive if the message never failed.
+ */
+export function checkPoisonMessage(events: readonly HistoryEvent[], options: PoisonOptions): CheckResult {
+  const { poison, behind, others, effect, parked } = options;
+  const found = effectsOf(events, effect);
+  const isPoison = ({ id }: { readonly id: string }): boolean => id === poison;
+  const operations = operationsOf(events);
+  const failed = [...operations.values()].filter((command) => hasFailed(command, poison));
+  const last = failed.at(-1);
+  const row = events.flatMap((event) => (event.type === 'state' ? (parked(event) ?? []) : [])).findLast(isPoison);
+  if (!last && !row) {
+    const never = text(`${poison} never failed.`, `${poison} 从未失败过。`);
+    return inconclusive('nothing-failed', never);
+  }
+  const from = failed[0]?.invoke.time ?? 0;
+  const end = events.at(-1)?.time ?? from;
+  const blamed = blameCommands(operations, last);
+  const times = failed.length;
+
+  const waiting = others.filter((id) => !found.some((one) => one.id === id));
+  if (waiting.length > 0) {
+    const [names, plural] = [formatList(waiting), waiting.length > 1];
+    return {
+      outcome: 'violated',
+      name: 'poison-blocks-others',
+      sentence: text(
+        `${poison} failed ${formatTimes(times)} and is blocking the unrelated ${plural ? 'messages' : 'message'} ${names.en}.`,
+        `${poison} 失败了 ${times} 次，把不相干的 ${names['zh-cn']} 也堵在了后面。`,
+      ),
+      ...blamed,
+      interval: { from, to: end },
+    };
+  }
+
+  const early = found.find(({ id }) => behind.includes(id));
+  if (early) {
+    const at = formatDuration(early.state.time);
+    return {
+      outcome: 'violated',
+      name: 'poison-overtaken',
+      sentence: text(
+        `${early.id} took effect at ${at}, even though ${poison}, an earlier message with the same key, was never processed.`,
+        `${early.id} 在 ${at} 抢先生效了：同一个 key 里，排在它前面的 ${poison} 还没有处理。`,
+      ),
+      ...blameCommands(operations, commandOf(operations, early.state)),
+      interval: { from, to: early.state.time },
+    };
+  }
+
+  if (!row) {
+    return {
+      outcome: 'violated',
+      name: 'poison-dropped',
+      sentence: text(
+        `${poison} failed ${formatTimes(times)} and was silently dropped, with no dead-letter record.`,
+        `${poison} 失败了 ${times} 次，却没有转入死信：再也不会有人知道它。`,
+      ),
+      ...blamed,
+      interval: { from, to: end },
+    };
+  }
+  const [names, rest] = [formatList(behind), formatList(others)];
+  const sentence = text(
+    `${poison} was dead-lettered after ${formatCount(row.tries, 'attempt')}. ${names.en} ${behind.length === 1 ? 'has the same key and is' : 'have the same key and are'} waiting behind it, while ${rest.en} ${others.length === 1 ? 'was' : 'were'} processed normally.`,
+    `${poison} 试了 ${row.tries} 次后转入死信；同一个 key 的 ${names['zh-cn']} 在后面等着，${rest['zh-cn']} 照常处理。`,
+  );
+  return passed('poison-parked', sentence);
+}
+
+/** Returns whether an operation is a failed SQL statement that mentions the poison message. */
+function hasFailed({ invoke, completion }: Operation, poison: string): boolean {
+  return (
+    completion?.type === 'fail' &&
+    invoke.operation === 'postgres.query' &&
+    // The ID may be inside a payload, where quotes are escaped.
+    JSON.stringify(invoke.value).replaceAll('\\', '').includes(`"${poison}"`)
+  );
+}

@@ -1,0 +1,110 @@
+import { formatDuration } from '../../../common/protocol/duration.ts';
+import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import { type Text, text } from '../../../common/protocol/text.ts';
+import { blame } from '../core/blame.ts';
+import { type CheckResult, passed } from '../core/check-result.ts';
+import { commandPhrase, formatProcess } from '../core/message-formatting.ts';
+import { exitAfter, mentionsTransaction, type Operation, operationsOf } from '../core/operations.ts';
+import { lastStates } from '../core/row-changes.ts';
+import { longestWait, type Wait, waitsOf } from './row-lock-waits.ts';
+
+/**
+ * Checks that no process is still blocked by a prepared transaction's locks at the end of the run. If the check passes,
+ * the result reports the longest time that a process was blocked.
+ */
+export function checkBlockedByPrepared(events: readonly HistoryEvent[]): CheckResult {
+  const waits = blockedIn(events);
+  const still = waits.find(({ over }) => !over);
+  if (!still) {
+    const name = waits.length > 0 ? 'blocked-for-a-while' : 'nobody-blocked';
+    return passed(name, waitedSentence(waits));
+  }
+  const operations = operationsOf(events);
+  const commands = [...operations.values()].filter(
+    (one) => one.invoke.service === still.service && mentionsTransaction(one, still.gid),
+  );
+  const preparing = commands.find(({ invoke }) => /^(xa prepare|prepare transaction)$/i.test(commandPhrase(invoke)));
+  const waiting = [...operations.values()].find(
+    ({ invoke, completion }) =>
+      invoke.process === still.process && invoke.service === undefined && completion === undefined,
+  );
+  const refused = commands.findLast(
+    ({ invoke, completion }) => completion?.type === 'fail' && /\b(commit|rollback)\b/i.test(commandPhrase(invoke)),
+  );
+  const cause = refused ? refusal(refused) : preparing && causeOf(events, preparing);
+  const guilty = refused ?? preparing;
+  const { process, target, gid, from, to } = still;
+  const length = formatDuration(to - from);
+  return {
+    outcome: 'violated',
+    name: 'blocked-by-prepared',
+    sentence: text(
+      `${formatProcess(process, 'The')} is still waiting for ${target} after ${length}, because the prepared transaction ${gid} holds the row lock.`,
+      `${process} 等 ${target} 等了 ${length}，还在等：这一行被已准备事务 ${gid} 锁着。`,
+    ),
+    ...(cause ? { cause } : {}),
+    operations: [guilty?.invoke.parent, waiting?.invoke.op].filter((op) => op !== undefined),
+    ...(guilty ? blame(operations, guilty.invoke.op) : {}),
+    interval: { from, to },
+  };
+}
+
+/** A lock wait and the prepared transaction that caused it. */
+interface Blocked extends Wait {
+  readonly gid: string;
+}
+
+/** Returns all waits caused by prepared transactions. An ongoing wait counts only if its blocker is still prepared. */
+function blockedIn(events: readonly HistoryEvent[]): Blocked[] {
+  const gids = (state: ServerState): string[] =>
+    state.key.startsWith('prepared/') ? [state.key.slice('prepared/'.length)] : [];
+  const ever = new Set(events.flatMap((event) => (event.type === 'state' ? gids(event) : [])));
+  const still = new Set(lastStates(events).flatMap(gids));
+  return waitsOf(events).flatMap((wait) => {
+    const gid = wait.behind.find((one) => (wait.over ? ever : still).has(one));
+    return gid === undefined ? [] : [{ ...wait, gid }];
+  });
+}
+
+function waitedSentence(waits: readonly Blocked[]): Text {
+  const longest = longestWait(waits);
+  if (!longest) return text('No process was blocked by a prepared transaction.', '没有进程被已准备事务阻塞。');
+  const { process, target, from, to } = longest;
+  const length = formatDuration(to - from);
+  return text(
+    `${formatProcess(process, 'The')} waited ${length} for ${target}, which was locked by a prepared transaction.`,
+    `${process} 等 ${target} 等了 ${length}：这一行被已准备事务锁着。`,
+  );
+}
+
+function refusal({ invoke, completion }: Operation): Text {
+  const [phrase, at] = [commandPhrase(invoke), formatDuration(invoke.time)];
+  const { error = '' } = completion ?? {};
+  // The server returns this error if the prepared branch is still owned by a different connection.
+  if (error.includes('Unknown XID')) {
+    return text(
+      `${invoke.process}'s ${phrase} at ${at} failed with 'Unknown XID' because the connection that prepared the branch still owns it.`,
+      `${invoke.process} 在 ${at} 执行 ${phrase}，得到 Unknown XID：分支还被准备它的那个连接占着。`,
+    );
+  }
+  return text(
+    `${invoke.process}'s ${phrase} at ${at} failed (${error}), and the transaction is still prepared.`,
+    `${invoke.process} 在 ${at} 执行的 ${phrase} 被拒绝了（${error}），事务仍处于已准备状态。`,
+  );
+}
+
+function causeOf(events: readonly HistoryEvent[], { invoke }: Operation): Text {
+  const { process, time } = invoke;
+  const end = exitAfter(events, invoke);
+  const at = formatDuration(time);
+  if (!end)
+    return text(
+      `${formatProcess(process, 'The')} prepared the transaction at ${at}.`,
+      `${process} 在 ${at} 完成了该事务的准备。`,
+    );
+  const ended = formatDuration(end.time);
+  return text(
+    `${formatProcess(process, 'The')} prepared the transaction at ${at} and crashed at ${ended}. The transaction is still in doubt: it has been neither committed nor rolled back.`,
+    `${process} 在 ${at} 做完准备，${ended} 宕机；之后既没有人提交它，也没有人回滚它。`,
+  );
+}

@@ -1,0 +1,141 @@
+/** Checks that one call of `recover` resolves every prepared transaction, whatever its coordinator is doing. */
+
+import { formatDuration } from '../../../common/protocol/duration.ts';
+import type { HistoryEvent, Invoke, ServerState } from '../../../common/protocol/history.ts';
+import { type Text, text } from '../../../common/protocol/text.ts';
+import { blameCommands } from '../core/blame.ts';
+import type { CheckResult } from '../core/check-result.ts';
+import { IntervalIndex, indexByTime, memoized } from '../core/interval-index.ts';
+import { commandPhrase, formatStore } from '../core/message-formatting.ts';
+import { childrenOf, mentionsTransaction, type Operation, type Operations, operationsOf } from '../core/operations.ts';
+import { rowId } from '../core/row-changes.ts';
+
+/** How long a pass may take, in milliseconds. */
+export const recoveryLimit = 10_000;
+/** A pass that sends a command in this last part of its time is polling instead of waiting for a row lock. In ns. */
+const pollingWindow = 5e9;
+const prefix = 'prepared/';
+const never = Number.POSITIVE_INFINITY;
+
+/**
+ * Finds a pass that ended or ran out of time with a transaction still prepared. Only a pass that had the databases to
+ * itself is checked, because an error or a race may interrupt any other. The workload must record the server state
+ * before and after each pass.
+ */
+export function findIncompleteRecovery(events: readonly HistoryEvent[]): CheckResult | undefined {
+  const operations = operationsOf(events);
+  const [isDisturbed, reports, end] = [disturbancesOf(events, operations), reportsOf(events), events.at(-1)?.time ?? 0];
+  for (const pass of childrenOf(operations, undefined).filter(({ invoke }) => invoke.operation === 'recover')) {
+    const { process, op, time: from } = pass.invoke;
+    const deadline = from + recoveryLimit * 1e6;
+    const to = Math.min(pass.completion?.time ?? deadline, deadline);
+    if (isDisturbed(pass.invoke, to)) continue;
+    const own = childrenOf(operations, op).filter(({ invoke }) => invoke.time <= to);
+    const isOverdue = to === deadline;
+    if (isOverdue && !own.some(({ invoke }) => invoke.time > to - pollingWindow)) continue;
+    const attemptsAt = (state: ServerState): Operation[] => own.filter((one) => resolves(one, state));
+    // A pass that is still running has no report of its own, so the latest one counts.
+    const remains = (state: ServerState): boolean =>
+      isOverdue ? end > to && reports.isPreparedAt(state, to) : reports.isPreparedAfter(state, to);
+    const left = reports
+      .preparedAt(from)
+      .find((state) => attemptsAt(state).every(({ completion }) => completion?.type === 'fail') && remains(state));
+    if (!left) continue;
+    const [id, rejected] = [left.key.slice(prefix.length), attemptsAt(left).at(-1)];
+    const limit = formatDuration(to - from);
+    const ending = isOverdue
+      ? text(`had been running for ${limit}`, `已经运行了 ${limit}`)
+      : pass.completion?.type === 'ok'
+        ? text('returned', '已经返回')
+        : text('threw an error although no fault affected it', '没有遇到故障却抛出了异常');
+    return {
+      outcome: 'violated',
+      name: isOverdue ? 'recovery-waits' : 'left-by-recovery',
+      sentence: text(
+        `${process}'s recover() ${ending.en}, but ${id} was still prepared in ${formatStore(left.service)} and held its locks.`,
+        `${process} 的 recover() ${ending['zh-cn']}，${id} 在 ${left.service} 里却仍处于已准备状态，还占着锁。`,
+      ),
+      cause: explain(rejected),
+      ...blameCommands(operations, rejected ?? own.at(-1)),
+      operations: [op],
+      interval: { from, to },
+    };
+  }
+  return undefined;
+}
+
+/** Returns a test for whether a fault may have reached a pass, or another operation had a command in flight during it. */
+function disturbancesOf(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+): (pass: Invoke, to: number) => boolean {
+  const isSkip = (event: HistoryEvent): boolean => event.type === 'fault' && event.fault === 'time-skip';
+  const skips = new IntervalIndex(events.filter(isSkip), ({ time }) => time);
+  // A broken connection can fail a command long after the fault.
+  const firstAffected = memoized((process: string) =>
+    events.find((event) => {
+      if (event.type === 'info') return event.service !== undefined && event.process === process;
+      if (event.type !== 'fault' || isSkip(event)) return false;
+      return event.target === process || !['stop', 'freeze', 'kill'].includes(event.fault);
+    }),
+  );
+  const commands = new IntervalIndex(
+    [...operations.values()].filter(({ invoke }) => invoke.service !== undefined),
+    ({ invoke }) => invoke.time,
+    ({ completion }) => completion?.time ?? never,
+  );
+  return ({ process, op, time: from }, to) =>
+    (firstAffected(process)?.time ?? never) <= to ||
+    skips.find({ from, to }) !== undefined ||
+    commands.find({ from, to }, ({ invoke }) => invoke.parent !== op) !== undefined;
+}
+
+function resolves(command: Operation, { service, key }: ServerState): boolean {
+  return (
+    command.invoke.service === service &&
+    /\b(commit|rollback)\b/i.test(commandPhrase(command.invoke)) &&
+    mentionsTransaction(command, key.slice(prefix.length))
+  );
+}
+
+/** What the servers have reported about their prepared transactions. */
+interface Reports {
+  preparedAt(time: number): ServerState[];
+  /** Returns whether the transaction's last report before `time` shows it as prepared. */
+  isPreparedAt(state: ServerState, time: number): boolean;
+  /** Returns whether its first report after `time` does. */
+  isPreparedAfter(state: ServerState, time: number): boolean;
+}
+
+function reportsOf(events: readonly HistoryEvent[]): Reports {
+  const all = events.filter((event): event is ServerState => event.type === 'state' && event.key.startsWith(prefix));
+  const byRow = indexByTime(all, rowId);
+  const next = (state: ServerState, time: number): ServerState | undefined =>
+    byRow(rowId(state)).find({ from: time }, (one) => one.time > time);
+  const prepared = new IntervalIndex(
+    all.filter(({ value }) => value !== null),
+    ({ time }) => time,
+    (state) => next(state, state.time)?.time ?? never,
+  );
+  return {
+    preparedAt: (time) => prepared.filter({ from: time, to: time }),
+    isPreparedAt: (state, time) => byRow(rowId(state)).findLast({ to: time })?.value != null,
+    isPreparedAfter: (state, time) => next(state, time)?.value != null,
+  };
+}
+
+function explain(rejected: Operation | undefined): Text {
+  if (!rejected) {
+    return text(
+      'Recovery did not try to commit it or roll it back. It must not leave that to a coordinator that may never continue.',
+      '恢复没有尝试提交或回滚它。协调者可能再也不会继续，恢复不能把这件事留给它。',
+    );
+  }
+  const [phrase, error = ''] = [commandPhrase(rejected.invoke), rejected.completion?.error];
+  return error.includes('Unknown XID')
+    ? text(
+        `${phrase} failed with 'Unknown XID' because another connection still owned the branch. Kill that connection, and retry until XA RECOVER no longer lists the branch.`,
+        `${phrase} 得到 Unknown XID，因为分支还被另一个连接占着。请 KILL 那个连接，然后重试，直到 XA RECOVER 不再列出该分支。`,
+      )
+    : text(`${phrase} failed: ${error}.`, `${phrase} 失败：${error}。`);
+}

@@ -1,0 +1,138 @@
+/** Checks that no prepared transaction, unacknowledged message or reservation remains at the end of a run. */
+
+import { formatDuration } from '../../../common/protocol/duration.ts';
+import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import { serverName } from '../../../common/protocol/server-kinds.ts';
+import { type Text, text } from '../../../common/protocol/text.ts';
+import { blameCommands } from '../core/blame.ts';
+import { type CheckResult, passed } from '../core/check-result.ts';
+import { formatStore } from '../core/message-formatting.ts';
+import { mentionsTransaction, type Operation, type Operations, operationsOf } from '../core/operations.ts';
+import { commandOf, rowId } from '../core/row-changes.ts';
+import { longestWait, waitsOf } from './row-lock-waits.ts';
+
+/** An item on a server that still needs to be resolved. */
+export interface OpenItem {
+  readonly id: string;
+  /** A noun phrase for the verdict, such as 'a prepared transaction'. */
+  readonly what: Text;
+}
+
+/**
+ * Returns the unfinished work that a row represents, if any. Examples are an unresolved Try, an unfinished saga, a half
+ * message and an unsent message.
+ */
+export type OpenItemReader = (state: ServerState) => OpenItem | undefined;
+
+export interface UnfinishedItem extends OpenItem {
+  readonly service: string;
+  /** The first server state that contained the item. */
+  readonly state: ServerState;
+  /** The time when the item became pending, in ns since the start of the run. */
+  readonly since: number;
+}
+
+const prepared = text('a prepared transaction', '已准备事务');
+const pending = text('a delivered but unacknowledged message', '已投递但未确认的消息');
+
+/**
+ * Returns all work that is unfinished at the end of the run, oldest first. Unfinished work includes prepared
+ * transactions, unacknowledged stream entries and any items returned by `openIn`. If a resolved item becomes pending
+ * again, its age is reset.
+ */
+export function findUnfinished(
+  events: readonly HistoryEvent[],
+  openIn: OpenItemReader = () => undefined,
+): UnfinishedItem[] {
+  const open = new Map<string, Map<string, UnfinishedItem>>();
+  for (const state of events) {
+    if (state.type !== 'state') continue;
+    const before = open.get(rowId(state));
+    const now = new Map<string, UnfinishedItem>();
+    for (const one of state.value === null ? [] : openOf(state, openIn)) {
+      const left = { ...one, service: state.service, state, since: state.since ?? state.time };
+      now.set(one.id, before?.get(one.id) ?? left);
+    }
+    open.set(rowId(state), now);
+  }
+  return [...open.values()].flatMap((each) => [...each.values()]).sort((a, b) => a.since - b.since);
+}
+
+function openOf(state: ServerState, openIn: OpenItemReader): readonly OpenItem[] {
+  if (state.key.startsWith('prepared/')) return [{ id: state.key.slice('prepared/'.length), what: prepared }];
+  const row = openIn(state);
+  return row ? [row] : pendingIn(state.value ?? '').map((id) => ({ id, what: pending }));
+}
+
+/** Returns the entries that were delivered to a stream's consumer groups but not acknowledged. */
+function pendingIn(value: string): string[] {
+  if (!value.startsWith('{"length":')) return [];
+  const { groups } = JSON.parse(value) as { groups?: { pending: { id: string }[] }[] };
+  return [...new Set((groups ?? []).flatMap((group) => group.pending.map(({ id }) => id)))];
+}
+
+/**
+ * Checks that no unfinished work remains on the servers. Unfinished work includes prepared transactions, delivered but
+ * unacknowledged messages and any items returned by `openIn`. A violation is attributed to the command that created the
+ * oldest item.
+ */
+export function checkUnfinished(events: readonly HistoryEvent[], openIn?: OpenItemReader): CheckResult {
+  const [oldest, ...others] = findUnfinished(events, openIn);
+  if (!oldest) {
+    const sentence = text('No work was left unfinished.', '收尾干净，没有残留。');
+    return passed('nothing-left-open', sentence);
+  }
+  const end = events.at(-1)?.time ?? oldest.since;
+  const { id, what, since, service } = oldest;
+  const where = serverName(service);
+  const count = others.length;
+  const more = text(
+    count === 1 ? ' One other item was also left unfinished.' : ` ${count} other items were also left unfinished.`,
+    `另外还有 ${count} 项也没收尾。`,
+  );
+  const rest = count > 0 ? more : text('', '');
+  const operations = operationsOf(events);
+  const cause = explainBlocking(events, oldest);
+  return {
+    outcome: 'violated',
+    name: 'left-open',
+    sentence: text(
+      `At the end of the run, ${formatStore(service)} still had ${what.en} (${id}).${rest.en}`,
+      `${where} 里还留着${what['zh-cn']}（${id}），没有人收尾。${rest['zh-cn']}`,
+    ),
+    ...(cause ? { cause } : {}),
+    ...blameCommands(operations, openingCommand(operations, oldest)),
+    interval: { from: since, to: end },
+  };
+}
+
+/** Describes the longest wait for a lock held by a prepared transaction. */
+function explainBlocking(events: readonly HistoryEvent[], { id, service, since }: UnfinishedItem): Text | undefined {
+  const waits = waitsOf(events).filter(
+    (wait) => wait.service === service && wait.to > since && wait.behind.includes(id),
+  );
+  const longest = longestWait(waits);
+  if (!longest) return undefined;
+  const { process, target } = longest;
+  const length = formatDuration(longest.to - longest.from);
+  return text(
+    `The transaction holds the lock on ${target}, which blocked ${process} for ${length}.`,
+    `它一直锁着 ${target}：${process} 为此等了 ${length}。`,
+  );
+}
+
+/**
+ * Returns the command that created an unfinished item. Prefers the command that wrote the item's row. Otherwise,
+ * returns the last preceding command that mentioned the item's ID or read from a stream.
+ */
+function openingCommand(operations: Operations, { id, service, state, since }: UnfinishedItem): Operation | undefined {
+  const row = commandOf(operations, state);
+  if (row) return row;
+  return [...operations.values()].findLast(
+    (operation) =>
+      operation.invoke.service === service &&
+      operation.invoke.parent !== undefined &&
+      operation.invoke.time <= since &&
+      (mentionsTransaction(operation, id) || /\.xreadgroup$/i.test(operation.invoke.operation)),
+  );
+}

@@ -1,0 +1,49 @@
+/** Receives the source lines that a program's driver hooks report. src/servers/driver-hooks/channel.ts describes the channel. */
+import { mkdirSync, mkdtempSync } from 'node:fs';
+import type { Socket } from 'node:net';
+import { join, sep } from 'node:path';
+import { cacheFolder } from '../../../common/platform/files/cache-folder.ts';
+import { clientSourceFile } from '../../../common/platform/node/stack-trace.ts';
+import { channelVariable } from '../../../servers/driver-hooks/channel.ts';
+import { OriginReader } from '../../../servers/driver-hooks/origin-reader.ts';
+import type { LineAt } from '../../../servers/instrumentation/wire/tracing-relay.ts';
+
+export class ProgramLines {
+  readonly #channel: string;
+  readonly #labs: string;
+  readonly #cache = `${cacheFolder().replaceAll(sep, '/')}/`;
+
+  /**
+   * @param parent the folder in which to create the program's channel. Its owner deletes it, because client processes
+   * are usually killed.
+   * @param labs the labs folder
+   */
+  constructor(parent: string, labs: string) {
+    this.#channel = mkdtempSync(join(parent, 'program-'));
+    this.#labs = labs;
+  }
+
+  /** The variable that tells the hooks where to report. */
+  get environment(): Record<string, string> {
+    return { [channelVariable]: this.#channel };
+  }
+
+  /** Asks the hooks to report the lines of the connections to a port. Call it before the program starts. */
+  listen(port: number): void {
+    mkdirSync(join(this.#channel, String(port)));
+  }
+
+  /** Returns the lines of a connection that the program has opened. */
+  of(socket: Socket): LineAt {
+    // The program may run behind a launcher, so the ID of the process that connects is unknown.
+    const reader = new OriginReader(join(this.#channel, String(socket.localPort)), socket.remotePort ?? 0, undefined);
+    socket.once('close', () => reader.close());
+    return (offset, statements) => {
+      const reported = reader.originAt(offset, statements)?.line;
+      // A file in the cache is a copy that was made for a build, not a file that the user edits.
+      if (!reported || reported.file.startsWith(this.#cache)) return undefined;
+      const file = clientSourceFile(reported.file, this.#labs);
+      return file === undefined ? undefined : { file, line: reported.line };
+    };
+  }
+}

@@ -1,0 +1,46 @@
+/** Compiles Java sources in a build folder and writes the command that runs them. */
+
+import { delimiter, resolve } from 'node:path';
+import { CompileError } from '../../../common/protocol/errors.ts';
+import { redactOutput } from '../../../common/redaction/process-secrets.ts';
+import { type BuildContext, writeCommand } from '../build-context.ts';
+import { buildError } from '../build-error.ts';
+import { classArchive } from './class-archive.ts';
+import { compileServer } from './compile-server.ts';
+import { compilerOptions, javacArguments, programOptions } from './jvm-options.ts';
+
+/**
+ * The build folder is on the program's class path, so its other files are available as resources.
+ * @param sources paths relative to the build folder
+ * @param jars paths that are absolute or relative to the build folder
+ * @returns the name of the command file
+ * @throws CompileError, the errors of `context.run`, or the signal's abort reason.
+ */
+export async function compileJava(
+  context: BuildContext,
+  sources: readonly string[],
+  main: string,
+  jars: readonly string[],
+): Promise<string> {
+  const { folder, home, signal, tool: java } = context;
+  // The JARs come first, because the class path must start with the class path of the archive.
+  const classPath = (root: string): string => [...jars, '.'].map((path) => resolve(root, path)).join(delimiter);
+  const files = sources.map((source) => resolve(folder, source));
+  await javac(context, [...compilerOptions, '-d', folder, '-cp', classPath(folder), ...files]);
+  const archive = await classArchive(java, jars, signal);
+  // With -Xshare:auto, the JVM ignores an archive that is missing or does not match.
+  const sharing = archive ? ['-Xshare:auto', `-XX:SharedArchiveFile=${archive}`] : [];
+  return writeCommand(folder, [java, ...programOptions, ...sharing, '-cp', classPath(home), main]);
+}
+
+/** Compiles with the compile server. A separate javac process retries any failure that is not an error in the code. */
+async function javac({ run, signal, tool: java }: BuildContext, args: readonly string[]): Promise<void> {
+  const result = await compileServer.compile(java, args, signal);
+  if (result?.exitCode === 0) return;
+  if (result) {
+    const lines = result.output.split('\n').map((line) => redactOutput(line.trim()));
+    const error = buildError('', java, lines.filter(Boolean), `exit code ${result.exitCode}`);
+    if (error instanceof CompileError) throw error;
+  }
+  await run(java, ...javacArguments, ...args);
+}

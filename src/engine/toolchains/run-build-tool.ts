@@ -1,0 +1,55 @@
+/** Runs a build tool, such as go, mvn or pip, and reports its output as progress. */
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { downloadEnvironment } from '../../common/platform/downloads/http-proxy.ts';
+import { toolchainHint } from '../../common/platform/executables/toolchains.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { redactOutput } from '../../common/redaction/process-secrets.ts';
+import type { Run } from './build-context.ts';
+import { buildError } from './build-error.ts';
+
+/**
+ * Returns a function that runs tools in a folder.
+ * @param name the display name of the file or library that is being built
+ */
+export function runIn(folder: string, name: string, report: (message: Text) => void, signal: AbortSignal): Run {
+  return async (program, ...args) => {
+    // npm passes its project folder to child processes, which would make them install packages in the wrong folder.
+    const { npm_config_local_prefix: _, ...env } = downloadEnvironment();
+    const child = spawn(program, args, {
+      cwd: folder,
+      env,
+      signal,
+      stdio: ['ignore', 'pipe', 'pipe'],
+      windowsHide: true,
+    });
+    const output: string[] = [];
+    for (const stream of [child.stdout, child.stderr]) {
+      createInterface({ input: stream }).on('line', (raw) => {
+        const line = redactOutput(raw.trim());
+        if (line === '') return;
+        output.push(line);
+        report(text(`${name}: ${line}`, `${name}：${line}`));
+      });
+    }
+    const [code, killedBy] = await once(child, 'close').catch((error: NodeJS.ErrnoException) => {
+      throw error.code === 'ENOENT' ? noBuilder(name, program) : error;
+    });
+    if (code !== 0) throw buildError(name, program, output, killedBy ?? `exit code ${code}`);
+  };
+}
+
+/** @returns HumanError 'no-builder' */
+export function noBuilder(name: string, program: string): HumanError {
+  return new HumanError(
+    'no-builder',
+    text(
+      `Building ${name} requires ${program}, which is not on the PATH.`,
+      `构建 ${name} 需要 ${program}，但 PATH 里没有。`,
+    ),
+    toolchainHint(program),
+  );
+}

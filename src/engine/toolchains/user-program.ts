@@ -1,0 +1,141 @@
+/**
+ * Prepares a learner's file to be run. A file that belongs to an exercise project is built with that project. For a
+ * standalone file, this module selects the Python or Java runtime, and compiles Go and Java against the pinned client
+ * libraries. Each version of a file is compiled only once.
+ */
+import { basename, extname, join } from 'node:path';
+import { findJava } from '../../common/platform/executables/find-java.ts';
+import { projectOf } from '../../common/platform/files/exercise-projects.ts';
+import { readUserFile } from '../../common/platform/files/size-limits.ts';
+import { decodeSource, encodingOf, guessEncoding, notUtf8 } from '../../common/platform/files/text-encoding.ts';
+import { extensionOf, languages } from '../../common/platform/programming-languages.ts';
+import { serialQueue } from '../../common/platform/serial-queue.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { buildCached, programOfCommand } from './build.ts';
+import { writeCommand } from './build-context.ts';
+import { type Build, builders, clientJdk } from './builders.ts';
+import { findPython, type PythonChoice } from './find-python.ts';
+import { fetchJavaLibraries } from './java-jars.ts';
+import { buildJavaProgram, qualified } from './java-program.ts';
+import { javaLibrariesUsedBy, pinnedFile } from './pinned-libraries.ts';
+import { buildProject } from './projects/build-project.ts';
+import { checkPythonEncoding, readSourceFile } from './source-files.ts';
+
+type ProgressListener = (message: Text) => void;
+
+/** Serializes builds, so that when several scenes start together, only the first compiles the file. */
+const serially = serialQueue();
+
+/**
+ * Returns the program to run for a file, or the file itself if it needs no preparation.
+ * @throws HumanError 'does-not-compile', 'no-builder', 'not-built', 'not-fetched', 'not-unicode' or 'bad-setting', or
+ * the signal's abort reason.
+ */
+export function prepareProgram(
+  file: string,
+  report: ProgressListener,
+  signal: AbortSignal,
+  python: PythonChoice = {},
+): Promise<string> {
+  return serially(() => prepare(file, report, signal, python));
+}
+
+/**
+ * Selects the Python or Java runtime for a file listed in a lab definition. Unlike {@link prepareProgram}, this
+ * function does not add any libraries.
+ */
+export async function withInterpreter(file: string, signal: AbortSignal, python: PythonChoice): Promise<string> {
+  const extension = extensionOf(file);
+  if (extension === '.java') return javaLauncher(file, await readUserFile(file), signal);
+  return extension === '.py' || extension === '.jar' ? prepareProgram(file, () => {}, signal, python) : file;
+}
+
+async function prepare(
+  file: string,
+  report: ProgressListener,
+  signal: AbortSignal,
+  python: PythonChoice,
+): Promise<string> {
+  const extension = extensionOf(file);
+  if (!languages.includes(extension)) return file;
+  const project = projectOf(file);
+  if (project) return buildProject(project, report, signal, python);
+  if (extension === '.jar') return programOfCommand([await findJava(), '-jar', file], signal);
+  const name = basename(file);
+  const bytes = await readSourceFile(file);
+  const source = decodeSource(bytes);
+  if (extension === '.java')
+    return (await buildJava(file, source, report, signal)) ?? javaLauncher(file, bytes, signal);
+  const compiled = extension === '.go' && buildGo(file, source, report, signal);
+  if (compiled) return compiled;
+
+  // All other files are run without being converted to UTF-8, so reject encodings that the interpreter cannot read.
+  if (encodingOf(bytes) !== 'utf-8') throw notUtf8(name);
+  if (extension === '.go' && extname(file) !== extension) {
+    throw new HumanError(
+      'does-not-compile',
+      text(`Go does not accept the extension of ${name}.`, `Go 不接受 ${name} 的扩展名。`),
+      text('Rename the file so that it ends in lower-case .go.', '请把扩展名改为小写的 .go。'),
+    );
+  }
+  if (extension !== '.py') return file;
+  checkPythonEncoding(name, bytes);
+  return programOfCommand([await findPython(python, file), file], signal);
+}
+
+/**
+ * Returns a command file that runs a file with Java's source launcher. The launcher requires a lowercase extension and
+ * UTF-8 without a byte-order mark, so a converted copy is used if necessary.
+ */
+async function javaLauncher(file: string, bytes: Buffer, signal: AbortSignal): Promise<string> {
+  const tool = await clientJdk(basename(file));
+  const launcher = [tool.path, '-Dfile.encoding=UTF-8'];
+  const isPlain = guessEncoding(bytes) === 'utf-8' && !bytes.toString().startsWith('\ufeff');
+  if (isPlain && extname(file) === '.java') return programOfCommand([...launcher, file], signal);
+  const name = `${basename(file, extname(file))}.java`;
+  const build: Build = ({ folder, home }) => writeCommand(folder, [...launcher, join(home, name)]);
+  return buildCached({ id: 'own', name, files: new Map([[name, decodeSource(bytes)]]), tool, build }, () => {}, signal);
+}
+
+function buildGo(
+  file: string,
+  source: string,
+  report: ProgressListener,
+  signal: AbortSignal,
+): Promise<string> | undefined {
+  // If the file imports a library that is not in the bundled go.mod, assume that the learner has their own Go module.
+  const libraries = [...source.matchAll(/^\s*(?:import\s+)?(?:\w+\s+)?"(\w+\.\w+\/[^"]+)"\s*$/gm)].map(
+    ([, path]) => path,
+  );
+  if (libraries.some((path) => !pinnedFile('go.mod').includes(`${path} v`))) return undefined;
+  const files = new Map([
+    ['go.mod', pinnedFile('go.mod')],
+    ['go.sum', pinnedFile('go.sum')],
+    ['lock.go', source],
+  ]);
+  const originals = new Map([['lock.go', file]]);
+  return buildCached({ id: 'own', name: basename(file), files, originals, build: builders['go.mod'] }, report, signal);
+}
+
+async function buildJava(
+  file: string,
+  source: string,
+  report: ProgressListener,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const libraries = javaLibrariesUsedBy(source);
+  if (libraries.length === 0) return undefined;
+  const tool = await clientJdk(basename(file));
+  // Match the behavior of `java File.java`, which runs the first class in the file. That class may be public even if
+  // its name differs from the file name.
+  const [, first = ''] = /^(?:\w+ +)*class\s+([^\s{]+)/m.exec(source) ?? [];
+  const code = source.replace(/^public +(?=(?:\w+ +)*class\b)/m, '');
+  const sources = [{ name: 'lock.java', code, original: file, isUserCode: true }];
+  const jars = await fetchJavaLibraries(libraries, report, signal);
+  return buildJavaProgram(
+    { name: basename(file), sources, main: qualified(source, first), jars, tool },
+    report,
+    signal,
+  );
+}

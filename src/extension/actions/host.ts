@@ -1,0 +1,43 @@
+/** The extension components that user actions depend on. They are created in extension.ts. */
+import type * as vscode from 'vscode';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import type { CompileDiagnostics } from '../editor/compile-diagnostics.ts';
+import type { DocumentViewer } from '../editor/document-viewer.ts';
+import type { SourceFollower } from '../editor/source-follower.ts';
+import type { ExerciseFiles } from '../exercises/exercise-files.ts';
+import type { ProgressTracker } from '../exercises/progress-tracker.ts';
+import type { LabStarter } from '../labs/lab-starter.ts';
+import type { WindowSession } from '../labs/window-session.ts';
+import type { LabPanel } from '../panel/lab-panel.ts';
+import type { PastRuns } from '../panel/past-runs.ts';
+import type { LabProcess } from '../processes/lab-process.ts';
+import type { CoverageView } from '../search/coverage-view.ts';
+import type { SearchDecorations } from '../search/gutter-decorations.ts';
+
+export interface Host {
+  readonly catalogue: () => Promise<readonly LabInfo[]>;
+  readonly session: WindowSession;
+  readonly process: LabProcess;
+  readonly starter: LabStarter;
+  readonly panel: LabPanel;
+  readonly viewer: DocumentViewer;
+  readonly source: SourceFollower;
+  readonly exercises: ExerciseFiles;
+  readonly compileErrors: CompileDiagnostics;
+  readonly progress: ProgressTracker;
+  readonly pastRuns: PastRuns;
+  readonly faultMap: SearchDecorations;
+  readonly coverage: CoverageView;
+  readonly log: vscode.LogOutputChannel;
+  /** The package's dist folder. */
+  readonly dist: string;
+  /** Storage that preserves the selected lab across window reloads. */
+  readonly workspaceState: vscode.Memento;
+}
+
+/** The target of an action. Omitted fields default to the current selection. */
+export interface Target {
+  readonly lab?: string;
+  readonly scene?: string;
+  readonly client?: string;
+}

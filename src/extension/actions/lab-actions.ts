@@ -1,0 +1,174 @@
+/** Selects, starts, resets and stops labs. */
+import * as vscode from 'vscode';
+import { type LabInfo, mine, type SceneInfo } from '../../common/protocol/catalogue.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import type { Lesson } from '../../common/protocol/lesson.ts';
+import { text } from '../../common/protocol/text.ts';
+import { findLab } from '../labs/catalogue.ts';
+import type { Choice } from '../labs/window-session.ts';
+import { localize } from '../ui/notifications.ts';
+import { withProgress } from '../ui/progress-indicator.ts';
+import type { Host, Target } from './host.ts';
+import { pickClient, pickLab } from './quick-picks.ts';
+
+export const lastLabKey = 'lab';
+
+/** Returns the specified or current lab, prompting for one if necessary. Returns undefined if the user cancels. */
+export async function resolveLab({ catalogue, session }: Host, id: string | undefined): Promise<LabInfo | undefined> {
+  const labs = await catalogue();
+  return id === undefined ? (session.state.lab ?? pickLab(labs, session)) : findLab(labs, id);
+}
+
+/** Resolves a lab as {@link resolveLab} does, along with the specified or selected scene. */
+export async function resolveScene(
+  host: Host,
+  target: Target,
+): Promise<{ lab: LabInfo; scene: SceneInfo } | undefined> {
+  const lab = await resolveLab(host, target.lab);
+  const id = lab && (target.scene ?? host.session.chosenIn(lab).scene);
+  const scene = lab?.scenes.find((candidate) => candidate.id === id);
+  return lab && scene && { lab, scene };
+}
+
+function currentLab({ session }: Host): LabInfo {
+  if (session.state.lab) return session.state.lab;
+  const cause = text('No lab is open.', '尚未打开任何实验。');
+  throw new HumanError('no-lab', cause, text('Start a lab first.', '请先开始一个实验。'));
+}
+
+/** Shows a lab and starts its servers. Prompts for the lab if none is specified. */
+export async function startLab(host: Host, id?: string): Promise<void> {
+  const labs = await host.catalogue();
+  const lab = id === undefined ? await pickLab(labs, host.session) : findLab(labs, id);
+  if (!lab) return;
+  await host.workspaceState.update(lastLabKey, lab.id);
+  await showLab(host, lab);
+  await startServers(host, lab);
+}
+
+/** Starts a lab at the scene that explains a warning or a finding in the user's own program. */
+export async function openLesson(host: Host, { lab, scene, client, heading }: Lesson): Promise<void> {
+  await startLab(host, lab);
+  const current = host.session.state.lab;
+  // The user may have chosen another lab while the servers were starting.
+  if (current?.id !== lab) return;
+  setSelection(host, { scene, ...(client && { client }) });
+  if (heading) await host.viewer.showGuide(current, heading);
+}
+
+/** Opens a lab's guide. If the panel shows that lab, the guide opens at the panel's scene. */
+export async function openGuide(host: Host, id?: string): Promise<void> {
+  const replayed = host.panel.replayed?.view;
+  // A run of the user's service has no clients to choose from, and no guide.
+  const shown = replayed?.lab?.clients.length ? replayed : host.session.state;
+  const lab = await resolveLab(host, id ?? shown.lab?.id);
+  if (!lab) return;
+  const scene = lab.id === shown.lab?.id ? lab.scenes.find((one) => one.id === shown.scene) : undefined;
+  await host.viewer.showGuide(lab, scene && localize(scene.title));
+}
+
+export async function startServers({ starter, panel }: Host, lab: LabInfo): Promise<void> {
+  // In a browser, starting a container aborts the loading of the panel.
+  if (starter.mayUseContainers) await panel.page.loaded();
+  await starter.open(lab);
+}
+
+export async function stopServers({ process }: Host): Promise<void> {
+  if (!process.running) return;
+  await withProgress(vscode.l10n.t('Stopping the services'), vscode.ProgressLocation.Window, (options) =>
+    process.request({ method: 'close' }, options),
+  );
+}
+
+export async function resetLab(host: Host): Promise<void> {
+  if (!host.session.live) return;
+  if (host.session.open && host.starter.outdated) await startServers(host, currentLab(host));
+  await withProgress(vscode.l10n.t('Resetting the lab'), vscode.ProgressLocation.Window, (options) =>
+    host.process.request({ method: 'reset' }, options),
+  );
+}
+
+/** Selects the scene or client for the next run, and shows that client's code. */
+export async function selectAndShow(host: Host, choice: Omit<Choice, 'mine'>): Promise<void> {
+  const { session, exercises, panel } = host;
+  const current = session.state.lab;
+  const own = current && choice.client === mine ? { mine: (await exercises.ensure(current)).fsPath } : {};
+  setSelection(host, { ...choice, ...own });
+  const { lab } = session.state;
+  if (lab && choice.client) await showCode(host, lab, choice.client);
+  if (choice.client === mine) panel.page.show();
+}
+
+export function setSelection({ session, panel }: Host, choice: Choice): void {
+  session.choose(choice);
+  if (session.live) panel.choose(session.chosen);
+  else panel.update(session.snapshot());
+}
+
+/**
+ * Switches to a lab and selects the learner's code. Starts the lab's servers only if another lab is already open in the
+ * lab process.
+ */
+export async function selectExercise(host: Host, lab: LabInfo): Promise<void> {
+  await leaveReplay(host);
+  if (host.session.state.lab?.id !== lab.id) {
+    if (host.session.live) await host.starter.open(lab);
+    else host.session.choose({ lab });
+  }
+  await selectAndShow(host, { client: mine });
+}
+
+export async function chooseClient(host: Host): Promise<void> {
+  const client = await pickClient(currentLab(host), host.session.state.client);
+  if (client) await selectAndShow(host, { client });
+}
+
+export async function nextScene(host: Host): Promise<void> {
+  const { scenes, title } = currentLab(host);
+  const next = scenes[scenes.findIndex(({ id }) => id === host.session.state.scene) + 1];
+  if (next) await selectAndShow(host, { scene: next.id });
+  else void vscode.window.showInformationMessage(vscode.l10n.t('This is the last scene in {0}.', localize(title)));
+  host.panel.page.show();
+}
+
+/** Shows a client's code with the panel beside it. */
+export async function showLab(host: Host, lab: LabInfo, client = host.session.chosenIn(lab).client): Promise<void> {
+  await leaveReplay(host);
+  if (!host.session.open && host.session.state.lab?.id !== lab.id) host.session.choose({ lab });
+  await showCode(host, lab, client);
+  host.panel.page.show();
+}
+
+async function showCode({ viewer, exercises }: Host, lab: LabInfo, client: string): Promise<void> {
+  if (client === mine) await viewer.showFile(await exercises.ensure(lab));
+  else await viewer.showClient(lab, client);
+}
+
+export async function openPanel(host: Host): Promise<void> {
+  await selectLastLab(host);
+  host.panel.page.show();
+}
+
+/** Sends the panel a new snapshot. */
+export async function refreshPanel(host: Host): Promise<void> {
+  await selectLastLab(host);
+  if (host.process.running) await host.process.request({ method: 'snapshot' });
+  else host.panel.update(host.session.snapshot());
+}
+
+/** Ends a replay and shows the current lab again. Returns the replayed lab, scene and client. */
+export async function leaveReplay(host: Host): Promise<Target> {
+  const view = host.panel.replayed?.view;
+  if (!view) return {};
+  host.panel.endReplay();
+  await refreshPanel(host);
+  return { lab: view.lab?.id, scene: view.scene, client: view.client };
+}
+
+/** Ensures that a lab is selected. Defaults to the most recently used lab, then to the first lab in the catalog. */
+async function selectLastLab({ catalogue, session, workspaceState }: Host): Promise<void> {
+  const labs = session.state.lab ? [] : await catalogue();
+  const lab = labs.find(({ id }) => id === workspaceState.get(lastLabKey)) ?? labs[0];
+  // A lab may have been opened while the catalog was loading.
+  if (lab && !session.state.lab) session.choose({ lab });
+}

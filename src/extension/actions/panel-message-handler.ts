@@ -1,0 +1,61 @@
+import * as vscode from 'vscode';
+import type { FromPanel } from '../../common/protocol/panel-messages.ts';
+import { contexts } from '../manifest-ids.ts';
+import { markDone, openExercise, showHint, showSolution, startNextLab } from './exercise-actions.ts';
+import { changeLanguage } from './exercise-language.ts';
+import type { Host } from './host.ts';
+import { leaveReplay, openGuide, openLesson, refreshPanel, resetLab, selectAndShow } from './lab-actions.ts';
+import { abortScene, runScene } from './run-scene.ts';
+
+export async function handlePanelMessage(host: Host, message: FromPanel): Promise<unknown> {
+  const { process, viewer, session, progress, pastRuns } = host;
+  switch (message.type) {
+    case 'ready':
+      await refreshPanel(host);
+      await progress.refresh();
+      return pastRuns.refresh();
+    case 'choose':
+      await leaveReplay(host);
+      return selectAndShow(host, { scene: message.scene, client: message.client });
+    case 'run':
+      return runScene(host, await leaveReplay(host));
+    case 'abort':
+      return abortScene(host);
+    case 'reset':
+      await leaveReplay(host);
+      return resetLab(host);
+    case 'guide':
+      return openGuide(host);
+    case 'lesson':
+      return openLesson(host, message.lesson);
+    case 'scenario':
+    case 'search-service':
+      // The controller of Break My Service handles these messages.
+      return undefined;
+    case 'share':
+      return (await import('./replay-and-share.ts')).shareRun(host);
+    case 'exercise':
+      return exerciseActions[message.action](host);
+    case 'interview':
+      return (await import('./interview-questions.ts')).handleInterviewMessage(host, message);
+    case 'failure':
+      return (await import('./replay-and-share.ts')).replayFailure(host, message.scene);
+    case 'fault':
+      return process.request({ method: 'fault', fault: message.fault, target: message.target, on: message.on });
+    case 'follow':
+      return host.source.follow(message);
+    case 'goto':
+      await viewer.showLine(message.line, session.state.mine);
+      return vscode.commands.executeCommand('setContext', contexts.sawLine, true);
+  }
+}
+
+const exerciseActions = {
+  open: openExercise,
+  hint: showHint,
+  solution: showSolution,
+  language: changeLanguage,
+  done: markDone,
+  break: async (host: Host): Promise<void> => (await import('./break-my-code.ts')).breakMyCode(host, {}, false),
+  next: startNextLab,
+};

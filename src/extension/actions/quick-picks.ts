@@ -1,0 +1,83 @@
+/** Quick picks for labs, scenes and clients. Each resolves with undefined if the user cancels. */
+import { relative } from 'node:path';
+import * as vscode from 'vscode';
+import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
+import { byTrack, type LabInfo, type SceneInfo, trackTitles } from '../../common/protocol/catalogue.ts';
+import { codeChoices } from '../../common/protocol/client-choices.ts';
+import type { Text } from '../../common/protocol/text.ts';
+import type { SceneResult, WindowSession } from '../labs/window-session.ts';
+import { localize } from '../ui/notifications.ts';
+import { courseLine, sceneLine } from '../views/labels-and-icons.ts';
+import { iconOf } from '../views/labs-tree.ts';
+
+interface Item<T> extends vscode.QuickPickItem {
+  readonly value?: T;
+}
+
+/** Lists the labs in course order, each with its interview question and the user's progress. */
+export async function pickLab(labs: readonly LabInfo[], session: WindowSession): Promise<LabInfo | undefined> {
+  const items = byTrack(labs).flatMap(({ track, labs }): Item<LabInfo>[] => [
+    { label: localize(trackTitles[track]), kind: vscode.QuickPickItemKind.Separator },
+    ...labs.map((lab) => {
+      const { icon, description } = courseLine(lab, session.resultsOf(lab.id));
+      return {
+        label: localize(lab.title),
+        description: localize(description),
+        detail: plain(lab.card?.question ?? lab.summary),
+        iconPath: iconOf(icon),
+        value: lab,
+      };
+    }),
+  ]);
+  return pick(items, vscode.l10n.t('Choose a lab'));
+}
+
+/** Prompts the user to choose a scene. The list shows each scene's latest results. */
+export function pickScene(lab: LabInfo, results: readonly SceneResult[], chosen: string): Promise<string | undefined> {
+  const items = lab.scenes.map((scene, i) => {
+    const { icon, description } = sceneLine(lab, scene.id, results);
+    return {
+      label: `${i + 1} ${localize(scene.title)}`,
+      description: localize(description),
+      detail: plain(scene.text),
+      iconPath: new vscode.ThemeIcon(icon.id),
+      picked: scene.id === chosen,
+      value: scene.id,
+    };
+  });
+  return pick(items, vscode.l10n.t('Choose a scene to run'));
+}
+
+/** Prompts for the implementation that the lab's clients run. */
+export function pickClient(lab: LabInfo, chosen: string): Promise<string | undefined> {
+  const workspace = vscode.workspace.workspaceFolders?.[0]?.uri.fsPath ?? '';
+  const own = relative(workspace, exerciseFile(workspace, lab.id));
+  const items = codeChoices(lab).map(({ id, title, file }) => ({
+    label: localize(title),
+    description: id === chosen ? vscode.l10n.t('selected') : '',
+    detail: file ?? own,
+    value: id,
+  }));
+  return pick(items, vscode.l10n.t('Choose the code that the clients run'));
+}
+
+/** Prompts for the process to debug, unless the scene has only one. */
+export async function pickProcess({ processes }: SceneInfo): Promise<string | undefined> {
+  if (processes.length < 2) return processes[0];
+  const items = processes.map((process) => ({ label: process, value: process }));
+  return pick(items, vscode.l10n.t('Choose the client to debug'));
+}
+
+export async function pick<T>(items: Item<T>[], placeHolder: string): Promise<T | undefined> {
+  const chosen = await vscode.window.showQuickPick(items, {
+    placeHolder,
+    matchOnDescription: true,
+    matchOnDetail: true,
+  });
+  return chosen?.value;
+}
+
+// Quick picks do not render Markdown.
+function plain(text: Text): string {
+  return localize(text).replace(/[`*]/g, '');
+}

@@ -1,0 +1,92 @@
+/** Binds the commands declared in package.json to their handlers. */
+import * as vscode from 'vscode';
+import type { LabServerStatus } from '../../common/protocol/panel-state.ts';
+import type { LazyInspector } from '../inspector/activation.ts';
+import { commands, startPrefix } from '../manifest-ids.ts';
+import { ShowOnTimeline } from '../panel/show-on-timeline.ts';
+import { copySecret } from '../ui/clipboard.ts';
+import { showingErrors } from '../ui/notifications.ts';
+import type { LabNode } from '../views/labs-tree.ts';
+import type { DebugTarget } from './debug-scene.ts';
+import { markDone, openExercise, resetExercise, runExercise, showHint, showSolution } from './exercise-actions.ts';
+import { changeLanguage } from './exercise-language.ts';
+import type { Host, Target } from './host.ts';
+import { chooseClient, nextScene, openGuide, openPanel, resetLab, startLab, stopServers } from './lab-actions.ts';
+import { RunOnSave } from './run-on-save.ts';
+import { abortScene, runScene } from './run-scene.ts';
+
+/**
+ * Registers every command. Errors thrown by a handler are shown to the user.
+ * @param labCommands the IDs of the per-lab start commands
+ */
+export function registerCommands(
+  host: Host,
+  inspector: LazyInspector,
+  labCommands: readonly string[],
+): vscode.Disposable {
+  const { log } = host;
+  const watch = new RunOnSave(host);
+  const reveal = new ShowOnTimeline(host.session, host.panel);
+  const all: Readonly<Record<string, (argument?: unknown) => unknown>> = {
+    [commands.start]: () => startLab(host),
+    [commands.startThisLab]: (node) => startLab(host, target(node).lab),
+    [commands.runScene]: () => runScene(host, {}, { ask: true }),
+    [commands.runThisScene]: (node) => runScene(host, target(node)),
+    [commands.stopScene]: () => abortScene(host),
+    [commands.breakMyCode]: async (node) => (await import('./break-my-code.ts')).breakMyCode(host, target(node), true),
+    [commands.watchTrial]: async (faultCase) => (await import('./break-my-code.ts')).runFaultCase(host, faultCase),
+    [commands.chooseClient]: () => chooseClient(host),
+    [commands.nextScene]: () => nextScene(host),
+    [commands.resetLab]: () => resetLab(host),
+    [commands.openPanel]: () => openPanel(host),
+    [commands.openGuide]: (node) => openGuide(host, target(node).lab),
+    [commands.stopServices]: () => Promise.all([stopServers(host), inspector.offerToStopSandbox()]),
+    [commands.copyAddress]: async (service) =>
+      copySecret(String(await host.process.request({ method: 'url', service: (service as LabServerStatus).id }))),
+    [commands.doctor]: async () => (await import('./doctor.ts')).runDoctor(host),
+    [commands.openHistory]: async () => (await import('./replay-and-share.ts')).openHistory(host),
+    [commands.replayHistory]: async () => (await import('./replay-and-share.ts')).replayHistory(host),
+    [commands.shareRun]: async () => (await import('./replay-and-share.ts')).shareRun(host),
+    [commands.showLog]: () => log.show(),
+    [commands.debugScene]: async (node) => (await import('./debug-scene.ts')).debugScene(host, debugTarget(node)),
+    [commands.showOnTimeline]: () => reveal.show(),
+    [commands.watch]: (node) => watch.toggle(target(node)),
+    [commands.openExercise]: (node) => openExercise(host, target(node)),
+    [commands.runExercise]: (node) => runExercise(host, target(node)),
+    [commands.hint]: (node) => showHint(host, target(node)),
+    [commands.showSolution]: (node) => showSolution(host, target(node)),
+    [commands.markDone]: (node) => markDone(host, target(node)),
+    [commands.resetExercise]: (node) => resetExercise(host, target(node)),
+    [commands.changeLanguage]: (node) => changeLanguage(host, target(node)),
+    [commands.questions]: async () => (await import('./interview-questions.ts')).showQuestions(host),
+    [commands.askQuestion]: async (node) => (await import('./interview-questions.ts')).askQuestion(host, target(node)),
+  };
+  const perLab = labCommands.map((id) => [id, () => startLab(host, id.slice(startPrefix.length))] as const);
+  return vscode.Disposable.from(
+    watch,
+    reveal,
+    ...[...Object.entries(all), ...perLab].map(([id, run]) =>
+      vscode.commands.registerCommand(id, (argument?: unknown) => showingErrors(log, () => run(argument))),
+    ),
+  );
+}
+
+/** Extends {@link target} with the client to debug, if one is specified. */
+function debugTarget(node: unknown): DebugTarget {
+  const { process } = (node ?? {}) as { process?: unknown };
+  return { ...target(node), ...(typeof process === 'string' ? { process } : {}) };
+}
+
+/**
+ * Extracts the target from a tree node or a keybinding's `{lab, scene, client}` argument. Returns an empty target for
+ * any other value.
+ */
+function target(node: unknown): Target {
+  if (typeof node !== 'object' || node === null) return {};
+  const { lab, scene, client } = node as Partial<Extract<LabNode, { type: 'scene' }>> & { client?: unknown };
+  return {
+    ...(typeof client === 'string' ? { client } : {}),
+    ...(lab ? { lab: typeof lab === 'string' ? lab : lab.id } : {}),
+    ...(scene ? { scene: typeof scene === 'string' ? scene : scene.id } : {}),
+  };
+}

@@ -1,0 +1,145 @@
+/** Opens, replays and shares history files. Loaded on demand, because it imports the history schemas. */
+import { join } from 'node:path';
+import * as v from 'valibot';
+import * as vscode from 'vscode';
+import { containsHistory } from '../../common/history/html-embedding.ts';
+import { readHistory } from '../../common/history/read.ts';
+import { appLabInfo, isAppRun } from '../../common/protocol/app/lab-info.ts';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import type { RunHeader } from '../../common/protocol/history.ts';
+import { emptyView } from '../../common/protocol/panel-state.ts';
+import { failureSceneInfo, faultCaseSceneInfo } from '../../common/protocol/search-result.ts';
+import { text } from '../../common/protocol/text.ts';
+import { registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
+import { readShared } from '../../course/sharing/read-run-page.ts';
+import { sharePage } from '../../course/sharing/run-page.ts';
+import { inEditorPaths } from '../app/editor-paths.ts';
+import { findLab } from '../labs/catalogue.ts';
+import { currentSettings, localFolders } from '../settings/current-settings.ts';
+import { displayLanguage } from '../ui/display-language.ts';
+import { announcePage, askWhereToSave } from '../ui/save-page-dialogs.ts';
+import type { Host } from './host.ts';
+import { leaveReplay, setSelection } from './lab-actions.ts';
+
+/** Shows the latest history as text. */
+export async function openHistory({ session }: Host): Promise<void> {
+  if (!session.latestHistory) throw noHistory();
+  await vscode.window.showTextDocument(vscode.Uri.file(session.latestHistory), { viewColumn: vscode.ViewColumn.One });
+}
+
+/**
+ * Shows a stored run in the panel.
+ * @throws HumanError 'no-history', 'damaged-history', 'foreign-history' or 'unknown-lab' if the run cannot be loaded.
+ */
+export async function replayHistory({ catalogue, panel, viewer }: Host): Promise<void> {
+  const file = await chooseHistory();
+  if (!file) return;
+  const shared = await readShared(file);
+  const labs = await catalogue();
+  const { history, truncated } = await readHistory(file);
+  if (truncated) {
+    void vscode.window.showInformationMessage(
+      vscode.l10n.t('The file ends in the middle of a line. Only the events before that line are shown.'),
+    );
+  }
+  const { header, events } = await inEditorPaths(history, localFolders());
+  const { scene, client } = header;
+  // The catalog does not include labs from other users' workspaces. For those labs, use the metadata embedded in the
+  // shared page.
+  const lab = labOf(header, shared && !labs.some(({ id }) => id === shared.lab.id) ? [shared.lab] : labs);
+  if (shared) viewer.addSharedFiles(shared.files);
+  await viewer.showClient(lab, client);
+  panel.replay(file, { ...emptyView, lab, scene, client, run: { header, events: [...events] } });
+  panel.page.show();
+}
+
+/**
+ * Shows the run in which the learner's code failed a scene, even if a later run passed.
+ * @throws HumanError 'no-history' or 'damaged-history' if the run cannot be loaded.
+ */
+export async function replayFailure(host: Host, scene: string): Promise<void> {
+  const { state } = host.session;
+  const result = state.results.find((one) => one.scene === scene && one.failure);
+  if (!result?.failure) throw noHistory();
+  const { client, failure } = result;
+  // Generated scenes do not outlast the lab process, but their histories do.
+  const listed = state.lab?.scenes.some(({ id }) => id === scene) ? state.lab : undefined;
+  if (listed && failure === result.file) {
+    await leaveReplay(host);
+    return setSelection(host, { scene, client });
+  }
+  const { header, events } = (await readHistory(failure)).history;
+  const lab = listed ?? labOf(header, await host.catalogue());
+  host.panel.replay(failure, { ...state, lab, scene, client, run: { header, events: [...events] } });
+}
+
+/**
+ * Saves the panel's run as an HTML page.
+ * @throws HumanError 'no-history', 'damaged-history' or 'unknown-lab' if the run cannot be loaded, or 'page-unwritable'
+ * if it cannot be saved.
+ */
+export async function shareRun({ catalogue, session, process, panel, dist }: Host): Promise<void> {
+  const { state } = session;
+  const selected = state.results.find(({ scene, client }) => scene === state.scene && client === state.client);
+  const file = panel.replayed?.file ?? selected?.file ?? session.latestHistory;
+  if (!file) throw noHistory();
+  const { history } = await readHistory(file);
+  const { lab, scene, client } = history.header;
+  const isApp = isAppRun(history);
+  const name = isApp ? `${lab}-${scene.slice(0, 60).replace(/[^\p{L}\p{N}]+/gu, '-')}` : `${lab}-${scene}-${client}`;
+  const page = await askWhereToSave(vscode.l10n.t('Share this run'), `${name}.html`);
+  if (!page) return;
+  // Older histories may contain unredacted passwords. Register the configured passwords for redaction here, in case no
+  // lab has been opened yet.
+  registerPasswordsIn(currentSettings());
+  const mine = isApp ? null : session.state.mine;
+  await sharePage(await inEditorPaths(history, localFolders()), page.fsPath, {
+    lab: labOf(history.header, await catalogue()),
+    mine: mine ?? undefined,
+    isOwn: (path) => path === mine || vscode.workspace.getWorkspaceFolder(vscode.Uri.file(path)) !== undefined,
+    maskable: async (words) =>
+      isApp ? words : v.parse(v.array(v.string()), await process.request({ method: 'maskable', lab, file, words })),
+    package: dist,
+    assets: join(dist, 'webview'),
+    language: displayLanguage(),
+  });
+  await announcePage(page);
+}
+
+/** Returns the history or shared page in the active editor, or prompts for a file. */
+async function chooseHistory(): Promise<string | undefined> {
+  const active = vscode.window.activeTextEditor?.document;
+  // Check the active tab too, because VS Code does not expose a text editor for very large files.
+  const tab = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
+  const uri = active?.uri ?? (tab instanceof vscode.TabInputText ? tab.uri : undefined);
+  if (uri?.scheme === 'file' && (/\.jsonl$/i.test(uri.path) || containsHistory(active?.getText() ?? ''))) {
+    return uri.fsPath;
+  }
+  const chosen = await vscode.window.showOpenDialog({
+    title: vscode.l10n.t('Replay a history file'),
+    filters: {
+      [vscode.l10n.t('Histories')]: ['jsonl', 'ndjson', 'json', 'txt', 'html', 'htm'],
+      [vscode.l10n.t('All files')]: ['*'],
+    },
+  });
+  return chosen?.[0]?.fsPath;
+}
+
+/**
+ * Returns the lab that a run belongs to. If the run came from a fault search, the generated scene is added to the lab's
+ * scenes.
+ * @throws HumanError 'unknown-lab' if the lab is not found.
+ */
+function labOf(header: RunHeader, labs: readonly LabInfo[]): LabInfo {
+  if (isAppRun({ header })) return appLabInfo(header);
+  const { lab, scene, processes } = header;
+  const known = findLab(labs, lab);
+  const found = [failureSceneInfo(processes), faultCaseSceneInfo(processes)].filter(({ id }) => id === scene);
+  return { ...known, scenes: [...known.scenes, ...found] };
+}
+
+function noHistory(): HumanError {
+  const cause = text('There is no history yet.', '还没有历史文件。');
+  return new HumanError('no-history', cause, text('Run a scene first.', '请先运行一个场景。'));
+}

@@ -1,0 +1,113 @@
+/** Builds the selected client's code and runs a scene with it. */
+import * as vscode from 'vscode';
+import { extensionOf, isModule } from '../../common/platform/programming-languages.ts';
+import { type LabInfo, mine } from '../../common/protocol/catalogue.ts';
+import { libraryIn } from '../../common/protocol/library-list.ts';
+import { commands, contexts } from '../manifest-ids.ts';
+import type { LabRequest, LabRequestOptions } from '../processes/lab-process.ts';
+import type { RunResponse } from '../processes/message-validation.ts';
+import { editorPython } from '../settings/python-interpreter.ts';
+import { localize, offerCommand } from '../ui/notifications.ts';
+import { withProgress } from '../ui/progress-indicator.ts';
+import type { Host, Target } from './host.ts';
+import { lastLabKey, leaveReplay, resolveLab, setSelection, showLab, startServers } from './lab-actions.ts';
+import { pickScene } from './quick-picks.ts';
+import type { Attempt } from './record-attempt.ts';
+
+export interface SceneOptions {
+  /** Whether to prompt for the scene if none is specified. */
+  readonly ask?: boolean;
+  readonly signal?: AbortSignal;
+  /** Whether to skip showing the panel and the verdict, for callers that report the result themselves. */
+  readonly quiet?: boolean;
+  /** Whether to run in the background, in parallel with other scenes. */
+  readonly aside?: boolean;
+  /** The client that waits for a debugger. */
+  readonly debug?: { readonly process: string; readonly onReady: NonNullable<LabRequestOptions['debugger']> };
+}
+
+/** A finished run. `revision` is set if it ran the learner's code. */
+export type SceneRun = RunResponse & { readonly revision: string | undefined };
+
+/** Starts the lab if necessary, and runs a scene. Resolves with undefined if the user cancels a prompt. */
+export async function runScene(host: Host, target: Target, options: SceneOptions = {}): Promise<SceneRun | undefined> {
+  const { session, process, panel } = host;
+  const { ask, quiet, aside, signal, debug } = options;
+  const lab = await resolveLab(host, target.lab);
+  if (!lab) return undefined;
+  const chosen = session.chosenIn(lab);
+  const scene =
+    target.scene ?? (ask ? await pickScene(lab, session.shownResultsOf(lab.id), chosen.scene) : chosen.scene);
+  if (scene === undefined) return undefined;
+  const client = target.client ?? chosen.client;
+  using attempt = client === mine ? await (await import('./record-attempt.ts')).beginAttempt(host, lab) : undefined;
+  const code = await (attempt ? prepareExercise(host, attempt) : prepareLibrary(host, lab, client));
+  await leaveReplay(host);
+  await host.workspaceState.update(lastLabKey, lab.id);
+  if (!quiet && (!panel.page.visible || session.state.lab?.id !== lab.id)) await showLab(host, lab, client);
+  await startServers(host, lab);
+  // Wait for the panel to load. A scene lasts only a few seconds, so the user could otherwise miss most of it.
+  if (!aside) await panel.drawn();
+  setSelection(host, aside ? code : { scene, client, ...code });
+  const request = { method: 'run', scene, client, ...code, debug: debug?.process, ...(aside && { aside }) } as const;
+  const response = await process.request(request, { signal, debugger: debug?.onReady });
+  const result = (await import('../processes/message-validation.ts')).readRunResponse(response);
+  await attempt?.recordRun(scene, result.verdict, debug !== undefined);
+  await setLatestHistory(host, result.file);
+  if (!panel.page.visible && !quiet && session.verdict) {
+    offerCommand(localize(session.verdict.sentence), vscode.l10n.t('Open Panel'), commands.openPanel);
+  }
+  return { ...result, revision: attempt?.revision };
+}
+
+export async function abortScene({ session, process }: Host): Promise<void> {
+  if (session.live) await process.request({ method: 'abort' });
+}
+
+export async function setLatestHistory({ session }: Host, file: string): Promise<void> {
+  session.latestHistory = file;
+  await vscode.commands.executeCommand('setContext', contexts.hasHistory, true);
+}
+
+/**
+ * Compiles the learner's file if necessary.
+ * @throws HumanError if compilation fails.
+ */
+export async function prepareExercise(
+  host: Host,
+  { file, revision }: Attempt,
+): Promise<{ mine: string; revision: string; program?: string }> {
+  return isModule(file)
+    ? { mine: file, revision }
+    : { mine: file, revision, program: await compileExercise(host, file) };
+}
+
+/**
+ * Returns the program for a learner's file that is not TypeScript. Compile errors are also listed in the Problems view.
+ * @throws HumanError if compilation fails.
+ */
+export function compileExercise(host: Host, file: string): Promise<string> {
+  const compilation = build(host, vscode.l10n.t('Preparing your code'), async () => {
+    const python = extensionOf(file) === '.py' ? await editorPython(vscode.Uri.file(file)) : undefined;
+    return { method: 'compile', mine: file, python };
+  });
+  return host.compileErrors.track(compilation);
+}
+
+/** Builds a client that uses a third-party library. Does nothing for other clients. */
+async function prepareLibrary(host: Host, lab: LabInfo, client: string): Promise<{ mine?: string; program?: string }> {
+  const library = libraryIn(lab.id, client);
+  if (!library) return {};
+  const program = await build(host, vscode.l10n.t('Preparing the library'), async () => {
+    const python = library.manifest === 'requirements.txt' ? await editorPython() : undefined;
+    return { method: 'build', library: client, python };
+  });
+  return { program };
+}
+
+async function build({ starter, process }: Host, title: string, request: () => Promise<LabRequest>): Promise<string> {
+  await starter.configure();
+  return withProgress(title, vscode.ProgressLocation.Notification, async (options) =>
+    String(await process.request(await request(), options)),
+  );
+}

@@ -1,0 +1,60 @@
+/** Registers the entry points of Break My Service. The implementation is loaded on first use. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import * as vscode from 'vscode';
+import { folderName } from '../../common/platform/files/exercise-paths.ts';
+import type { Host } from '../actions/host.ts';
+import { type AppCommand, appCommands } from '../manifest-ids.ts';
+import { localFolders } from '../settings/current-settings.ts';
+import { showingErrors } from '../ui/notifications.ts';
+import type { AppController } from './controller.ts';
+import { isServiceFile, testsFolderName } from './file-names.ts';
+
+export class LazyAppTesting {
+  readonly #host: Host;
+  #controller: AppController | undefined;
+
+  constructor(host: Host, { subscriptions }: vscode.ExtensionContext) {
+    this.#host = host;
+    const check = (document: vscode.TextDocument): void => {
+      if (!this.#controller && isServiceFile(document.uri.path, () => document.getText())) void this.#use(() => {});
+    };
+    const refreshTests = (): void => {
+      if (this.#controller || localFolders().some((root) => existsSync(join(root, folderName, testsFolderName))))
+        void this.#use(({ tests }) => tests.refresh());
+    };
+    // When a folder is moved or deleted, only that folder is reported.
+    const tests = `**/${folderName}/${testsFolderName}`;
+    const watcher = vscode.workspace.createFileSystemWatcher(`{**/${folderName},${tests},${tests}/*}`);
+    subscriptions.push(
+      watcher,
+      watcher.onDidCreate(refreshTests),
+      watcher.onDidChange(refreshTests),
+      watcher.onDidDelete(refreshTests),
+      vscode.workspace.onDidChangeWorkspaceFolders(refreshTests),
+      vscode.workspace.onDidOpenTextDocument(check),
+      vscode.workspace.onDidSaveTextDocument(check),
+      ...Object.entries(appCommands).map(([name, id]) =>
+        vscode.commands.registerCommand(id, (argument?: unknown) =>
+          this.#use((controller) => controller.run(name as AppCommand, argument)),
+        ),
+      ),
+    );
+    setImmediate(() => {
+      vscode.workspace.textDocuments.forEach(check);
+      refreshTests();
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#controller?.close();
+  }
+
+  #use(action: (controller: AppController) => unknown): Promise<void> {
+    return showingErrors(this.#host.log, async () => {
+      const { AppController } = await import('./controller.ts');
+      this.#controller ??= new AppController(this.#host);
+      await action(this.#controller);
+    });
+  }
+}

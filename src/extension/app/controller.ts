@@ -1,0 +1,138 @@
+/** The commands of Break My Service. */
+import * as v from 'valibot';
+import * as vscode from 'vscode';
+import { readApp } from '../../break-my-service/service-file/read.ts';
+import { appTitle } from '../../common/protocol/app/lab-info.ts';
+import type { AppJob, JobResult } from '../../common/protocol/app/process-messages.ts';
+import { type ErrorReport, reportOf } from '../../common/protocol/errors.ts';
+import { lesson } from '../../common/protocol/lesson.ts';
+import type { FromPanel } from '../../common/protocol/panel-messages.ts';
+import type { Host } from '../actions/host.ts';
+import { openLesson } from '../actions/lab-actions.ts';
+import { saveAllFiles } from '../editor/save-documents.ts';
+import type { AppCommand } from '../manifest-ids.ts';
+import { requireTrust } from '../settings/workspace-trust.ts';
+import { localize, showingErrors } from '../ui/notifications.ts';
+import { withProgress } from '../ui/progress-indicator.ts';
+import { EditTracker } from './edit-tracker.ts';
+import { showAppError } from './errors.ts';
+import { ServiceFileDiagnostics } from './file-diagnostics.ts';
+import { addSampleService, createServiceFile } from './new-files.ts';
+import { RegressionTests } from './regression-tests.ts';
+import { AppResults } from './results.ts';
+import { AppRunner } from './runner.ts';
+import { searchesOf } from './search-report.ts';
+import { chooseScenarios, chooseServiceFile, type ServiceFile } from './service-files.ts';
+
+const caseLink = v.object({ place: v.number(), index: v.number() });
+
+export class AppController {
+  readonly tests: RegressionTests;
+  readonly #host: Host;
+  readonly #runner: AppRunner;
+  readonly #results: AppResults;
+  readonly #disposables: vscode.Disposable;
+  #isSearching = false;
+
+  constructor(host: Host) {
+    this.#host = host;
+    this.#runner = new AppRunner(host);
+    this.#results = new AppResults(host);
+    this.tests = new RegressionTests(this.#runner, this.#results, host.log);
+    this.#disposables = vscode.Disposable.from(
+      this.#results,
+      this.tests,
+      new ServiceFileDiagnostics(),
+      host.panel.onMessage((message) => showingErrors(host.log, () => this.#receive(message))),
+    );
+  }
+
+  async run(command: AppCommand, argument: unknown): Promise<void> {
+    switch (command) {
+      case 'breakMyService': {
+        requireTrust();
+        await saveAllFiles();
+        const service = await chooseServiceFile(argument);
+        return service && this.#search(service);
+      }
+      case 'createServiceFile':
+        return createServiceFile();
+      case 'addSampleService':
+        return addSampleService(this.#host.dist);
+      case 'showServiceResult':
+        return this.#results.showSearch();
+      case 'replayServiceCase':
+        return this.#replayCase(v.parse(caseLink, argument));
+      case 'openLesson':
+        return openLesson(this.#host, v.parse(lesson, argument));
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#disposables.dispose();
+    await this.#runner.close();
+  }
+
+  async #receive(message: FromPanel): Promise<void> {
+    const { displayed } = this.#results;
+    if (message.type === 'scenario') await this.#results.showSearch(message.index);
+    if (message.type !== 'search-service' || !displayed) return;
+    await saveAllFiles();
+    await this.#search(displayed);
+  }
+
+  async #search(service: ServiceFile): Promise<void> {
+    if (this.#isSearching)
+      return void vscode.window.showInformationMessage(vscode.l10n.t('Break My Service is already running.'));
+    this.#isSearching = true;
+    let edits: EditTracker | undefined;
+    try {
+      const app = await readApp(service.root, service.file);
+      const scenarios = await chooseScenarios(app);
+      if (!scenarios) return;
+      await this.#runner.prepare();
+      edits = new EditTracker();
+      const jobs = await this.#runJobs(
+        service,
+        scenarios.map((scenario) => ({ kind: 'search', scenario })),
+      );
+      const searches = searchesOf(scenarios, jobs);
+      if (searches.length > 0) await this.#results.setSearches(app, searches, edits);
+      await this.tests.refresh();
+      await this.#showErrors(service, jobs);
+    } catch (error) {
+      await this.#showError(service, reportOf(error));
+    } finally {
+      this.#isSearching = false;
+      edits?.dispose();
+    }
+  }
+
+  async #replayCase({ place, index }: v.InferOutput<typeof caseLink>): Promise<void> {
+    const found = this.#results.caseAt(place, index);
+    if (!found) return;
+    await this.#runner.prepare();
+    const jobs = await this.#runJobs(found.service, [{ kind: 'case', case: found.case }]);
+    if (jobs[0]?.kind === 'replay') await this.#results.showReplay(found.service, jobs[0].result);
+    await this.#showErrors(found.service, jobs);
+  }
+
+  /** Returns the results of the jobs that finished, followed by any error that ended the session. */
+  async #runJobs(service: ServiceFile, jobs: AppJob[]): Promise<JobResult[]> {
+    const finished: JobResult[] = [];
+    await withProgress(localize(appTitle), vscode.ProgressLocation.Notification, (options) =>
+      this.#runner
+        .run(service, jobs, { ...options, finished: (job) => finished.push(job) })
+        .catch((error: unknown) => finished.push({ kind: 'error', error: reportOf(error) })),
+    );
+    return finished;
+  }
+
+  async #showErrors(service: ServiceFile, jobs: readonly JobResult[]): Promise<void> {
+    for (const job of jobs) if (job.kind === 'error') await this.#showError(service, job.error);
+  }
+
+  #showError(service: ServiceFile, error: ErrorReport): Promise<void> {
+    return showAppError(this.#host, service, error);
+  }
+}

@@ -1,0 +1,114 @@
+/** Runs each session of Break My Service in its own process, after the checks that must precede a run. */
+import { fork } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
+import * as v from 'valibot';
+import * as vscode from 'vscode';
+import { serialQueue } from '../../common/platform/serial-queue.ts';
+import {
+  type AppJob,
+  type AppProcessRequest,
+  appProcessMessage,
+  type JobFinished,
+  type JobResult,
+  jobResult,
+} from '../../common/protocol/app/process-messages.ts';
+import { outsideCallsNotice } from '../../common/protocol/app/results.ts';
+import { cancelledError, reportOf } from '../../common/protocol/errors.ts';
+import { text } from '../../common/protocol/text.ts';
+import type { Host } from '../actions/host.ts';
+import { saveAllFiles } from '../editor/save-documents.ts';
+import { forkOptions } from '../processes/fork-options.ts';
+import { type RequestOptions, RequestProcess, type WithoutId } from '../processes/request-process.ts';
+import { currentProxy, currentSettings } from '../settings/current-settings.ts';
+import { requireTrust } from '../settings/workspace-trust.ts';
+import { localize } from '../ui/notifications.ts';
+import { editorPaths } from './editor-paths.ts';
+import type { ServiceFile } from './service-files.ts';
+
+const noticeKey = 'outsideCallsAccepted';
+
+type AppProcess = RequestProcess<WithoutId<AppProcessRequest>, JobFinished>;
+
+interface SessionOptions extends RequestOptions {
+  /** Called for each job, in order. */
+  readonly finished: (job: JobResult) => void;
+}
+
+export class AppRunner {
+  readonly #host: Host;
+  /** Sessions run one at a time, because their build steps write to the same files. */
+  readonly #enqueue = serialQueue();
+  #process: AppProcess | undefined;
+  #isClosed = false;
+
+  constructor(host: Host) {
+    this.#host = host;
+  }
+
+  /**
+   * Asks for consent before a workspace's first run, and saves all files.
+   * @throws HumanError 'untrusted-workspace', 'unsaved-file', or 'cancelled' if the user declines.
+   */
+  async prepare(): Promise<void> {
+    requireTrust();
+    const { workspaceState } = this.#host;
+    if (!workspaceState.get(noticeKey)) {
+      const accepted = await vscode.window.showWarningMessage(
+        vscode.l10n.t('Run your service with fault injection?'),
+        { modal: true, detail: localize(outsideCallsNotice) },
+        vscode.l10n.t('Run Service'),
+      );
+      if (!accepted) throw cancelledError();
+      await workspaceState.update(noticeKey, true);
+    }
+    await saveAllFiles();
+  }
+
+  /** Resolves when the service and its servers have stopped. Call {@link prepare} first. */
+  run({ root, file }: ServiceFile, jobs: AppJob[], options: SessionOptions): Promise<void> {
+    if (this.#process) options.progress?.(text('Waiting for the previous run', '正在等待上一次运行结束'), undefined);
+    return this.#enqueue(async () => {
+      const converted = await editorPaths(root);
+      if (this.#isClosed) throw cancelledError();
+      const process = this.#createProcess(({ job }) => options.finished(converted(readJob(job))));
+      this.#process = process;
+      try {
+        await process.request(
+          { method: 'run', root, file, jobs, settings: currentSettings(), proxy: currentProxy() },
+          options,
+        );
+      } catch (error) {
+        throw options.signal?.aborted || this.#isClosed ? cancelledError() : error;
+      } finally {
+        await process.dispose();
+        this.#process = undefined;
+      }
+    });
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#process?.dispose();
+  }
+
+  #createProcess(notify: (message: JobFinished) => void): AppProcess {
+    const { dist, log } = this.#host;
+    return new RequestProcess<WithoutId<AppProcessRequest>, JobFinished>({
+      code: 'app-process',
+      name: text('service test process', '服务测试进程'),
+      recovery: text('Try again. The log has the details.', '请重试，详情见日志。'),
+      fork: () => fork(join(dist, 'app-process.mjs'), [], forkOptions(dist, randomUUID())),
+      longRequests: ['run'],
+      read: async (message) => (v.is(appProcessMessage, message) ? message : undefined),
+      notify,
+      log: (level, line) => log[level](line),
+    });
+  }
+}
+
+function readJob(job: unknown): JobResult {
+  const parsed = v.safeParse(jobResult, job);
+  if (parsed.success) return parsed.output;
+  return { kind: 'error', error: reportOf(new Error(`The result has an invalid ${v.getDotPath(parsed.issues[0])}.`)) };
+}

@@ -1,0 +1,45 @@
+/** The sample services. The build copies them from sample/ to dist/samples/. */
+import { cp, mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
+import { text } from '../../common/protocol/text.ts';
+
+export const sampleServices = [
+  {
+    folder: 'shop-express',
+    label: 'Express',
+    setup: text(
+      'Requires Node.js. Run npm install in the sample’s folder first.',
+      '需要 Node.js，请先在示例文件夹中运行 npm install。',
+    ),
+  },
+  {
+    folder: 'shop-spring',
+    label: 'Spring Boot',
+    setup: text('Requires Maven and JDK 17 or later.', '需要 Maven 和 JDK 17 或更高版本。'),
+  },
+] as const;
+
+/**
+ * Copies a sample to a new folder in `root`. Returns false, and changes nothing, if that name is taken.
+ * @throws HumanError 'not-writable'
+ */
+export async function copySample(dist: string, folder: string, root: string): Promise<boolean> {
+  const target = join(root, folder);
+  try {
+    await mkdir(target);
+    await cp(join(dist, 'samples', folder), target, { recursive: true, force: false });
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
+    throw new HumanError(
+      'not-writable',
+      text(
+        `Cannot copy the sample to ${target}: ${errorMessage(error)}.`,
+        `无法将示例复制到 ${target}：${errorMessage(error)}。`,
+      ),
+      text('Make the folder writable and try again.', '请确认该文件夹可写，然后重试。'),
+      { cause: error },
+    );
+  }
+}

@@ -1,0 +1,79 @@
+/** Finds the workspace's service files, and prompts for the file and the scenarios to test. */
+import * as vscode from 'vscode';
+import type { App } from '../../break-my-service/service-file/read.ts';
+import { portablePath } from '../../break-my-service/service-file/saved-tests.ts';
+import { maxBytes, readUserFile } from '../../common/platform/files/size-limits.ts';
+import { decodeSource } from '../../common/platform/files/text-encoding.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { text } from '../../common/protocol/text.ts';
+import { pick } from '../actions/quick-picks.ts';
+import { appCommands } from '../manifest-ids.ts';
+import { localFolders } from '../settings/current-settings.ts';
+import { isServiceFile, serviceFileGlobs } from './file-names.ts';
+
+export interface ServiceFile {
+  /** The absolute path of the file's workspace folder. */
+  readonly root: string;
+  /** The path relative to `root`, with '/' as the separator. */
+  readonly file: string;
+}
+
+const maxFiles = 500;
+
+export function noServiceFolder(): HumanError {
+  return new HumanError(
+    'no-folder',
+    text('The service must be in a folder that is open in this window.', '服务必须位于当前窗口打开的文件夹中。'),
+    text('Open the folder and try again.', '请先打开该文件夹，然后重试。'),
+  );
+}
+
+/**
+ * Resolves with undefined if there is no service file or the user cancels.
+ * @param argument the command's argument, which is a URI if the command was run on a file
+ * @throws HumanError 'no-folder'
+ */
+export async function chooseServiceFile(argument: unknown): Promise<ServiceFile | undefined> {
+  if (localFolders().length === 0) throw noServiceFolder();
+  const found = argument instanceof vscode.Uri ? [argument] : await findServiceFiles();
+  if (found.length === 0) void offerFirstFile();
+  const items = found.map((value) => ({ label: vscode.workspace.asRelativePath(value), value }));
+  const uri = found.length > 1 ? await pick(items, vscode.l10n.t('Choose a service file')) : found[0];
+  if (!uri) return undefined;
+  const root = vscode.workspace.getWorkspaceFolder(uri)?.uri;
+  if (root?.scheme !== 'file') throw noServiceFolder();
+  return { root: root.fsPath, file: portablePath(root.fsPath, uri.fsPath) };
+}
+
+/** Resolves with undefined if the user cancels. */
+export async function chooseScenarios({ config: { scenarios } }: App): Promise<string[] | undefined> {
+  const names = Object.keys(scenarios);
+  if (names.length === 1) return names;
+  const items = Object.entries(scenarios).map(([name, { together }]) => ({
+    label: name,
+    description: [...new Set(together.map(({ send }) => send))].join(', '),
+    value: [name],
+  }));
+  return pick([{ label: vscode.l10n.t('All scenarios'), value: names }, ...items], vscode.l10n.t('Choose a scenario'));
+}
+
+/** Lists the active file first. */
+async function findServiceFiles(): Promise<vscode.Uri[]> {
+  const found: vscode.Uri[] = [];
+  const skipped = '**/{node_modules,.git,.venv,target,dist}/**';
+  for (const uri of await vscode.workspace.findFiles(`{${serviceFileGlobs.join()}}`, skipped, maxFiles)) {
+    const content = await readUserFile(uri.fsPath, maxBytes.lab).then(decodeSource, () => '');
+    if (isServiceFile(uri.path, () => content)) found.push(uri);
+  }
+  const active = vscode.window.activeTextEditor?.document.uri.path;
+  return found.sort((a, b) => Number(b.path === active) - Number(a.path === active) || a.path.localeCompare(b.path));
+}
+
+async function offerFirstFile(): Promise<void> {
+  const chosen = await vscode.window.showInformationMessage(
+    vscode.l10n.t('This workspace has no service file. A service file describes how to start and test your service.'),
+    { title: vscode.l10n.t('Create a Service File'), command: appCommands.createServiceFile },
+    { title: vscode.l10n.t('Add a Sample Service…'), command: appCommands.addSampleService },
+  );
+  if (chosen) await vscode.commands.executeCommand(chosen.command);
+}

@@ -1,0 +1,56 @@
+/** Derives a source line and its messages from a verdict. `line-problems.ts` displays them in VS Code. */
+import { isAbsolute } from 'node:path';
+import { mine } from '../../common/protocol/catalogue.ts';
+import { diagnosisLines } from '../../common/protocol/diagnosis.ts';
+import type { RunHeader, SourceLine, Verdict } from '../../common/protocol/history.ts';
+import type { Language, Text } from '../../common/protocol/text.ts';
+import { text } from '../../common/protocol/text.ts';
+
+export interface BlamedLine {
+  readonly line: SourceLine;
+  /** The full verdict, its cause and its diagnosis. */
+  readonly message: Text;
+  /** A short annotation for the end of the line. */
+  readonly short: Text;
+  /** The process and source line of each related operation. */
+  readonly related: readonly { readonly process: string; readonly line: SourceLine }[];
+}
+
+/** The maximum length of an end-of-line annotation, in characters. */
+const maxAnnotationLength = 90;
+
+/**
+ * Returns the line that caused the learner's code to fail or abort. Returns undefined for other outcomes or if the line
+ * is unknown.
+ */
+export function blamedLineOf(header: Pick<RunHeader, 'client'>, verdict: Verdict): BlamedLine | undefined {
+  const { outcome, sentence, cause, places = [], guilty, diagnosis } = verdict;
+  if (header.client !== mine || (outcome !== 'violated' && outcome !== 'aborted')) return undefined;
+  const line = verdict.line ?? places.at(-1)?.line;
+  // A relative path refers to built-in lab code, which the learner can import but cannot edit.
+  if (!line || !isAbsolute(line.file)) return undefined;
+  const blamed = verdict.line ? guilty : places.at(-1)?.op;
+  const parts = [sentence, ...(cause ? [cause] : []), ...diagnosisLines(diagnosis)];
+  return {
+    line,
+    message: text(parts.map(({ en }) => en).join('\n'), parts.map((part) => part['zh-cn']).join('\n')),
+    short: outcome === 'violated' ? shortOf(cause ?? sentence, /:,? |\. |[：（。]/) : shortOf(sentence, undefined),
+    related: places.filter(({ op, line: { file } }) => op !== blamed && isAbsolute(file)),
+  };
+}
+
+/**
+ * Shortens a message, keeping only the first clause if a separator is given. Removes the source location and time,
+ * which the editor and timeline already show.
+ */
+function shortOf(full: Text, clauses: RegExp | undefined): Text {
+  const short = (language: Language): string => {
+    const here = full[language]
+      .replace(/ at [^\s:]+:\d+|（[^（）:]+:\d+）/, '')
+      .replace(/ at [\d.]+ (?:ms|s|min)\b|在 [\d.]+ (?:ms|s|min) /, '')
+      .replace(/[.。]$/, '');
+    const clause = (clauses ? here.split(clauses)[0] : here) ?? here;
+    return clause.length > maxAnnotationLength ? `${clause.slice(0, maxAnnotationLength - 1).trimEnd()}…` : clause;
+  };
+  return text(short('en'), short('zh-cn'));
+}

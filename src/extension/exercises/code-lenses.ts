@@ -1,0 +1,43 @@
+/** The Run, Debug, Hint and Language code lenses in an exercise. */
+import * as vscode from 'vscode';
+import { folderName, legacyFolderName } from '../../common/platform/files/exercise-paths.ts';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { exerciseLanguages, languageOfFile } from '../../common/protocol/exercise-languages.ts';
+import { commands } from '../manifest-ids.ts';
+import type { ExerciseFiles } from './exercise-files.ts';
+import { languagesOf } from './language-choice.ts';
+import { lensLine } from './lens-line.ts';
+
+export function registerLenses(
+  exercises: ExerciseFiles,
+  catalogue: () => Promise<readonly LabInfo[]>,
+): vscode.Disposable {
+  const selector = { scheme: 'file', pattern: `**/{${folderName},${legacyFolderName}}/**` };
+  const changed = new vscode.EventEmitter<void>();
+  const provider = vscode.languages.registerCodeLensProvider(selector, {
+    onDidChangeCodeLenses: changed.event,
+    async provideCodeLenses(document) {
+      const language = languageOfFile(document.fileName);
+      const lab = language && exercises.labOf(document.uri, await catalogue());
+      if (!lab) return [];
+      const line = lensLine(document.getText(), language);
+      const range = new vscode.Range(line, 0, line, 0);
+      const lens = (title: string, command: string): vscode.CodeLens =>
+        new vscode.CodeLens(range, { title, command, arguments: [{ lab: lab.id }] });
+      const languageTitle = `$(code) ${vscode.l10n.t('Language: {0}', exerciseLanguages[language].name)}`;
+      return [
+        lens(`$(play) ${vscode.l10n.t('Run scene')}`, commands.runExercise),
+        ...(language === 'typescript'
+          ? [lens(`$(debug-alt) ${vscode.l10n.t('Debug scene')}`, commands.debugScene)]
+          : []),
+        lens(`$(lightbulb) ${vscode.l10n.t('Hint')}`, commands.hint),
+        ...(languagesOf(lab).length > 1 ? [lens(languageTitle, commands.changeLanguage)] : []),
+      ];
+    },
+  });
+  return vscode.Disposable.from(
+    provider,
+    changed,
+    exercises.onDidSelect(() => changed.fire()),
+  );
+}

@@ -1,0 +1,65 @@
+/** Builds the annotations shown beside source lines, such as "holds lock:x, 25 s left". */
+import { formatDuration } from '../../common/protocol/duration.ts';
+import type { SourceLine } from '../../common/protocol/history.ts';
+import { expiryText, transactionText } from '../../common/protocol/inspector/labels.ts';
+import type { Holder, LockRecord, Snapshot } from '../../common/protocol/inspector/records.ts';
+import { type Language, type Text, text } from '../../common/protocol/text.ts';
+
+export interface LineNote {
+  readonly line: SourceLine;
+  /**
+   * The ID of the process that executed the line. Line numbers are tracked per process, because the file may be edited
+   * between launches.
+   */
+  readonly pid: number | undefined;
+  readonly waiting: boolean;
+  readonly text: Text;
+}
+
+const maxNotesPerLine = 2;
+const maxNoteLength = 90;
+
+export function lineNotes({ time, clients, locks, transactions }: Snapshot): LineNote[] {
+  const pids = new Map(clients.map(({ id, pid }) => [id, pid]));
+  const notes: LineNote[] = [];
+  const add = ({ line, client }: Pick<Holder, 'line' | 'client'>, waiting: boolean, ...parts: Text[]): void => {
+    if (!line) return;
+    const joined = text(parts.map(({ en }) => en).join(', '), parts.map((part) => part['zh-cn']).join('，'));
+    notes.push({ line, pid: pids.get(client ?? ''), waiting, text: joined });
+  };
+  for (const lock of locks) {
+    const { name, holders, waiters } = lock;
+    for (const holder of holders) add(holder, false, text(`holds ${name}`, `持有 ${name}`), ...expiry(lock, time));
+    for (const waiter of waiters) add(waiter, true, text(`waiting for ${name}`, `等待 ${name}`));
+  }
+  for (const transaction of transactions) {
+    const { state, stateSince, statements, waitingFor, client } = transaction;
+    // A transaction that is waiting for an advisory lock was already annotated in the loop above.
+    if (state === 'active' || (state === 'blocked' && waitingFor?.type === 'advisory')) continue;
+    const elapsed = wholeSeconds(time - stateSince);
+    const line = statements.at(-1)?.line ?? transaction.line;
+    add({ line, client }, state === 'blocked', transactionText(transaction), text(elapsed, `已持续 ${elapsed}`));
+  }
+  return notes;
+}
+
+function expiry(lock: LockRecord, now: number): Text[] {
+  if (lock.expiry === 'never') return [text('no expiry', '永不过期')];
+  return lock.lease ? [expiryText(lock, now, wholeSeconds)] : [];
+}
+
+function wholeSeconds(ns: number): string {
+  const seconds = Math.max(0, Math.ceil(ns / 1e9));
+  return seconds < 60 ? `${seconds} s` : formatDuration(seconds * 1e9);
+}
+
+/** Combines all notes for a source line into one short label. */
+export function noteLabel(notes: readonly LineNote[], language: Language): string {
+  const groups = [...Map.groupBy(notes, (note) => note.text[language])];
+  const shown = groups.slice(0, maxNotesPerLine).map(([label, { length }]) => {
+    const short = label.length > maxNoteLength ? `${label.slice(0, maxNoteLength - 30)}…${label.slice(-29)}` : label;
+    return short.replace(/[\p{Cc}\p{Cf}]/gu, ' ') + (length > 1 ? ` ×${length}` : '');
+  });
+  const more = groups.length - shown.length;
+  return [...shown, ...(more > 0 ? [text(`${more} more`, `另有 ${more} 项`)[language]] : [])].join(' · ');
+}

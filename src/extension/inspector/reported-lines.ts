@@ -1,0 +1,35 @@
+/** Tracks the source lines reported during a session. The panel is not allowed to open any other location. */
+import { isAbsolute } from 'node:path';
+import type { HistoryEvent, SourceLine } from '../../common/protocol/history.ts';
+import { changeOf } from '../../common/protocol/inspector/state.ts';
+
+const maxLines = 20_000;
+const keyOf = ({ file, line }: SourceLine): string => `${line}:${file}`;
+
+export class ReportedLines {
+  readonly #lines = new Set<string>();
+
+  add(events: readonly HistoryEvent[]): void {
+    for (const { line } of events.flatMap(partsWithLines)) {
+      if (line && isAbsolute(line.file)) this.#lines.add(keyOf(line));
+    }
+    for (const oldest of this.#lines) {
+      if (this.#lines.size <= maxLines) break;
+      this.#lines.delete(oldest);
+    }
+  }
+
+  has(line: SourceLine): boolean {
+    return this.#lines.has(keyOf(line));
+  }
+}
+
+function partsWithLines(event: HistoryEvent): { readonly line?: SourceLine | undefined }[] {
+  if (event.type !== 'state') return 'line' in event ? [event] : [];
+  // Decode a record only if it contains a source line. Most programs do not report source lines.
+  const change = event.value?.includes('"line":') ? changeOf(event) : undefined;
+  if (!change?.record) return [];
+  if (change.type === 'lock') return [...change.record.holders, ...change.record.waiters];
+  if (change.type === 'transaction') return [change.record, ...change.record.statements];
+  return change.type === 'warning' ? [change.record, ...change.record.evidence] : [];
+}

@@ -1,0 +1,91 @@
+/**
+ * Input prompts used by the "Inspect a Server" and "Forget a Server" commands. Each prompt resolves with undefined if
+ * the user cancels.
+ */
+import * as vscode from 'vscode';
+import { reportOf } from '../../common/protocol/errors.ts';
+import { parseServerUrl, withoutPassword } from '../../common/protocol/inspector/server-url.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { errorSentences, localize, withoutLinks } from '../ui/notifications.ts';
+import type { SavedServers } from './saved-servers.ts';
+
+const title = text('Inspect a Server (read-only)', '检查服务器（只读）');
+
+/** @param draft the URL of the last failed attempt, so that the user can correct it */
+export async function askForServer(saved: SavedServers, draft: string): Promise<string | undefined> {
+  if (saved.list().length === 0) return askForUrl(draft);
+  const enter = { label: localize(text('Enter a server URL…', '输入服务器 URL…')), alwaysShow: true };
+  const forget = { label: localize(text('Forget a server…', '移除已保存的服务器…')) };
+  const picker = vscode.window.createQuickPick();
+  picker.title = localize(title);
+  picker.placeholder = localize(text('Choose a saved server or type a URL', '选择已保存的服务器，或输入 URL'));
+  picker.ignoreFocusOut = true;
+  picker.items = [...saved.list().map((label) => ({ label })), enter, forget];
+  const picked = await new Promise<vscode.QuickPickItem | undefined>((resolve) => {
+    picker.onDidAccept(() => resolve(picker.selectedItems[0]));
+    picker.onDidHide(() => resolve(undefined));
+    picker.show();
+  });
+  const typed = picker.value.includes(':') ? picker.value : '';
+  try {
+    if (picked === enter) return typed && !urlProblem(typed) ? typed : await askForUrl(typed || draft);
+    if (picked !== forget) return picked?.label;
+    await forgetServer(saved);
+    return undefined;
+  } finally {
+    picker.dispose();
+  }
+}
+
+function askForUrl(value: string): Thenable<string | undefined> {
+  const prompt = text(
+    'Enter a Redis, Postgres, MariaDB or ZooKeeper URL. You will be asked for the password if one is needed.',
+    '请输入 Redis、Postgres、MariaDB 或 ZooKeeper 的 URL。如需密码，下一步会提示输入。',
+  );
+  return vscode.window.showInputBox({
+    title: localize(title),
+    prompt: localize(prompt),
+    placeHolder: 'redis://localhost:6379, postgresql://user@localhost:5432/db',
+    value,
+    ignoreFocusOut: true,
+    validateInput: urlProblem,
+  });
+}
+
+function urlProblem(url: string): string | undefined {
+  try {
+    parseServerUrl(url);
+    return undefined;
+  } catch (error) {
+    return errorSentences(reportOf(error));
+  }
+}
+
+/** @param rejection why the server refused the previous password */
+export function askForPassword(url: string, rejection: Text | undefined): Thenable<string | undefined> {
+  const server = withoutPassword(url);
+  const storage = text("The password is kept in VS Code's secret storage.", '密码保存在 VS Code 的机密存储中。');
+  return vscode.window.showInputBox({
+    title: localize(text(`Password for ${server}`, `${server} 的密码`)),
+    prompt: withoutLinks(localize(rejection ?? storage)),
+    password: true,
+    ignoreFocusOut: true,
+  });
+}
+
+export async function forgetServer(saved: SavedServers): Promise<void> {
+  if (saved.list().length === 0) {
+    void vscode.window.showInformationMessage(localize(text('There are no saved servers.', '没有已保存的服务器。')));
+    return;
+  }
+  const placeHolder = localize(
+    text('Choose a server to forget. Its saved password will also be removed.', '选择要移除的服务器（密码会一并删除）'),
+  );
+  const url = await vscode.window.showQuickPick(saved.list(), { placeHolder, ignoreFocusOut: true });
+  if (url === undefined) return;
+  await saved.forget(url);
+  vscode.window.setStatusBarMessage(
+    localize(text('Removed the server and its password', '已移除该服务器及其密码')),
+    5_000,
+  );
+}

@@ -1,0 +1,57 @@
+/** Saves an inspection as a page that opens in any browser. */
+import * as vscode from 'vscode';
+import { HumanError } from '../../common/protocol/errors.ts';
+import type { Inspection } from '../../common/protocol/inspector/state.ts';
+import { text } from '../../common/protocol/text.ts';
+import { inspectionPage } from '../../course/sharing/inspection-page.ts';
+import { writePage } from '../../course/sharing/offline-page.ts';
+import { localFolders } from '../settings/current-settings.ts';
+import { displayLanguage } from '../ui/display-language.ts';
+import { localize } from '../ui/notifications.ts';
+import { announcePage, askWhereToSave } from '../ui/save-page-dialogs.ts';
+
+export async function shareInspection(inspection: Inspection | undefined, dist: string): Promise<void> {
+  if (!inspection) {
+    throw new HumanError(
+      'inspector-stopped',
+      text('The Inspector has not recorded anything yet.', '检查器还没有任何记录。'),
+      text('Run Start Services or Inspect a Server… first.', '请先运行“启动服务”或“检查服务器…”。'),
+    );
+  }
+  const title = localize(text('Share the timeline', '分享时间线'));
+  const choices = [
+    {
+      label: localize(text('Omit application values', '不包含应用数据')),
+      detail: localize(
+        text(
+          'The page still includes the names of locks, keys, tables and clients.',
+          '页面仍会显示锁、键、表和客户端的名称。',
+        ),
+      ),
+      includeValues: false,
+    },
+    {
+      label: localize(text('Include application values', '包含应用数据')),
+      detail: localize(
+        text(
+          'Adds lock tokens, command arguments, responses and SQL literals.',
+          '额外包含锁令牌、命令参数、响应和 SQL 字面量。',
+        ),
+      ),
+      includeValues: true,
+    },
+  ];
+  const choice = await vscode.window.showQuickPick(choices, { title, ignoreFocusOut: true });
+  const page = choice && (await askWhereToSave(title, 'inspection.html'));
+  if (!page) return;
+  const { includeValues } = choice;
+  const html = await inspectionPage({
+    inspection,
+    includeValues,
+    dist,
+    language: displayLanguage(),
+    folders: localFolders(),
+  });
+  await writePage(page.fsPath, html);
+  void announcePage(page);
+}

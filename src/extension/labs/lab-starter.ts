@@ -1,0 +1,102 @@
+/** Starts a lab's servers with the current settings and displays the progress. */
+import * as vscode from 'vscode';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { section } from '../manifest-ids.ts';
+import type { LabProcess } from '../processes/lab-process.ts';
+import { currentProxy, currentSettings, trustedFolder } from '../settings/current-settings.ts';
+import { localize } from '../ui/notifications.ts';
+import { withProgress } from '../ui/progress-indicator.ts';
+import type { WindowSession } from './window-session.ts';
+import type { WorkspaceLabs } from './workspace-labs.ts';
+
+export class LabStarter {
+  readonly #session: WindowSession;
+  readonly #process: LabProcess;
+  readonly #workspace: WorkspaceLabs;
+  readonly #listener: vscode.Disposable;
+  /** The server settings that were in effect the last time a lab started. */
+  #applied: string | undefined;
+  #current: { readonly lab: string; readonly done: Promise<void> } | undefined;
+
+  constructor(session: WindowSession, process: LabProcess, workspace: WorkspaceLabs) {
+    this.#session = session;
+    this.#process = process;
+    this.#workspace = workspace;
+    // Forward setting changes immediately, because a running search must stop if its external servers no longer match
+    // the settings. Ignore invalid settings here. They are reported the next time a lab starts.
+    this.#listener = vscode.workspace.onDidChangeConfiguration((event) => {
+      if (process.running && event.affectsConfiguration(section)) this.configure().catch(() => {});
+    });
+  }
+
+  dispose(): void {
+    this.#listener.dispose();
+  }
+
+  /** Whether the server settings have changed since a lab last started. */
+  get outdated(): boolean {
+    return this.#applied !== serverSettings();
+  }
+
+  /**
+   * Starts a lab's servers and makes it the current lab. Calls are serialized, and concurrent calls for the same lab
+   * share one startup.
+   */
+  async open(lab: LabInfo): Promise<void> {
+    if (this.#isOpen(lab) && !this.outdated) return;
+    if (this.#current?.lab !== lab.id) {
+      const before = this.#current?.done.catch(() => undefined);
+      const opening = { lab: lab.id, done: Promise.resolve(before).then(() => this.#start(lab)) };
+      this.#current = opening;
+      const onSettled = (): void => {
+        if (this.#current === opening) this.#current = undefined;
+      };
+      opening.done.then(onSettled, onSettled);
+    }
+    await this.#current.done;
+  }
+
+  get mayUseContainers(): boolean {
+    const runtime = vscode.workspace.getConfiguration(section).get<string>('runtime');
+    return runtime !== 'processes' && runtime !== 'external';
+  }
+
+  /**
+   * Sends the current settings to the lab process.
+   * @throws HumanError 'bad-setting' if a setting is invalid.
+   */
+  async configure(): Promise<void> {
+    await this.#process.request({
+      method: 'configure',
+      settings: currentSettings(),
+      workspace: trustedFolder(),
+      proxy: currentProxy(),
+    });
+  }
+
+  #isOpen(lab: LabInfo): boolean {
+    const { phase, services, lab: current } = this.#session.state;
+    const settled = phase === 'ready' || phase === 'running';
+    const isReady = (id: string): boolean => services.some((service) => service.id === id && service.state === 'ready');
+    return settled && current?.id === lab.id && lab.services.every(({ id }) => isReady(id));
+  }
+
+  async #start(lab: LabInfo): Promise<void> {
+    const title = vscode.l10n.t('Starting {0}', localize(lab.title));
+    await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
+      const settings = serverSettings();
+      await this.configure();
+      await this.#workspace.prepare(lab);
+      await this.#process.request(
+        { method: 'open', lab: lab.id, results: [...this.#session.resultsOf(lab.id)] },
+        options,
+      );
+      this.#applied = settings;
+    });
+  }
+}
+
+function serverSettings(): string {
+  const { runtime, external, images, containers } = currentSettings();
+  return JSON.stringify([runtime, external, images, containers]);
+}

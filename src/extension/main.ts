@@ -1,0 +1,148 @@
+/** Creates the extension's components and registers its contributions. Slow modules are loaded on demand. */
+
+import { fork } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
+import * as vscode from 'vscode';
+import type { LabInfo } from '../common/protocol/catalogue.ts';
+import { setUpProject } from './actions/exercise-language.ts';
+import type { Host } from './actions/host.ts';
+import { openLesson } from './actions/lab-actions.ts';
+import { handlePanelMessage } from './actions/panel-message-handler.ts';
+import { registerCommands } from './actions/register-commands.ts';
+import { LazyAppTesting } from './app/activation.ts';
+import { CompileDiagnostics } from './editor/compile-diagnostics.ts';
+import { DocumentViewer } from './editor/document-viewer.ts';
+import { SourceFollower } from './editor/source-follower.ts';
+import { Diagnostics } from './editor/verdict-diagnostics.ts';
+import { registerLenses } from './exercises/code-lenses.ts';
+import { ExerciseFiles } from './exercises/exercise-files.ts';
+import { ProgressTracker } from './exercises/progress-tracker.ts';
+import { LazyInspector } from './inspector/activation.ts';
+import { readCatalogue } from './labs/catalogue.ts';
+import { LabStarter } from './labs/lab-starter.ts';
+import { SavedResults } from './labs/saved-results.ts';
+import { WindowSession } from './labs/window-session.ts';
+import { WorkspaceLabs } from './labs/workspace-labs.ts';
+import { panelType, startPrefix, views } from './manifest-ids.ts';
+import { LabPanel } from './panel/lab-panel.ts';
+import { PastRuns } from './panel/past-runs.ts';
+import { forkOptions } from './processes/fork-options.ts';
+import { LabProcess } from './processes/lab-process.ts';
+import { CoverageView } from './search/coverage-view.ts';
+import { SearchDecorations } from './search/gutter-decorations.ts';
+import { registerTests } from './test-explorer/test-controller.ts';
+import { onLanguageChange } from './ui/display-language.ts';
+import { showError, showingErrors } from './ui/notifications.ts';
+import { createLog } from './ui/output-channel.ts';
+import { addCliToTerminalPath } from './ui/terminal-path.ts';
+import { LabsTree } from './views/labs-tree.ts';
+import { ServicesTree } from './views/services-tree.ts';
+import { registerStatusBar, syncContextKeys } from './views/status-bar-and-context-keys.ts';
+
+let labProcess: LabProcess | undefined;
+let inspector: LazyInspector | undefined;
+let appTesting: LazyAppTesting | undefined;
+
+export function activate(context: vscode.ExtensionContext): void {
+  const dist = join(context.extensionPath, 'dist');
+  const log = createLog();
+  const { workspaceFile, workspaceFolders } = vscode.workspace;
+  const savedResults = new SavedResults(
+    context.globalStorageUri.fsPath,
+    (workspaceFile ?? workspaceFolders?.[0]?.uri)?.path ?? '',
+  );
+  const session = new WindowSession(
+    savedResults.read(),
+    (results) => void savedResults.write(results).catch((error) => log.error(error)),
+  );
+  const panel = new LabPanel(context.extensionUri);
+  const code = new DocumentViewer(dist);
+  labProcess = new LabProcess(forkFrom(dist), {
+    view: (message) => {
+      panel.update(session.receive(message));
+    },
+    log: (level, line) => log[level](line),
+    // The panel is still showing the previous lab process's state.
+    up: (process) => void process.request({ method: 'snapshot' }).catch(() => undefined),
+    down: (error) => {
+      session.closed();
+      panel.update(session.snapshot());
+      if (error) showError(error, log);
+    },
+  });
+  let labs: Promise<readonly LabInfo[]> | undefined;
+  const workspace = new WorkspaceLabs(labProcess, log, dist);
+  const catalogue = async (): Promise<readonly LabInfo[]> => {
+    labs ??= readCatalogue(join(dist, 'catalogue.json'));
+    return [...(await labs), ...(await workspace.all()).labs];
+  };
+  const starter = new LabStarter(session, labProcess, workspace);
+  const exercises = new ExerciseFiles(dist);
+  const faultMap = new SearchDecorations();
+  const host: Host = {
+    catalogue,
+    session,
+    process: labProcess,
+    starter,
+    panel,
+    viewer: code,
+    source: new SourceFollower(code, session, panel),
+    exercises,
+    compileErrors: new CompileDiagnostics(),
+    progress: new ProgressTracker(exercises, session, panel, log),
+    pastRuns: new PastRuns(session, panel, log),
+    faultMap,
+    coverage: new CoverageView(panel, faultMap),
+    log,
+    dist,
+    workspaceState: context.workspaceState,
+  };
+  inspector = new LazyInspector({ context, log, code, dist, openLesson: (lesson) => openLesson(host, lesson) });
+  appTesting = new LazyAppTesting(host, context);
+  context.subscriptions.push(
+    log,
+    code,
+    workspace,
+    starter,
+    panel.onMessage((message) => showingErrors(log, () => handlePanelMessage(host, message))),
+    registerCommands(host, inspector, labCommands(context)),
+    addCliToTerminalPath(context),
+    registerStatusBar(session),
+    syncContextKeys(session),
+    new Diagnostics(session),
+    host.compileErrors,
+    exercises.onDidSelect(({ file, created }) => created && showingErrors(log, () => setUpProject(host, file))),
+    faultMap,
+    host.coverage,
+    registerTests(host, workspace.onDidChange),
+    host.progress.follow(),
+    host.pastRuns.follow(),
+    onLanguageChange(() => panel.sendLanguage()),
+    registerLenses(exercises, catalogue),
+    vscode.window.registerTreeDataProvider(views.labs, new LabsTree(catalogue, session, workspace)),
+    vscode.window.registerTreeDataProvider(views.services, new ServicesTree(session, inspector)),
+    vscode.window.registerWebviewPanelSerializer(panelType, panel),
+  );
+}
+
+/**
+ * Disconnects the child processes, which finish cleaning up on their own. VS Code allows 5 seconds in total for all
+ * extensions to deactivate.
+ */
+export async function deactivate(): Promise<void> {
+  await Promise.all([labProcess?.dispose(), inspector?.close(), appTesting?.close()]);
+  appTesting = undefined;
+  inspector = undefined;
+  labProcess = undefined;
+}
+
+function forkFrom(dist: string): () => ReturnType<typeof fork> {
+  const window = randomUUID();
+  return () => fork(join(dist, 'lab-process.mjs'), [], forkOptions(dist, window));
+}
+
+function labCommands(context: vscode.ExtensionContext): string[] {
+  const { contributes } = context.extension.packageJSON as { contributes: { commands: { command: string }[] } };
+  return contributes.commands.map(({ command }) => command).filter((command) => command.startsWith(startPrefix));
+}

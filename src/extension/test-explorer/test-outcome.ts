@@ -1,0 +1,69 @@
+/** Converts verdicts to Test Explorer outcomes. */
+import { isAbsolute } from 'node:path';
+import type { AppReplayResult } from '../../common/protocol/app/results.ts';
+import { failureRemains } from '../../common/protocol/exercise-results.ts';
+import type { LogLine, SourceLine, Verdict } from '../../common/protocol/history.ts';
+import { isInconclusiveFromLoad, isUntested, loadCaveat } from '../../common/protocol/scene-evidence.ts';
+import type { Language, Text } from '../../common/protocol/text.ts';
+import { text } from '../../common/protocol/text.ts';
+import { printable } from '../../common/redaction/control-characters.ts';
+import { redact } from '../../common/redaction/process-secrets.ts';
+
+export interface TestOutcome {
+  /** The test state. A run that was canceled, lacked its fault or was spoiled by load is `skipped`. */
+  readonly state: 'passed' | 'failed' | 'errored' | 'skipped';
+  /** The verdict and its cause. */
+  readonly message: Text;
+  /** The line in the learner's code that the verdict points to. */
+  readonly line?: SourceLine;
+}
+
+const states = { holds: 'passed', violated: 'failed', unknown: 'errored', aborted: 'errored' } as const;
+
+/** @param failedBefore whether the same code has already failed the scene */
+export function testOutcome(verdict: Verdict, failedBefore = false): TestOutcome {
+  const { outcome, reason, sentence, cause, line, expected, incomplete } = verdict;
+  if (failedBefore && outcome === 'holds') return { state: 'failed', message: failureRemains };
+  // Report an expected failure as a passing test, because some scenes demonstrate failures that no code can prevent.
+  const expectedFailure = outcome === 'violated' && expected;
+  const caveat = isInconclusiveFromLoad(verdict) ? loadCaveat : undefined;
+  const isSkipped =
+    caveat !== undefined || (outcome === 'aborted' && reason === 'cancelled') || isUntested({ incomplete });
+  const state = isSkipped ? 'skipped' : expectedFailure ? 'passed' : states[outcome];
+  const lines = (language: Language): string =>
+    [sentence, cause, incomplete?.note, caveat].flatMap((part) => part?.[language] ?? []).join('\n');
+  const message = text(lines('en'), lines('zh-cn'));
+  return { state, message, ...(line && isAbsolute(line.file) ? { line } : {}) };
+}
+
+/** Converts the replay of a regression test. The message includes the offending rows or output, and any warnings. */
+export function regressionOutcome({ verdict, warnings }: AppReplayResult): TestOutcome {
+  const outcome = testOutcome({ ...verdict, expected: false });
+  const { rows, output } = verdict.finding ?? {};
+  const others = warnings.filter(({ message }) => !outcome.message.en.includes(message.en));
+  const evidence = rows?.values.map((row) =>
+    row.map((value, i) => `${rows.columns[i]} = ${value ?? 'NULL'}`).join(', '),
+  );
+  const lines = (language: Language): string =>
+    [outcome.message[language], ...(evidence ?? []), output, ...others.map(({ message }) => message[language])]
+      .filter(Boolean)
+      .join('\n');
+  const state = verdict.outcome === 'holds' ? 'passed' : outcome.state;
+  return { ...outcome, state, message: text(lines('en'), lines('zh-cn')) };
+}
+
+/** Sanitizes an output line, expanding the tabs in Java stack traces and removing Windows carriage returns. */
+function terminalLine(line: string): string {
+  return printable(redact(line).replace(/\r$/, '').replaceAll('\t', '    '));
+}
+
+/** Formats a run's output and verdict for the Test Results terminal. */
+export function outputOf(
+  title: string,
+  output: readonly LogLine[],
+  { message }: TestOutcome,
+  language: Language,
+): string {
+  const lines = [...output.map(({ of, text: content }) => `  ${of}: ${content}`), ...message[language].split('\n')];
+  return `${[title, ...lines].map(terminalLine).join('\r\n')}\r\n`;
+}

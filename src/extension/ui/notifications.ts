@@ -1,0 +1,105 @@
+/**
+ * Shows localized notifications. An error notification explains the cause, suggests a next step and offers buttons for
+ * relevant actions.
+ */
+import * as vscode from 'vscode';
+import type { ErrorReport } from '../../common/protocol/errors.ts';
+import { reportOf } from '../../common/protocol/errors.ts';
+import type { Text } from '../../common/protocol/text.ts';
+import { redact } from '../../common/redaction/process-secrets.ts';
+import { commands } from '../manifest-ids.ts';
+import { displayLanguage } from './display-language.ts';
+
+/** Returns the text in the display language. */
+export function localize(text: Text): string {
+  return text[displayLanguage()];
+}
+
+/** Error codes that the Doctor command cannot help diagnose. */
+const errorsWithoutDoctor = new Set([
+  'bug',
+  'lab-process-died',
+  'lab-process-silent',
+  'inspector-process-died',
+  'inspector-process-silent',
+  'inspector-stopped',
+  'no-catalogue',
+  'unknown-lab',
+  'unknown-file',
+  'no-folder',
+  'untrusted-workspace',
+  'outside-workspace',
+  'not-a-file',
+  'not-writable',
+  'no-file',
+  'unsaved-file',
+  'no-progress',
+  'damaged-progress',
+  'edited-progress',
+  'file-too-large',
+  'file-too-deep',
+  'bad-setting',
+  'bad-path',
+  'bad-app-file',
+  'does-not-compile',
+  'project-too-large',
+]);
+
+/** Logs an error and shows it with its next step, without waiting for the user. Cancellations are only logged. */
+export function showError(error: unknown, log: vscode.LogOutputChannel): void {
+  const report = reportOf(error);
+  log.error(report.stack ?? `${report.code}: ${report.text.en} ${report.next?.en ?? ''}`);
+  if (report.code === 'cancelled') return;
+  const buttons = buttonsFor(report);
+  void vscode.window.showErrorMessage(errorSentences(report), ...buttons.keys()).then((chosen) => {
+    const call = chosen && buttons.get(chosen);
+    if (call) void vscode.commands.executeCommand(...call);
+  });
+}
+
+/** Runs a user action. Any error is caught and shown to the user. */
+export async function showingErrors(log: vscode.LogOutputChannel, action: () => unknown): Promise<void> {
+  try {
+    await action();
+  } catch (error) {
+    showError(error, log);
+  }
+}
+
+/** Shows a message with a button that runs a command. */
+export function offerCommand(message: string, button: string, command: string, ...args: unknown[]): void {
+  void vscode.window.showInformationMessage(message, button).then((chosen) => {
+    if (chosen) void vscode.commands.executeCommand(command, ...args);
+  });
+}
+
+/** Formats an error's cause and next step. */
+export function errorSentences({ text, next }: ErrorReport): string {
+  return withoutLinks([text, ...(next ? [next] : [])].map(localize).map(redact).map(punctuated).join(' '));
+}
+
+/**
+ * Disables Markdown links, which can run commands from notifications and prompts. Key names and server messages must
+ * remain plain text.
+ */
+export function withoutLinks(message: string): string {
+  return message.replaceAll('](', '] (');
+}
+
+/** Adds a period if the sentence lacks final punctuation, as server messages often do. */
+function punctuated(sentence: string): string {
+  return /[.!?。！？…]$/.test(sentence.trim()) ? sentence : `${sentence}.`;
+}
+
+/** Returns an error's buttons as a map from title to command. */
+function buttonsFor({ code, text, next, problems }: ErrorReport): Map<string, [string, ...unknown[]]> {
+  const buttons: ReturnType<typeof buttonsFor> = new Map();
+  const setting = /distributedLab\.[\w.]+/.exec(`${text.en} ${next?.en ?? ''}`)?.[0].replace(/\.$/, '');
+  if (setting) buttons.set(vscode.l10n.t('Open Settings'), ['workbench.action.openSettings', `@id:${setting}`]);
+  if (problems) buttons.set(vscode.l10n.t('Show Problems'), ['workbench.actions.view.problems']);
+  if (code === 'no-folder') buttons.set(vscode.l10n.t('Open Folder'), ['vscode.openFolder']);
+  if (code === 'untrusted-workspace') buttons.set(vscode.l10n.t('Manage Trust'), ['workbench.trust.manage']);
+  if (!errorsWithoutDoctor.has(code) && !/^(history|app-)/.test(code))
+    buttons.set(vscode.l10n.t('Doctor'), [commands.doctor]);
+  return buttons.set(vscode.l10n.t('Show Log'), [commands.showLog]);
+}

@@ -1,0 +1,98 @@
+/** The Services view: sandbox servers, attached servers and the servers of the current lab. */
+import * as vscode from 'vscode';
+import { serverStates } from '../../common/protocol/inspector/labels.ts';
+import type { ServerRecord } from '../../common/protocol/inspector/records.ts';
+import type { LabServerStatus } from '../../common/protocol/panel-state.ts';
+import { isDatabase } from '../../common/protocol/server-kinds.ts';
+import { text } from '../../common/protocol/text.ts';
+import type { LazyInspector } from '../inspector/activation.ts';
+import type { Mode } from '../inspector/session.ts';
+import type { WindowSession } from '../labs/window-session.ts';
+import { inspectorCommands } from '../manifest-ids.ts';
+import { onLanguageChange } from '../ui/display-language.ts';
+import { localize } from '../ui/notifications.ts';
+import { stateIcons, stateLabels } from './labels-and-icons.ts';
+import { iconOf, onSessionChange } from './labs-tree.ts';
+
+type InspectedServer = ServerRecord & { readonly mode: Mode };
+interface Group {
+  readonly mode: Mode | 'lab';
+  readonly busy: boolean;
+  readonly children: ServiceNode[];
+}
+type ServiceNode = Group | InspectedServer | LabServerStatus;
+
+const groupTitles = {
+  sandbox: text('Sandbox', '沙箱'),
+  attach: text('Attached (read-only)', '已连接（只读）'),
+  lab: text('Lab', '实验'),
+} as const;
+
+export class ServicesTree implements vscode.TreeDataProvider<ServiceNode> {
+  readonly #session: WindowSession;
+  readonly #inspector: LazyInspector;
+  readonly #changed = new vscode.EventEmitter<void>();
+  readonly onDidChangeTreeData = this.#changed.event;
+
+  constructor(session: WindowSession, inspector: LazyInspector) {
+    this.#session = session;
+    this.#inspector = inspector;
+    const refresh = (): void => this.#changed.fire();
+    onSessionChange(session, ({ state }) => state.services, refresh);
+    inspector.onDidChangeServers(refresh);
+    onLanguageChange(refresh);
+  }
+
+  getChildren(node?: ServiceNode): ServiceNode[] {
+    if (node) return 'children' in node ? node.children : [];
+    const lab = this.#session.state.services.filter(({ state }) => state !== 'stopped');
+    const groups = this.#inspector.activeSessions.map(
+      ({ mode, live, servers }): Group => ({
+        mode,
+        busy: !live,
+        children: servers.map((server) => ({ ...server, mode })),
+      }),
+    );
+    if (groups.length === 0) return lab;
+    return lab.length === 0 ? groups : [...groups, { mode: 'lab', busy: false, children: lab }];
+  }
+
+  getTreeItem(node: ServiceNode): vscode.TreeItem {
+    if ('children' in node) return groupItem(node);
+    return 'mode' in node ? inspectedItem(node) : labItem(node);
+  }
+}
+
+function groupItem({ mode, busy }: Group): vscode.TreeItem {
+  const item = new vscode.TreeItem(localize(groupTitles[mode]), vscode.TreeItemCollapsibleState.Expanded);
+  item.id = `group/${mode}`;
+  item.contextValue = mode;
+  if (busy) item.iconPath = iconOf(stateIcons.starting);
+  return item;
+}
+
+function inspectedItem({ id, mode, kind, state, version, address, error }: InspectedServer): vscode.TreeItem {
+  const item = new vscode.TreeItem(id);
+  const connected = state === 'connected';
+  item.id = `${mode}/${id}`;
+  item.contextValue = `${mode}.${isDatabase(kind) ? 'database' : 'server'}`;
+  item.description = [connected ? version : localize(serverStates[state]), address].filter(Boolean).join(' · ');
+  const details = [serverStates[state], error?.text, error?.next].filter((part) => part !== undefined);
+  item.tooltip = [`${id} · ${address}`, ...details.map(localize)].join('\n');
+  item.iconPath = iconOf(stateIcons[connected ? 'ready' : 'starting']);
+  item.command = { command: inspectorCommands.openInspector, title: id, arguments: [{ mode }] };
+  return item;
+}
+
+function labItem(service: LabServerStatus): vscode.TreeItem {
+  const state = stateLabels[service.state];
+  const item = new vscode.TreeItem(service.id);
+  item.id = service.id;
+  item.contextValue = service.address ? 'service.address' : 'service';
+  item.description = [service.version, service.address].filter(Boolean).join(' · ') || localize(state);
+  item.tooltip = [service.id, service.kind, service.version, service.runtime, service.address, localize(state)].join(
+    ' · ',
+  );
+  item.iconPath = iconOf(stateIcons[service.state]);
+  return item;
+}

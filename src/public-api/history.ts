@@ -1,2 +1,0 @@
-/** The exports of `distributed-lab/history`. */
-export { parseHistory, type ReadHistory, readHistory } from '../history/read.ts';

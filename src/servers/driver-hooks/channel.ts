@@ -1,0 +1,37 @@
+/**
+ * The channel through which a driver hook, in any language, reports each command's origin to the sandbox.
+ *
+ * The channel consists of files in a folder that only the user can access. A hook appends a record synchronously before
+ * each command is sent. The record is therefore available when the command reaches the proxy, even if the program has
+ * exited or paused by then.
+ *
+ * 1. The sandbox creates `$DISTRIBUTED_LAB_SOURCE_LINES/<proxy port>/` for each proxy. Hooks never create folders.
+ * 2. Before a connection's first command, the hook creates the segment `<client port>.0` in that folder.
+ * 3. A segment holds one UTF-8 JSON object per line: `{"version":1,"pid":123}`, then records in stream order, such as
+ *    `{"from":0,"to":31,"file":"/app/shop.mjs","line":7,"task":"request:1"}`. `from` (inclusive) and `to` (exclusive)
+ *    count the bytes sent on the connection. Commands may be left out, and records contain no application data.
+ * 4. The sandbox deletes each segment as soon as it has opened the file. Once a full segment has been deleted, the hook
+ *    creates the next segment and appends `{"continued":true}` to the full one. To limit disk usage, the hook drops
+ *    records while a full segment is waiting to be deleted.
+ * 5. A hook that cannot count the bytes of a Postgres connection replaces `from` and `to` in all of that connection's
+ *    records with the command's position in src/common/protocol/statement-position.ts: `{"statement":3,"checksum":81,...}`.
+ *    Such a record applies only to a command for which the proxy computes the same two numbers.
+ * 6. A hook that has lost track of its position appends `{"ended":true}`. The sandbox ignores the rest of the file.
+ */
+export const channelVariable = 'DISTRIBUTED_LAB_SOURCE_LINES';
+export const channelVersion = 1;
+/** Size in bytes at which a segment is considered full. */
+export const segmentBytes: number = 512 * 1024;
+export const maxRecordBytes: number = 8 * 1024;
+
+export interface Origin {
+  /** An absolute path. */
+  readonly file?: string | undefined;
+  /** One-based line number. */
+  readonly line?: number | undefined;
+  readonly task?: string | undefined;
+}
+
+export function segmentName(clientPort: number, index: number): string {
+  return `${clientPort}.${index}`;
+}

@@ -1,0 +1,140 @@
+/** Reads the hook records of one connection. channel.ts describes the format. */
+import { closeSync, constants, openSync, readSync, unlinkSync } from 'node:fs';
+import { isAbsolute, join, sep } from 'node:path';
+import * as v from 'valibot';
+import type { StatementPosition } from '../../common/protocol/statement-position.ts';
+import { channelVersion, maxRecordBytes, segmentBytes, segmentName } from './channel.ts';
+
+const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+const header = v.object({ version: v.literal(channelVersion), pid: count });
+const origin = {
+  file: v.optional(v.pipe(v.string(), v.regex(/^\P{Cc}+$/u), v.check(isAbsolute))),
+  line: v.optional(v.pipe(count, v.minValue(1))),
+  task: v.optional(v.pipe(v.string(), v.regex(/^[a-z]{1,16}:[\w.-]{1,64}$/))),
+};
+const record = v.union([
+  v.object({ from: count, to: count, ...origin }),
+  v.object({ statement: count, checksum: count, ...origin }),
+]);
+const message = v.union([record, v.object({ continued: v.literal(true) }), v.object({ ended: v.literal(true) })]);
+type OriginRecord = v.InferOutput<typeof record>;
+
+export interface CommandOrigin {
+  /** An absolute path with forward slashes, and a one-based line number. */
+  readonly line?: { readonly file: string; readonly line: number };
+  readonly task?: string;
+}
+
+const scratch = Buffer.allocUnsafe(32 * 1024);
+
+/** Compares a record with the command at the given position. */
+function compare(
+  record: OriginRecord,
+  offset: number,
+  position: StatementPosition | undefined,
+): 'earlier' | 'same' | 'later' {
+  if ('from' in record) return record.to <= offset ? 'earlier' : record.from <= offset ? 'same' : 'later';
+  if (!position || record.statement > position.statement) return 'later';
+  return record.statement === position.statement && record.checksum === position.checksum ? 'same' : 'earlier';
+}
+
+export class OriginReader {
+  readonly #folder: string;
+  readonly #clientPort: number;
+  readonly #pid: number | undefined;
+  #segment = 0;
+  #descriptor: number | undefined;
+  #position = 0;
+  #unread = Buffer.alloc(0);
+  #record: OriginRecord | undefined;
+  #closed = false;
+
+  constructor(folder: string, clientPort: number, pid: number | undefined) {
+    this.#folder = folder;
+    this.#clientPort = clientPort;
+    this.#pid = pid;
+  }
+
+  /**
+   * Returns the origin of the byte at `offset`. Offsets must not decrease between calls. If the record file is missing
+   * or invalid, this call and all later calls return undefined.
+   * @param statements the same position counted in statements, if the connection's decoder provides it
+   */
+  originAt(offset: number, statements?: StatementPosition): CommandOrigin | undefined {
+    if (this.#closed) return undefined;
+    try {
+      while (!this.#record || compare(this.#record, offset, statements) === 'earlier') {
+        this.#record = this.#nextRecord();
+        if (!this.#record) return undefined;
+      }
+    } catch {
+      this.close();
+      return undefined;
+    }
+    if (compare(this.#record, offset, statements) !== 'same') return undefined;
+    const { file, line, task } = this.#record;
+    return { ...(file && line ? { line: { file: file.replaceAll(sep, '/'), line } } : {}), ...(task ? { task } : {}) };
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#closeSegment();
+    this.#remove(this.#segment);
+    this.#remove(this.#segment + 1);
+  }
+
+  #nextRecord(): OriginRecord | undefined {
+    const line = this.#nextLine(this.#descriptor ?? this.#openSegment());
+    if (line === undefined) return undefined;
+    const parsed = v.parse(message, JSON.parse(line));
+    if ('ended' in parsed) throw new Error('The hook has lost track of the connection.');
+    if (!('continued' in parsed)) return parsed;
+    this.#closeSegment();
+    this.#segment++;
+    return this.#nextRecord();
+  }
+
+  #openSegment(): number {
+    this.#descriptor = openSync(this.#path(this.#segment), constants.O_NOFOLLOW | constants.O_NONBLOCK);
+    this.#remove(this.#segment);
+    const { pid } = v.parse(header, JSON.parse(this.#nextLine(this.#descriptor) ?? ''));
+    if (pid !== (this.#pid ?? pid)) throw new Error('The file belongs to an earlier connection from the same port.');
+    return this.#descriptor;
+  }
+
+  #nextLine(descriptor: number): string | undefined {
+    while (this.#position <= 2 * segmentBytes) {
+      const end = this.#unread.indexOf(0x0a);
+      if ((end < 0 ? this.#unread.length : end) > maxRecordBytes) break;
+      if (end >= 0) {
+        const line = this.#unread.toString('utf8', 0, end);
+        this.#unread = this.#unread.subarray(end + 1);
+        return line;
+      }
+      const size = readSync(descriptor, scratch, 0, scratch.length, this.#position);
+      if (size === 0) return undefined;
+      this.#position += size;
+      this.#unread = Buffer.concat([this.#unread, scratch.subarray(0, size)]);
+    }
+    throw new RangeError('A record or segment is too large.');
+  }
+
+  #closeSegment(): void {
+    if (this.#descriptor !== undefined) closeSync(this.#descriptor);
+    this.#descriptor = undefined;
+    this.#position = 0;
+    this.#unread = Buffer.alloc(0);
+  }
+
+  #path(segment: number): string {
+    return join(this.#folder, segmentName(this.#clientPort, segment));
+  }
+
+  #remove(segment: number): void {
+    try {
+      unlinkSync(this.#path(segment));
+    } catch {
+      // The file usually does not exist. Any leftover file is deleted later, along with its folder.
+    }
+  }
+}

@@ -1,0 +1,52 @@
+/** Installs the driver hooks for Python programs and adds them to PYTHONPATH. */
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { delimiter, dirname, join } from 'node:path';
+import { driverHooksFolder } from '../../../common/platform/package-paths.ts';
+
+const pythonHooksFolder = join(driverHooksFolder, 'python', 'site');
+
+type Sources = readonly (readonly [path: string, code: string])[];
+let cachedSources: Sources | undefined;
+
+async function readSources(): Promise<Sources> {
+  const paths = (await readdir(pythonHooksFolder, { recursive: true })).filter((path) => path.endsWith('.py')).sort();
+  return Promise.all(paths.map(async (path) => [path, await readFile(join(pythonHooksFolder, path), 'utf8')] as const));
+}
+
+/**
+ * Copies the hooks into a subfolder of `folder` and returns that subfolder. Its name is a digest of the hooks, and it
+ * is never changed or deleted, because a running program loads the hooks for a driver only when it imports the driver.
+ */
+export async function installPythonHooks(folder: string): Promise<string> {
+  cachedSources ??= await readSources();
+  const digest = createHash('sha256').update(JSON.stringify(cachedSources)).digest('hex').slice(0, 12);
+  const installed = join(folder, `python-hooks-${digest}`);
+  if (existsSync(installed)) return installed;
+  await mkdir(folder, { recursive: true });
+  const staging = await mkdtemp(`${installed}.`);
+  try {
+    for (const [path, code] of cachedSources) {
+      await mkdir(dirname(join(staging, path)), { recursive: true });
+      await writeFile(join(staging, path), code);
+    }
+    await rename(staging, installed);
+  } catch (error) {
+    // Another process may have finished its copy first.
+    if (!existsSync(installed)) throw error;
+  } finally {
+    await rm(staging, { recursive: true, force: true });
+  }
+  return installed;
+}
+
+/**
+ * Adds the hooks at the start of PYTHONPATH, because Python imports only the first `sitecustomize` module that it
+ * finds. The hooks then import the next one.
+ * @param hooks the result of {@link installPythonHooks}
+ */
+export function withPythonHooks(pythonPath: string | undefined, hooks: string): string {
+  const others = pythonPath ? pythonPath.split(delimiter).filter((entry) => entry !== hooks) : [];
+  return [hooks, ...others].join(delimiter);
+}

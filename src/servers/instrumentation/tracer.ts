@@ -1,0 +1,320 @@
+/** Timestamps a client's operations and the commands they issue, and sends them to the lab process. */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { clientSourceLine } from '../../common/platform/node/stack-trace.ts';
+import type { FromClient } from '../../common/protocol/client-messages.ts';
+import type { Completion, SourceLine } from '../../common/protocol/history.ts';
+import { endsSession, recordedError } from '../../common/protocol/server-errors.ts';
+import { CrashPoints, commandText } from './crash-points.ts';
+
+type Sent = Extract<FromClient, { type: 'event' }>['event'];
+
+/**
+ * The starting value for command numbers. It is large enough to prevent collisions with the operation numbers assigned
+ * by the lab process.
+ */
+const firstCommand = 1_000_000;
+
+/** The outcome of an operation, with the details to record. */
+export interface Outcome extends Partial<Pick<Completion, 'token' | 'lease' | 'error' | 'value' | 'fence' | 'line'>> {
+  readonly type: Completion['type'];
+}
+
+/** A command to a service. */
+export interface Command<T> {
+  /** Command name, such as 'redis.set' or 'postgres.query'. */
+  readonly operation: string;
+  /** Service ID. */
+  readonly service: string;
+  readonly key?: string | undefined;
+  /** The arguments sent to the service. */
+  readonly args: unknown;
+  /** The caller's source line, or null if it is unknown. Set this field if the caller is not on the stack. */
+  readonly line?: SourceLine | null | undefined;
+  /**
+   * Whether the server processes commands in the order they are issued. If so, this command must not overtake a paused
+   * command from the same operation.
+   */
+  readonly inOrder?: boolean;
+  /** Converts the response to the value recorded in the history. Defaults to {@link toHistoryValue}. */
+  told?(reply: T): unknown;
+  /** Returns the ID of the client's current session on the server. */
+  session?(): string;
+  /**
+   * Returns true if the error proves that the command was not executed. After any other error, the outcome is unknown.
+   */
+  refused?(error: Error): boolean;
+}
+
+/** The operation in progress. */
+interface Current {
+  readonly op: number;
+  readonly operation: string;
+  /** The line of the operation's latest command that had one. */
+  lastLine?: SourceLine;
+}
+
+/** An error that a program reported. It has no stack trace of the program, so it is located by the last command. */
+export class ProgramError extends Error {}
+
+/** Records a notification when a watch fires. */
+export type WatchListener = (key: string, event: string) => void;
+
+export class Tracer {
+  readonly name: string;
+  #epoch = process.hrtime.bigint();
+  readonly #labs: string;
+  readonly #offset: number;
+  readonly #send: (message: FromClient) => void;
+  readonly #current = new AsyncLocalStorage<Current>();
+  /** This client's crash points. */
+  readonly points: CrashPoints;
+  /** Called with every connection attempt and command, including those that are not recorded. */
+  onSend: ((work: Promise<unknown>, command?: Command<unknown>) => void) | undefined;
+  #commands: number;
+  #lastSent = 0;
+  #isOver = false;
+  readonly #atEnd = new Set<() => void>();
+
+  /**
+   * @param labs the labs folder. Lab source paths are recorded relative to this folder.
+   * @param ordinal the client's index, which keeps command numbers unique within the run
+   * @param firstCommand the command number to continue from after a restart
+   */
+  constructor(
+    options: { name: string; labs: string; ordinal: number; firstCommand?: number },
+    send: (message: FromClient) => void,
+  ) {
+    this.name = options.name;
+    this.#labs = options.labs;
+    this.#offset = firstCommand * (options.ordinal + 1);
+    this.#commands = options.firstCommand ?? 0;
+    this.#send = (message) => {
+      if (!this.#isOver) send(message);
+    };
+    this.points = new CrashPoints((id, at) => this.#send({ type: 'crash-point', client: this.name, id, at }));
+  }
+
+  /** Starts the run. Timestamps are relative to `epoch`. */
+  begin(epoch: bigint): void {
+    this.#epoch = epoch;
+  }
+
+  /**
+   * Ends the run without exiting the process. No more events are sent, and the client's code blocks forever at its next
+   * command.
+   */
+  end(): void {
+    this.#isOver = true;
+    for (const close of this.#atEnd) close();
+  }
+
+  /** Registers a cleanup callback for {@link end}. Returns a function that unregisters it. */
+  onEnd(close: () => void): () => void {
+    if (this.#isOver) close();
+    this.#atEnd.add(close);
+    return () => this.#atEnd.delete(close);
+  }
+
+  /** Calls `act`, or returns a promise that never settles if the run has ended. */
+  unlessEnded<T>(act: () => Promise<T>): Promise<T> {
+    return this.#isOver ? never() : this.#watched(act());
+  }
+
+  #watched<T>(work: Promise<T>, command?: Command<T>): Promise<T> {
+    this.onSend?.(work, command);
+    return work;
+  }
+
+  /** Returns the time since the start of the run, in nanoseconds. */
+  now(): number {
+    return Number(process.hrtime.bigint() - this.#epoch);
+  }
+
+  /**
+   * Time at which this client last sent a command, in nanoseconds. A lease granted by that command cannot have started
+   * earlier.
+   */
+  get lastSent(): number {
+    return this.#lastSent;
+  }
+
+  /** Reports the ID of this client's session on a service, and the library that opened it. */
+  session(service: string, library: string, id: string): void {
+    this.#send({ type: 'session', client: this.name, service, library, id });
+  }
+
+  /** Reports that this client has reconnected to a service. */
+  connected(service: string): void {
+    this.#send({ type: 'connected', client: this.name, service });
+  }
+
+  /** Runs `act` outside the current operation, so its commands are not recorded. */
+  untraced<T>(act: () => T): T {
+    return this.#current.exit(act);
+  }
+
+  /** Runs an operation requested by the lab process and reports the outcome. */
+  async operation(current: Current, act: () => Promise<Outcome>): Promise<void> {
+    const { op } = current;
+    let outcome: Outcome;
+    try {
+      outcome = await this.#current.run(current, act);
+    } catch (error) {
+      outcome = this.#thrown(error, current);
+    }
+    this.#send({ type: 'done', client: this.name, op, outcome });
+  }
+
+  /**
+   * Runs an operation requested by another process and returns the response.
+   * @param parent number of the calling command; if undefined, nothing is recorded
+   * @throws any error that `act` throws.
+   */
+  async served(
+    {
+      operation,
+      request,
+      parent,
+    }: { readonly operation: string; readonly request: unknown; readonly parent: number | undefined },
+    act: () => Promise<Outcome>,
+  ): Promise<unknown> {
+    if (parent === undefined) return (await this.#current.exit(act)).value;
+    const op = this.#offset + this.#commands++;
+    const fields = { process: this.name, operation, op, parent };
+    this.#emit({ type: 'invoke', time: this.now(), ...fields, value: toHistoryValue(request) });
+    const current = { op, operation };
+    try {
+      const { value } = await this.#current.run(current, act);
+      this.#emit({ type: 'ok', time: this.now(), ...fields, value: toHistoryValue(value) });
+      return value;
+    } catch (error) {
+      this.#emit({ time: this.now(), ...fields, ...this.#thrown(error, current) });
+      throw error;
+    }
+  }
+
+  /**
+   * Records a command and its response, pausing before or after the command if a crash point matches. Commands outside
+   * an operation, such as a library's handshake, are not recorded.
+   */
+  command<T>(command: Command<T>, write: (onWatch: WatchListener, op?: number) => Promise<T>): Promise<T> {
+    if (this.#isOver) return never();
+    const send: typeof write = (onWatch, op) => this.#watched(write(onWatch, op), command);
+    const current = this.#current.getStore();
+    if (current === undefined) return send(() => {});
+    const { op: parent, operation: during } = current;
+    const { operation, service, args } = command;
+    const line = command.line === undefined ? this.lineOf(new Error()) : (command.line ?? undefined);
+    if (line) current.lastLine = line;
+    const issued = { ...command, line, parent };
+    if (!this.points.isArmed) return this.#sent(issued, send);
+    const at = { operation, service, args, words: commandText(args).slice(0, 200), parent, during, line };
+    const before = this.points[command.inOrder ? 'inLine' : 'at']({ ...at, side: 'before' });
+    const sent = before ? before.then(() => this.#sent(issued, send)) : this.#sent(issued, send);
+    return sent.finally(() => this.points.at({ ...at, side: 'after' }));
+  }
+
+  #sent<T>(
+    {
+      operation,
+      service,
+      key,
+      args,
+      line,
+      parent,
+      told = toHistoryValue,
+      session,
+      refused = isRefusal,
+    }: Command<T> & { readonly parent: number },
+    send: (onWatch: WatchListener, op?: number) => Promise<T>,
+  ): Promise<T> {
+    const op = this.#offset + this.#commands++;
+    const where = line ? { line } : {};
+    const fields = {
+      process: this.name,
+      operation,
+      op,
+      parent,
+      service,
+      ...(key === undefined ? {} : { key }),
+      ...where,
+    };
+    this.#lastSent = this.now();
+    this.#emit({ type: 'invoke', time: this.#lastSent, ...fields, value: toHistoryValue(args) });
+    const watched = { process: this.name, service, setBy: op, parent, ...where };
+    const onWatch: WatchListener = (about, event) =>
+      this.#emit({ type: 'watch', time: this.now(), ...watched, key: about, event });
+    const sent = send(onWatch, op);
+    sent.then(
+      (reply) =>
+        this.#emit({
+          type: 'ok',
+          time: this.now(),
+          ...fields,
+          value: told(reply),
+          ...(session && { session: session() }),
+        }),
+      (error: Error) =>
+        this.#emit({
+          type: refused(error) ? 'fail' : 'info',
+          time: this.now(),
+          ...fields,
+          error: recordedError(error),
+        }),
+    );
+    return sent;
+  }
+
+  /** Returns an indeterminate outcome, because an operation that threw may still have taken effect. */
+  #thrown(error: unknown, { lastLine }: Current): Outcome {
+    const line = error instanceof ProgramError ? lastLine : this.lineOf(error);
+    return { type: 'info', error: describeThrown(error), ...(line ? { line } : {}) };
+  }
+
+  #emit(event: Sent): void {
+    this.#send({ type: 'event', client: this.name, event });
+  }
+
+  /** Returns the line of the client's own code where an error originated. */
+  lineOf(error: unknown): SourceLine | undefined {
+    return error instanceof Error ? clientSourceLine(String(error.stack ?? ''), this.#labs) : undefined;
+  }
+}
+
+const never = <T>(): Promise<T> => new Promise(() => {});
+
+/** Formats a thrown value, which may not be an Error. */
+export function describeThrown(error: unknown): string {
+  return error instanceof Error ? `${error.name === 'Error' ? '' : `${error.name}: `}${error.message}` : String(error);
+}
+
+/** Returns whether the error is a rejection from the server. After any other error, the outcome is unknown. */
+export function isRefusal(error: unknown): boolean {
+  if (!(error instanceof Error) || endsSession(error)) return false;
+  // Check the fields that the server sent, because bundling changes class names.
+  const { code, severity } = error as { code?: unknown; severity?: unknown };
+  const isPostgres = typeof severity === 'string' && typeof code === 'string' && /^[0-9A-Z]{5}$/.test(code);
+  const isMariaDb = typeof (error as { sqlState?: unknown }).sqlState === 'string';
+  return isPostgres || isMariaDb || error.name === 'ReplyError';
+}
+
+/** Maximum nesting depth of a recorded value. */
+const depth = 4;
+
+/**
+ * Makes a value JSON-safe. Converts buffers and bigints to strings, and truncates long strings, long lists and deeply
+ * nested values.
+ */
+export function toHistoryValue(value: unknown, left = depth): unknown {
+  if (typeof value === 'string') return value.length > 500 ? `${value.slice(0, 500)}…` : value;
+  if (typeof value === 'bigint') return value.toString();
+  if (Buffer.isBuffer(value)) return toHistoryValue(value.toString('utf8'));
+  if (Array.isArray(value) && left > 0) return value.slice(0, 50).map((one) => toHistoryValue(one, left - 1));
+  if (value === undefined) return null;
+  if (value === null || typeof value === 'number' || typeof value === 'boolean') return value;
+  if (Object.getPrototypeOf(value) === Object.prototype && left > 0) {
+    const fields = Object.entries(value).slice(0, 50);
+    return Object.fromEntries(fields.map(([name, field]) => [name, toHistoryValue(field, left - 1)]));
+  }
+  return toHistoryValue(String(value));
+}

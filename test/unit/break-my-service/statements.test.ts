@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import { statementOf } from '../../../src/break-my-service/system/statements.ts';
+
+const sql = (statement) => statementOf({ operation: 'postgres.query', args: [statement] });
+const redis = (name, key) => statementOf({ operation: `redis.${name}`, key, args: [key] });
+
+describe("an application's statements", () => {
+  for (const [role, ...statements] of [
+    [
+      'setup',
+      'SELECT 1',
+      'SET TIME ZONE UTC',
+      'select version()',
+      'SELECT oid FROM pg_catalog.pg_type',
+      'SAVEPOINT s1',
+    ],
+    ['begin', 'START TRANSACTION; SET TRANSACTION ISOLATION LEVEL SERIALIZABLE'],
+    ['read', 'SELECT count(*) FROM "public"."orders"', "SELECT 'update x' FROM t"],
+    ['lock', 'SELECT * FROM t FOR UPDATE', 'SELECT pg_try_advisory_lock(1)'],
+    ['write', 'SELECT transfer(1)', 'SELECT * FROM transfer(1)', 'WITH x AS (DELETE FROM t) SELECT 1', 'CALL pay()'],
+    ['commit', 'end'],
+  ]) {
+    it(`recognizes the role '${role}'`, () => {
+      for (const statement of statements) assert.equal(sql(statement).role, role, statement);
+    });
+  }
+
+  it('have the same shape whatever their values and generated names', () => {
+    const shapes = (id, word, numbers) => [
+      sql(`/* ${id} */ UPDATE t SET a = '${word.replace(/['\\]/g, '')}' WHERE b IN (${numbers})`).shape,
+      redis(numbers.length % 2 ? 'eval' : 'evalsha', `lock:${word}`).shape,
+      redis('get', id).shape,
+    ];
+    const expected = shapes('00000000-0000-0000-0000-000000000000', '', [1]);
+    const values = fc.tuple(fc.uuid(), fc.string(), fc.array(fc.nat(), { minLength: 1 }));
+    fc.assert(
+      fc.property(values, (args) => assert.deepEqual(shapes(...args), expected)),
+      { seed: 50 },
+    );
+  });
+});

@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { homedir } from 'node:os';
+import { InspectionState } from '../../../../src/common/protocol/inspector/state.ts';
+import { text } from '../../../../src/common/protocol/text.ts';
+import { Redactor } from '../../../../src/common/redaction/redactor.ts';
+import { sharedInspection } from '../../../../src/course/sharing/inspection-page.ts';
+import { inspectionRedactor } from '../../../../src/course/sharing/redact-inspection.ts';
+import { blockedShop } from '../../../support/inspection-fixture.ts';
+
+const folders = ['/projects/shop'];
+
+describe('a shared inspection', () => {
+  it('omits application values and keeps the locks, transactions and warnings', async () => {
+    const shop = blockedShop().command('shop', 'redis.SECRET', [], "ERR unknown command 'SECRET'");
+    shop.server('mariadb', { address: 'SECRET:1', error: { code: 'refused', text: text('SECRET', 'SECRET') } });
+    shop.command('shop', 'mariadb.query', ['SELECT "SECRET"']);
+    shop.log.add({ type: 'log', time: 0, of: 'shop', text: 'SECRET' });
+    const original = shop.inspection();
+    for (const event of original.events) Object.assign(event, { futureField: 'SECRET' });
+    const { inspection } = await sharedInspection({ inspection: original, includeValues: false, folders });
+    assert.doesNotMatch(JSON.stringify(inspection), /SECRET/);
+    const { locks, transactions, warnings } = new InspectionState(inspection.events).snapshot(0);
+    assert.deepEqual(locks[0]?.holders[0]?.line, { file: 'src/stock.ts', line: 33 });
+    assert.equal(transactions[0]?.statements[1]?.sql, 'UPDATE stock SET note = ?');
+    assert.equal(warnings[0]?.evidence[0]?.text.en, 'The lease ended.');
+    assert.deepEqual(
+      inspection.events.flatMap((event) => (event.type === 'invoke' && event.key) || []),
+      ['lock:brief'],
+    );
+  });
+
+  it('includes values on request, but never home or workspace paths', async () => {
+    const shop = blockedShop().acquire('lock:/projects/shop/a', 'shop', `${homedir()}/b`);
+    shop.command('shop', 'redis.set', ['cwd', { '/projects/shop': homedir() }]);
+    const json = JSON.stringify(
+      await sharedInspection({ inspection: shop.inspection(), includeValues: true, folders }),
+    );
+    for (const value of ['SECRET-token', 'SECRET-reply', 'SECRET-detail', '~/b'])
+      assert.ok(json.includes(value), value);
+    for (const path of ['/projects', homedir()]) assert.ok(!json.includes(path), path);
+  });
+
+  it('shortens Windows paths and files outside the workspace', () => {
+    const filter = inspectionRedactor(
+      ['c:\\Users\\ann\\shop (2)', '/app', '/'],
+      new Redactor([{ path: 'C:\\Users\\ann', label: '~' }]),
+    );
+    const command = {
+      type: 'invoke',
+      index: 0,
+      time: 0,
+      op: 0,
+      process: 'a',
+      operation: 'zookeeper.get',
+      key: '/locks/app',
+    } as const;
+    for (const [file, short] of [
+      ['C:\\Users\\ann\\shop (2)\\src\\a.ts', 'src\\a.ts'],
+      ['C:/Users/ann/private/b.ts', 'b.ts'],
+      ['/application/c.ts', 'c.ts'],
+    ] as const) {
+      assert.deepEqual(filter({ ...command, line: { file, line: 1 } }), { ...command, line: { file: short, line: 1 } });
+    }
+  });
+});

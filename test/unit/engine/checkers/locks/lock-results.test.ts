@@ -1,0 +1,137 @@
+import assert from 'node:assert/strict';
+import { checkRenewal } from '../../../../../src/engine/checkers/locks/leases/renewal.ts';
+import { checkLeaseLength } from '../../../../../src/engine/checkers/locks/leases/wrong-lease.ts';
+import { checkLockResults } from '../../../../../src/engine/checkers/locks/lock-results.ts';
+import { checkLiveness } from '../../../../../src/engine/checkers/locks/waiting/liveness.ts';
+import { HistoryBuilder, lockKey } from '../../../../support/history-builder.ts';
+
+const masters = ['m1', 'm2', 'm3', 'm4', 'm5'];
+const newHistory = (): HistoryBuilder => new HistoryBuilder('break', 'mine', ['A', 'B']);
+const resultOf = (builder: HistoryBuilder, servers = ['redis']): string | undefined =>
+  checkLockResults(builder.history().events, lockKey, servers)?.name;
+
+describe('checkLockResults', () => {
+  it('allows a refusal only if a majority of the masters was unreachable', () => {
+    const results = [0, 2, 3].map((count) => {
+      const builder = newHistory();
+      for (const master of masters.slice(0, count)) builder.fault('cut', `A>${master}`, 50, 500);
+      builder.operation('A', 'acquire', [100, 105], { type: 'fail', error: 'no majority' });
+      return resultOf(builder, masters);
+    });
+    assert.deepEqual(results, ['needless-refusal', 'needless-refusal', undefined]);
+  });
+
+  it('is inconclusive if the client may have timed out while connecting', () => {
+    const builder = newHistory();
+    builder.operation('A', 'acquire', [100, 300], { type: 'fail', error: 'no majority' });
+    assert.equal(resultOf(builder, masters), 'failed-after-slow-response');
+  });
+
+  for (const isLost of [true, false]) {
+    it(`requires release to return ${!isLost} for a lock that is ${isLost ? 'lost' : 'held'}`, () => {
+      const results = [!isLost, isLost].map((reply) => {
+        const builder = newHistory();
+        builder.operation('A', 'acquire', [100, 110], { args: 600 });
+        if (isLost) builder.operation('B', 'acquire', [120, 720], { args: 600 });
+        const at = isLost ? 800 : 200;
+        const parent = builder.operation('A', 'release', [at, at + 5], { reply });
+        builder.operation('A', 'redis.eval', [at + 1, at + 2], { parent });
+        return resultOf(builder);
+      });
+      assert.deepEqual(results, [undefined, 'invalid-result']);
+    });
+  }
+
+  it('requires release to return false after an expiration that nobody took advantage of', () => {
+    const results = [false, true].map((reply) => {
+      const builder = newHistory();
+      builder.acquire('A', 100, 110, 'a', 600);
+      builder.state(null, null, undefined, 'expired', 711);
+      const parent = builder.operation('A', 'release', [800, 805], { reply });
+      builder.operation('A', 'redis.eval', [801, 802], { parent });
+      return resultOf(builder);
+    });
+    assert.deepEqual(results, [undefined, 'invalid-result']);
+  });
+});
+
+describe('checkLeaseLength', () => {
+  it('accepts about the requested lease, or one that is rounded up to a second', () => {
+    const results = [300, 590, 1000, 1200].map((left) => {
+      const builder = newHistory();
+      builder.operation('A', 'acquire', [100, 105], { args: 600 });
+      builder.state('a', 'A', left, 'set', 104);
+      return checkLeaseLength(builder.history().events, lockKey)?.name;
+    });
+    assert.deepEqual(results, ['wrong-lease', undefined, undefined, 'wrong-lease']);
+  });
+});
+
+describe('checkRenewal', () => {
+  function expiresDuringWork(outageEnd?: number, isStopped = false): string | undefined {
+    const builder = newHistory();
+    builder.acquire('A', 100, 110, 'a', 600);
+    if (outageEnd) builder.fault('cut', 'A>redis', 200, outageEnd);
+    builder.operation('A', 'work', [120, 1300], isStopped ? { reply: false } : {});
+    builder.state(null, null, undefined, 'expired', 711);
+    return checkRenewal(builder.history().events, lockKey)?.name;
+  }
+
+  it('fails a holder that had time to renew its lease', () => {
+    assert.equal(expiresDuringWork(), 'lost-while-working');
+    assert.equal(expiresDuringWork(220), 'lost-while-working');
+  });
+
+  for (const [renewal, answeredAt, isApplied, expected] of [
+    ['succeeded after a short delay', 230, true, 'lost-while-working'],
+    ['reached the server too late', 360, false, undefined],
+    ['succeeded but was answered much later', 550, true, undefined],
+    ['succeeded but was never answered', undefined, true, undefined],
+  ] as const) {
+    it(`${expected ? 'fails' : 'excuses'} a holder whose last renewal before a time skip ${renewal}`, () => {
+      const builder = newHistory();
+      const parent = builder.acquire('A', 100, 110, 'a', 600);
+      builder.operation('A', 'work', [120, 1300], {});
+      builder.operation('A', 'redis.eval', [200, answeredAt], { parent, reply: Number(isApplied) });
+      if (isApplied) builder.state('a', 'A', 600, 'expire', 225);
+      // Checkers do not receive time skips, so the lease appears to expire early.
+      builder.state(null, null, undefined, 'expired', 350);
+      assert.equal(checkRenewal(builder.history().events, lockKey)?.name, expected);
+    });
+  }
+
+  it('accepts a renewal that writes the key again', () => {
+    const builder = newHistory();
+    builder.acquire('A', 100, 110, 'a', 600);
+    builder.operation('A', 'work', [120, 900], {});
+    builder.state('a', 'A', 600, 'set', 500);
+    assert.equal(checkRenewal(builder.history().events, lockKey), undefined);
+  });
+
+  it('fails a holder that signals `lost` instead of renewing, unless a fault delayed its request', () => {
+    const results = [undefined, 50, 109].map((outageEnd) => {
+      const builder = newHistory();
+      if (outageEnd) builder.fault('cut', 'A>redis', 10, outageEnd);
+      builder.acquire('A', 100, 110, 'a', 600);
+      builder.operation('A', 'work', [120, 705], { reply: false });
+      builder.release('A', 706, 'redis.eval', 1, 'a');
+      return checkRenewal(builder.history().events, lockKey)?.name;
+    });
+    assert.deepEqual(results, ['gave-up-its-lock', 'gave-up-its-lock', undefined]);
+  });
+
+  it('excuses a holder that was cut off, or that stopped working after a fault', () => {
+    assert.equal(expiresDuringWork(650), undefined);
+    assert.equal(expiresDuringWork(220, true), undefined);
+  });
+});
+
+describe('checkLiveness with a protected store', () => {
+  it('blames a stuck write instead of the client that waits behind it', () => {
+    const builder = newHistory();
+    builder.operation('B', 'acquire', [100, undefined]);
+    builder.operation('A', 'write', [200, undefined]);
+    builder.state('a', 'A', 600, 'seen', 4000);
+    assert.equal(checkLiveness(builder.history().events, lockKey, 3000)?.name, 'write-without-end');
+  });
+});

@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict';
+import { readFile, realpath, symlink } from 'node:fs/promises';
+import { testsFolder } from '../../../src/break-my-service/service-file/saved-tests.ts';
+import { defaultAppFile } from '../../../src/break-my-service/service-file/schema.ts';
+import type { AppSearchResult } from '../../../src/common/protocol/app/results.ts';
+import type { Verdict } from '../../../src/common/protocol/history.ts';
+import { editorPaths } from '../../../src/extension/app/editor-paths.ts';
+import { isServiceFile, testsFolderName } from '../../../src/extension/app/file-names.ts';
+import { copySample } from '../../../src/extension/app/samples.ts';
+import { outcomeOf, searchesOf, summaryOf } from '../../../src/extension/app/search-report.ts';
+import { regressionOutcome } from '../../../src/extension/test-explorer/test-outcome.ts';
+import { AppHistory } from '../../support/app-history.ts';
+import { scratchFolder } from '../../support/scratch-folder.ts';
+
+describe('Break My Service in the extension host', () => {
+  const folder = scratchFolder();
+  const common = { scenario: 'one', warnings: [], history: '' };
+
+  it("recognizes its own files, but not other tools' files", () => {
+    assert.ok(testsFolder.endsWith(`/${testsFolderName}`));
+    assert.ok(isServiceFile(`/shop/${defaultAppFile}`, () => ''));
+    assert.ok(isServiceFile('/shop/buggy.app.json', () => '{ "scenarios": {'));
+    assert.ok(!isServiceFile('/shop/tsconfig.app.json', () => '{ "compilerOptions": {} }'));
+    assert.ok(!isServiceFile('/shop/app.json', assert.fail));
+  });
+
+  it('never reports a canceled search as passed, and names the scenarios that did not run', () => {
+    const passed: AppSearchResult = {
+      ...common,
+      cases: [],
+      notes: [],
+      search: { found: false, places: [], seed: 1, tries: 2, ms: 1 },
+    };
+    const canceled = { ...passed, interrupted: true } as const;
+    assert.deepEqual([passed, canceled].map(outcomeOf), ['holds', 'unknown']);
+    assert.match(summaryOf(canceled).en, /^Canceled/);
+    const [first] = searchesOf(['one', 'two'], [{ kind: 'search', result: passed }]);
+    assert.match(first?.notes[0]?.en ?? '', /not tested.*: two\.$/);
+  });
+
+  it('fails a regression test with its rows, and passes it only if the invariants hold', () => {
+    const replayed = (verdict: Partial<Verdict>) =>
+      regressionOutcome({ ...common, ms: 1, verdict: new AppHistory().finish(verdict).events.at(-1) as Verdict });
+    const rows = { columns: ['id', 'stock'], values: [['book', null]], total: 1 };
+    assert.match(replayed({ finding: { invariant: 'stock', rows } }).message.en, /\nid = book, stock = NULL$/);
+    const states = (['violated', 'unknown', 'holds'] as const).map(
+      (outcome) => replayed({ outcome, expected: true }).state,
+    );
+    assert.deepEqual(states, ['failed', 'errored', 'passed']);
+  });
+
+  it('converts source paths in a workspace that is a symbolic link', async () => {
+    const file = await realpath(await folder.write('real/db.js', ''));
+    await symlink(folder.path('real'), folder.path('link'));
+    const convert = await editorPaths(folder.path('link'));
+    assert.deepEqual(convert([{ file }, { file: '/other.js' }]), [
+      { file: folder.path('link/db.js') },
+      { file: '/other.js' },
+    ]);
+  });
+
+  it('copies a sample only once', async () => {
+    await folder.write('dist/samples/shop/a.js', 'sample');
+    const copy = async () => [
+      await copySample(folder.path('dist'), 'shop', folder.path('')),
+      await readFile(folder.path('shop/a.js'), 'utf8'),
+    ];
+    assert.deepEqual(await copy(), [true, 'sample']);
+    await folder.write('shop/a.js', 'edited');
+    assert.deepEqual(await copy(), [false, 'edited']);
+  });
+});

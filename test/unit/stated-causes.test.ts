@@ -1,8 +1,8 @@
 /** Checks, on failures from real fault searches, that a report states only causes that the history shows. */
 import assert from 'node:assert/strict';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
+import { operationsOf } from '../../src/common/run-model/operations.ts';
 import type { CheckResult } from '../../src/engine/checkers/core/check-result.ts';
-import { operationsOf } from '../../src/engine/checkers/core/operations.ts';
 import { explainAbandonedKey } from '../../src/labs/idempotency/violation-causes.ts';
 import { labs } from '../../src/labs/index.ts';
 import { diagnosisOf, recordedFailure } from '../support/search-failures.ts';

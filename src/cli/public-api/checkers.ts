@@ -1,11 +1,11 @@
 /** The exports of `distributed-lab/checkers`. A published name is never changed or removed. */
 
+export { type Operation, type Operations, operationsOf, statesOf } from '../../common/run-model/operations.ts';
+export { type Change, changesOf, lastStates } from '../../common/run-model/row-changes.ts';
 export type { CheckResult as Judgement } from '../../engine/checkers/core/check-result.ts';
 export { allOf, inSequence as inTurn } from '../../engine/checkers/core/combine-checks.ts';
 export { checkInterruptedRun as judgeBrokenOff } from '../../engine/checkers/core/interrupted-run.ts';
 export { byLeader } from '../../engine/checkers/core/leader-view.ts';
-export { type Operation, type Operations, operationsOf, statesOf } from '../../engine/checkers/core/operations.ts';
-export { type Change, changesOf, lastStates } from '../../engine/checkers/core/row-changes.ts';
 export { checkExclusion as judgeExclusion } from '../../engine/checkers/locks/exclusion/mutual-exclusion.ts';
 export { type Turn, type TurnsOf, turnsAtOneServer } from '../../engine/checkers/locks/fencing/lock-turns.ts';
 export { checkWrites as judgeWrites, type WritesOptions } from '../../engine/checkers/locks/fencing/stale-writes.ts';

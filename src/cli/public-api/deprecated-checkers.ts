@@ -1,18 +1,11 @@
 /** Internals that were published by accident. scripts/generate/npm-library.ts marks each one as deprecated in the built package. */
 
 export {
-  blame,
-  type Explanation,
-  type OperationLine as Place,
-  sourceLinesOf as placesOf,
-} from '../../engine/checkers/core/blame.ts';
-export { explainResponse as explainAnswer } from '../../engine/checkers/core/explain-response.ts';
-export {
   faultIntervalsOf as disturbancesOf,
   type Interval as Stretch,
   type Interval as Window,
   longestFaultFree as longestPeace,
-} from '../../engine/checkers/core/fault-intervals.ts';
+} from '../../common/run-model/fault-intervals.ts';
 export {
   activeFaults,
   type FaultAt,
@@ -20,15 +13,14 @@ export {
   indexStates,
   operationsByProcess,
   statesByService,
-} from '../../engine/checkers/core/history-indexes.ts';
+} from '../../common/run-model/history-indexes.ts';
 export {
   type Bounds,
   type GroupedIndex,
   IntervalIndex,
   indexByGroup,
   memoized,
-} from '../../engine/checkers/core/interval-index.ts';
-export { commandName, commandPhrase, formatList as listing } from '../../engine/checkers/core/message-formatting.ts';
+} from '../../common/run-model/interval-index.ts';
 export {
   cachedIndex,
   childrenOf,
@@ -41,8 +33,16 @@ export {
   parentOf,
   wasFrozen,
   wasRefused,
-} from '../../engine/checkers/core/operations.ts';
-export { commandOf, operationOf, rowId as idOf } from '../../engine/checkers/core/row-changes.ts';
+} from '../../common/run-model/operations.ts';
+export { commandOf, operationOf, rowId as idOf } from '../../common/run-model/row-changes.ts';
+export {
+  blame,
+  type Explanation,
+  type OperationLine as Place,
+  sourceLinesOf as placesOf,
+} from '../../engine/checkers/core/blame.ts';
+export { explainResponse as explainAnswer } from '../../engine/checkers/core/explain-response.ts';
+export { commandName, commandPhrase, formatList as listing } from '../../engine/checkers/core/message-formatting.ts';
 export { explainRemoval, findRemoval } from '../../engine/checkers/locks/exclusion/explain-key-removal.ts';
 export { explainExclusion } from '../../engine/checkers/locks/exclusion/explain-overlap.ts';
 export { explainEarlyEntry, explainOldSession } from '../../engine/checkers/locks/exclusion/explain-queue-jump.ts';

@@ -1,8 +1,8 @@
 /** Describes what the code did after a fault made one of its commands fail. */
 
 import { type Text, text } from '../../common/protocol/text.ts';
+import { observerLag } from '../../common/run-model/operations.ts';
 import { formatTimes } from '../checkers/core/message-formatting.ts';
-import { observerLag } from '../checkers/core/operations.ts';
 import { type Evidence, type FaultSpan, type Finding, wasKilled } from './evidence.ts';
 import {
   activityText,

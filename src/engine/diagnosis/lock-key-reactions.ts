@@ -1,7 +1,7 @@
 /** Finds mistakes in how a lock client counts and deletes Redis keys. */
 
 import { text } from '../../common/protocol/text.ts';
-import { observerLag } from '../checkers/core/operations.ts';
+import { observerLag } from '../../common/run-model/operations.ts';
 import { type Evidence, type Finding, mistakeAt } from './evidence.ts';
 import { commandText, phrase, quote, resultText, sentences, taskText } from './phrases.ts';
 import { endOf, isBackground, isChange } from './trace.ts';

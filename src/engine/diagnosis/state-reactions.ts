@@ -1,8 +1,8 @@
 /** Finds mistakes that put the wrong state in place before the command that did the damage. */
 
 import { text } from '../../common/protocol/text.ts';
-import { operationsOf } from '../checkers/core/operations.ts';
-import { changesOf, commandOf } from '../checkers/core/row-changes.ts';
+import { operationsOf } from '../../common/run-model/operations.ts';
+import { changesOf, commandOf } from '../../common/run-model/row-changes.ts';
 import { type Evidence, type Finding, isMentioned, mentionedIds, mistakeAt } from './evidence.ts';
 import { commandText, phrase, quote, taskText } from './phrases.ts';
 import { endOf, isChange, isQuery, isSameData, rowIdsOf, type Task } from './trace.ts';

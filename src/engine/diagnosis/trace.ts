@@ -2,8 +2,8 @@
 
 import { effectOf, isStatement } from '../../common/protocol/command-classification.ts';
 import type { Completion, HistoryEvent, Invoke, SourceLine } from '../../common/protocol/history.ts';
+import { childrenOf, type Operation, operationsOf, wasRefused } from '../../common/run-model/operations.ts';
 import { commandPhrase } from '../checkers/core/message-formatting.ts';
-import { childrenOf, type Operation, operationsOf, wasRefused } from '../checkers/core/operations.ts';
 
 /** A command without the data of a particular run. */
 export interface Step {

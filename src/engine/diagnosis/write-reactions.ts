@@ -1,7 +1,7 @@
 /** Finds operations that committed or reported success although their work was not done. */
 
 import { text } from '../../common/protocol/text.ts';
-import { lastStates } from '../checkers/core/row-changes.ts';
+import { lastStates } from '../../common/run-model/row-changes.ts';
 import { type Evidence, type Finding, isMentioned, mentionedIds, mistakeAt } from './evidence.ts';
 import { commandText, exchangeText, phrase, quote, resultText, taskText } from './phrases.ts';
 import { type Command, endOf, isBoundary, isChange, isSameData, isSameRequest, rowIdsOf, subjectOf } from './trace.ts';

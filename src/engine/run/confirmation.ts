@@ -4,7 +4,7 @@ import { isConfirmed, isProven, kindOf } from '../../common/protocol/failure-kin
 import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
 import { isFailure, notReproduced, unconfirmedFailure } from '../../common/protocol/scene-evidence.ts';
 import { text } from '../../common/protocol/text.ts';
-import { faultIntervalsOf } from '../checkers/core/fault-intervals.ts';
+import { faultIntervalsOf } from '../../common/run-model/fault-intervals.ts';
 import type { Outcome } from './outcome.ts';
 
 /** Abort reasons that mean that a scene did not go on in time. */

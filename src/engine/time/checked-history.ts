@@ -1,8 +1,8 @@
 /** Prepares a history with time skips for the checkers. */
 
 import type { HistoryEvent, Unrecorded } from '../../common/protocol/history.ts';
-import { indexIntervals } from '../checkers/core/interval-index.ts';
-import { operationsOf } from '../checkers/core/operations.ts';
+import { indexIntervals } from '../../common/run-model/interval-index.ts';
+import { operationsOf } from '../../common/run-model/operations.ts';
 
 /** In nanoseconds. Jumps are further apart than this. */
 const briefHold = 100_000;

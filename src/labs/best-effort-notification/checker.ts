@@ -3,12 +3,12 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../common/run-model/operations.ts';
+import { changesOf, commandOf, lastStates } from '../../common/run-model/row-changes.ts';
 import { blame, blameCommands } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
-import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
-import { changesOf, commandOf, lastStates } from '../../engine/checkers/core/row-changes.ts';
 import { findFalseSuccess } from './false-success-checker.ts';
 import { receiver, sender } from './harness.ts';
 import { attemptsOf, checkRetries, findEndlessRetries } from './retry-checker.ts';

@@ -5,10 +5,10 @@
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
+import { operationsOf } from '../../common/run-model/operations.ts';
+import { lastStates } from '../../common/run-model/row-changes.ts';
 import { blame } from '../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
-import { operationsOf } from '../../engine/checkers/core/operations.ts';
-import { lastStates } from '../../engine/checkers/core/row-changes.ts';
 import { sender } from './harness.ts';
 import { paymentIn, statusLabel } from './tables.ts';
 

@@ -3,12 +3,12 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
+import { type Operation, operationsOf } from '../../common/run-model/operations.ts';
+import { lastStates } from '../../common/run-model/row-changes.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blameCommands } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
-import { type Operation, operationsOf } from '../../engine/checkers/core/operations.ts';
-import { lastStates } from '../../engine/checkers/core/row-changes.ts';
 import { link, notifyCall, receiver, sender } from './harness.ts';
 import type { Notice } from './naive.ts';
 import { paymentIn, statusLabel } from './tables.ts';

@@ -5,10 +5,10 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { operationsOf } from '../../common/run-model/operations.ts';
+import { changesOf, commandOf, lastStates, operationOf } from '../../common/run-model/row-changes.ts';
 import { blameCommands } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
-import { operationsOf } from '../../engine/checkers/core/operations.ts';
-import { changesOf, commandOf, lastStates, operationOf } from '../../engine/checkers/core/row-changes.ts';
 import { findMiscount } from '../../engine/checkers/messaging/exactly-once.ts';
 import { effectsOf, type ObservedEffect } from '../../engine/checkers/messaging/message-effects.ts';
 import { receiver } from './harness.ts';

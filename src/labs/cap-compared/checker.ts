@@ -2,13 +2,13 @@
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { cachedByHistory } from '../../common/run-model/history-indexes.ts';
+import { type Completed, childrenOf, lastCommandOf, operationsOf } from '../../common/run-model/operations.ts';
 import { type Lookup, lookupsOf } from '../../course/workloads/registry/lookup-history.ts';
 import { hasAddress } from '../../course/workloads/registry/registry.ts';
 import { blame } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
-import { cachedByHistory } from '../../engine/checkers/core/history-indexes.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
-import { type Completed, childrenOf, lastCommandOf, operationsOf } from '../../engine/checkers/core/operations.ts';
 import { systems as all, eureka, type System } from './registries.ts';
 
 const cachedOperations = cachedByHistory(operationsOf);

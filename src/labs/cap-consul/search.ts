@@ -2,6 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
+import { activeFaults } from '../../common/run-model/history-indexes.ts';
+import { lastCommandOf, operationsOf } from '../../common/run-model/operations.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { EnsembleHarness } from '../../course/workloads/registry/ensemble-harness.ts';
 import { lookupsOf } from '../../course/workloads/registry/lookup-history.ts';
@@ -10,8 +12,6 @@ import { type Registry, roleKey } from '../../course/workloads/registry/registry
 import { registrySearch } from '../../course/workloads/registry/registry-search.ts';
 import { blame } from '../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
-import { activeFaults } from '../../engine/checkers/core/history-indexes.ts';
-import { lastCommandOf, operationsOf } from '../../engine/checkers/core/operations.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import { maxLag } from '../../engine/scheduling/concurrency-limit.ts';
 import type { Scenario } from '../../engine/search/scenario.ts';

@@ -5,17 +5,17 @@
 
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import { blame } from '../../engine/checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
-import { activeFaults, statesByService } from '../../engine/checkers/core/history-indexes.ts';
-import { memoized } from '../../engine/checkers/core/interval-index.ts';
+import { activeFaults, statesByService } from '../../common/run-model/history-indexes.ts';
+import { memoized } from '../../common/run-model/interval-index.ts';
 import {
   childrenOf,
   type Operation,
   type Operations,
   operationsOf,
   succeeded,
-} from '../../engine/checkers/core/operations.ts';
+} from '../../common/run-model/operations.ts';
+import { blame } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
 
 export const isCall = ({ invoke }: Operation): boolean => invoke.operation === 'call charge';
 

@@ -3,6 +3,8 @@
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { activeFaults, statesByService } from '../../common/run-model/history-indexes.ts';
+import { childrenOf, type Operation, operationsOf, succeeded } from '../../common/run-model/operations.ts';
 import type { CheckedRun, Summarizer } from '../../course/summarize-run.ts';
 import { ap } from '../../course/workloads/registry/lookup-context.ts';
 import {
@@ -13,9 +15,7 @@ import {
   summaryOf,
 } from '../../course/workloads/services/run-explanation.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
-import { activeFaults, statesByService } from '../../engine/checkers/core/history-indexes.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
-import { childrenOf, type Operation, operationsOf, succeeded } from '../../engine/checkers/core/operations.ts';
 import { type Failure, failureExplainer, isCall } from './checker.ts';
 import { instances, servers } from './harness.ts';
 

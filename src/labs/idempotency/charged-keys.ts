@@ -1,8 +1,8 @@
 /** Relates each charge to the requests, commands and faults that involve its idempotency key. */
 
 import type { Fault, HistoryEvent } from '../../common/protocol/history.ts';
-import { childrenOf, type Operation, type Operations } from '../../engine/checkers/core/operations.ts';
-import { operationOf } from '../../engine/checkers/core/row-changes.ts';
+import { childrenOf, type Operation, type Operations } from '../../common/run-model/operations.ts';
+import { operationOf } from '../../common/run-model/row-changes.ts';
 import type { Answer } from './charge.ts';
 import { balancerName } from './instances.ts';
 import type { Charge } from './payment-history.ts';

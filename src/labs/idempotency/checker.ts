@@ -4,14 +4,14 @@ import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { formatMoney } from '../../common/protocol/money.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { memoized } from '../../common/run-model/interval-index.ts';
+import { lastCommandOf, type Operations, operationsOf } from '../../common/run-model/operations.ts';
+import { commandOf } from '../../common/run-model/row-changes.ts';
 import { shop } from '../../course/workloads/orders/shop-databases.ts';
 import { blame, blameCommands } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
-import { memoized } from '../../engine/checkers/core/interval-index.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
-import { lastCommandOf, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
-import { commandOf } from '../../engine/checkers/core/row-changes.ts';
 import { findWrongBalance } from '../../engine/checkers/transactions/final-balances.ts';
 import { checkMoneyConserved } from '../../engine/checkers/transactions/money-conservation.ts';
 import {

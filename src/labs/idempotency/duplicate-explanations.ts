@@ -2,10 +2,10 @@
 
 import { formatMoney } from '../../common/protocol/money.ts';
 import { text } from '../../common/protocol/text.ts';
+import { type Operation, parentOf, statesOf, succeeded } from '../../common/run-model/operations.ts';
+import { writtenAt } from '../../common/run-model/row-changes.ts';
 import { type Claim, claim, type Explanation } from '../../course/workloads/services/run-explanation.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
-import { type Operation, parentOf, statesOf, succeeded } from '../../engine/checkers/core/operations.ts';
-import { writtenAt } from '../../engine/checkers/core/row-changes.ts';
 import type { Payment } from './charge.ts';
 import { answerOf, type ChargedKey, crashOf, dataLossBefore, keyCommands } from './charged-keys.ts';
 import { recordsOf } from './violation-causes.ts';

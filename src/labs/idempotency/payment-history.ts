@@ -1,9 +1,9 @@
 /** Reads the load balancer's requests and responses, and the database's charges, from a history. */
 
 import type { HistoryEvent, ServerState, Unrecorded } from '../../common/protocol/history.ts';
-import type { Operation, Operations } from '../../engine/checkers/core/operations.ts';
-import { childrenOf } from '../../engine/checkers/core/operations.ts';
-import { changesOf } from '../../engine/checkers/core/row-changes.ts';
+import type { Operation, Operations } from '../../common/run-model/operations.ts';
+import { childrenOf } from '../../common/run-model/operations.ts';
+import { changesOf } from '../../common/run-model/row-changes.ts';
 import type { Answer, Payment } from './charge.ts';
 import { balancerName } from './instances.ts';
 

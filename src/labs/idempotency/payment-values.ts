@@ -4,9 +4,9 @@ import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { formatMoney } from '../../common/protocol/money.ts';
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { text } from '../../common/protocol/text.ts';
+import { statesOf } from '../../common/run-model/operations.ts';
 import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { totalOf } from '../../course/workloads/summaries/customer-orders.ts';
-import { statesOf } from '../../engine/checkers/core/operations.ts';
 import type { Answer } from './charge.ts';
 import { chargesOf, moneyIn } from './payment-history.ts';
 

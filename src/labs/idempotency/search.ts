@@ -2,12 +2,12 @@
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { operationsOf } from '../../common/run-model/operations.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { shop } from '../../course/workloads/orders/shop-databases.ts';
 import { maxAttempts } from '../../course/workloads/services/service-search.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
 import { resultField } from '../../engine/checkers/core/contract.ts';
-import { operationsOf } from '../../engine/checkers/core/operations.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { same } from '../../engine/search/workload/script.ts';
 import { type Input, twelveHours, type Workload } from '../../engine/search/workload/workload.ts';

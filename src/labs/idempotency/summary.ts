@@ -3,12 +3,12 @@
 import { formatMoney } from '../../common/protocol/money.ts';
 import type { RunSummary } from '../../common/protocol/run-summary.ts';
 import { text } from '../../common/protocol/text.ts';
+import { type Operations, operationsOf, parentOf } from '../../common/run-model/operations.ts';
 import type { CheckedRun, Summarizer } from '../../course/summarize-run.ts';
 import { shop } from '../../course/workloads/orders/shop-databases.ts';
 import { checkerClaim, claim, summaryOf } from '../../course/workloads/services/run-explanation.ts';
 import { totalOf } from '../../course/workloads/summaries/customer-orders.ts';
 import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
-import { type Operations, operationsOf, parentOf } from '../../engine/checkers/core/operations.ts';
 import { answerOf, type ChargedKey, chargedKeys, finalDuplicate } from './charged-keys.ts';
 import { describeDuplicate, explainDeduplication, explainSecondCharge } from './duplicate-explanations.ts';
 import { type CompletedRequest, chargesOf, completedRequests } from './payment-history.ts';

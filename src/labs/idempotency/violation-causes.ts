@@ -3,9 +3,9 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { Fault, HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import type { Operation, Operations } from '../../engine/checkers/core/operations.ts';
-import { succeeded } from '../../engine/checkers/core/operations.ts';
-import { operationOf, writtenAt } from '../../engine/checkers/core/row-changes.ts';
+import type { Operation, Operations } from '../../common/run-model/operations.ts';
+import { succeeded } from '../../common/run-model/operations.ts';
+import { operationOf, writtenAt } from '../../common/run-model/row-changes.ts';
 import type { Charge } from './payment-history.ts';
 
 /** Explains why the instance that made the second charge did not detect the first. */

@@ -3,12 +3,12 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
+import { type Operation, type Operations, operationsOf } from '../../common/run-model/operations.ts';
+import { commandOf, lastStates } from '../../common/run-model/row-changes.ts';
 import { committedOrders } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
 import { blame, blameCommands, type Explanation } from '../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
-import { type Operation, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
-import { commandOf, lastStates } from '../../engine/checkers/core/row-changes.ts';
 import type { ExpectationReader } from '../../engine/checkers/messaging/message-effects.ts';
 import { stream } from './tables.ts';
 

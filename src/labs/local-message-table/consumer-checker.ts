@@ -2,12 +2,12 @@
 
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
+import { type Operation, operationsOf } from '../../common/run-model/operations.ts';
+import { commandOf, lastStates } from '../../common/run-model/row-changes.ts';
 import { committedOrders, type Order, withdrawalIn } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blameCommands } from '../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
-import { type Operation, operationsOf } from '../../engine/checkers/core/operations.ts';
-import { commandOf, lastStates } from '../../engine/checkers/core/row-changes.ts';
 import { checkKeyOrder } from '../../engine/checkers/messaging/per-key-order.ts';
 import { checkPoisonMessage } from '../../engine/checkers/messaging/poison-message.ts';
 import { checkDelivery } from './checker.ts';

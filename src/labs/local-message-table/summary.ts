@@ -3,6 +3,7 @@
 import type { Completion, ServerState } from '../../common/protocol/history.ts';
 import type { ComparedValue, RunSummary } from '../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { lastStates } from '../../common/run-model/row-changes.ts';
 import type { Summarizer } from '../../course/summarize-run.ts';
 import { redisBroker } from '../../course/workloads/messaging/redis-broker.ts';
 import {
@@ -16,7 +17,6 @@ import { compared, none } from '../../course/workloads/summaries/compared-values
 import { orderName } from '../../course/workloads/summaries/customer-orders.ts';
 import { toSummary } from '../../course/workloads/summaries/explanation.ts';
 import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
-import { lastStates } from '../../engine/checkers/core/row-changes.ts';
 import { parked } from './harness.ts';
 
 const [deducted, waiting, deadLettered] = [

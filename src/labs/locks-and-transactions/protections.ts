@@ -1,8 +1,8 @@
 /** Explains what kept the stock correct in a run that passed. */
 
 import { text } from '../../common/protocol/text.ts';
+import { type Operation, wasRefused } from '../../common/run-model/operations.ts';
 import { claim, type Explanation } from '../../course/workloads/services/run-explanation.ts';
-import { type Operation, wasRefused } from '../../engine/checkers/core/operations.ts';
 import { waitsOf } from '../../engine/checkers/transactions/row-lock-waits.ts';
 import { changedNoRows, readsStock, type Sales, writesStock } from './sales-history.ts';
 import { earlyUnlock } from './violation-causes.ts';

@@ -3,10 +3,10 @@
 import { isStatement } from '../../common/protocol/command-classification.ts';
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { matchesPhrase } from '../../common/protocol/sql-statements.ts';
+import { childrenOf, type Operation, type Operations, operationsOf } from '../../common/run-model/operations.ts';
+import { lastStates } from '../../common/run-model/row-changes.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { resultField } from '../../engine/checkers/core/contract.ts';
-import { childrenOf, type Operation, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
-import { lastStates } from '../../engine/checkers/core/row-changes.ts';
 import type { Purchase } from './purchase.ts';
 
 /** One call of `buy`. */

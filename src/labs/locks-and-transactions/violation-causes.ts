@@ -2,7 +2,6 @@
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import {
   isUnanswered,
   isWrite,
@@ -10,8 +9,9 @@ import {
   type Operation,
   succeeded,
   wasRefused,
-} from '../../engine/checkers/core/operations.ts';
-import { commandOf, inSameTransaction, operationOf } from '../../engine/checkers/core/row-changes.ts';
+} from '../../common/run-model/operations.ts';
+import { commandOf, inSameTransaction, operationOf } from '../../common/run-model/row-changes.ts';
+import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { waitsOf } from '../../engine/checkers/transactions/row-lock-waits.ts';
 import {
   changedNoRows,

@@ -1,11 +1,11 @@
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
+import { statesOf } from '../../common/run-model/operations.ts';
 import { defineLab } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
 import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
 import { inSequence } from '../../engine/checkers/core/combine-checks.ts';
-import { statesOf } from '../../engine/checkers/core/operations.ts';
 import { checkExclusion } from '../../engine/checkers/locks/exclusion/mutual-exclusion.ts';
 import { checkLock } from '../../engine/checkers/locks/granted-and-released.ts';
 import { checkCrashRecovery, findRecovery } from '../../engine/checkers/locks/leases/crash-recovery.ts';

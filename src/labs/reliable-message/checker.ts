@@ -6,11 +6,11 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../common/run-model/operations.ts';
 import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
 import { blame, type Explanation } from '../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
-import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
 import {
   checkUnfinished,
   findUnfinished,

@@ -2,10 +2,10 @@
 
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { activeFaults } from '../../common/run-model/history-indexes.ts';
+import { childrenOf, type Operation, type Operations } from '../../common/run-model/operations.ts';
+import { changesOf, writtenAt } from '../../common/run-model/row-changes.ts';
 import { type Claim, claim } from '../../course/workloads/services/run-explanation.ts';
-import { activeFaults } from '../../engine/checkers/core/history-indexes.ts';
-import { childrenOf, type Operation, type Operations } from '../../engine/checkers/core/operations.ts';
-import { changesOf, writtenAt } from '../../engine/checkers/core/row-changes.ts';
 import { changeIn, lineIn, sender } from './cart.ts';
 import type { Change } from './naive.ts';
 

@@ -3,10 +3,10 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { type Operation, type Operations, operationsOf } from '../../common/run-model/operations.ts';
+import { changesOf, commandOf, lastStates, writtenAt } from '../../common/run-model/row-changes.ts';
 import { blame } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
-import { type Operation, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
-import { changesOf, commandOf, lastStates, writtenAt } from '../../engine/checkers/core/row-changes.ts';
 import { changeIn, lineIn } from './cart.ts';
 import type { Change } from './naive.ts';
 

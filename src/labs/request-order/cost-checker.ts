@@ -3,10 +3,10 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
+import { operationsOf } from '../../common/run-model/operations.ts';
+import { changesOf, writtenAt } from '../../common/run-model/row-changes.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
-import { operationsOf } from '../../engine/checkers/core/operations.ts';
-import { changesOf, writtenAt } from '../../engine/checkers/core/row-changes.ts';
 import { quantile } from '../../engine/checkers/locks/waiting/polling-cost.ts';
 import { lineIn } from './cart.ts';
 import { checkCart, sentChanges } from './checker.ts';

@@ -2,10 +2,10 @@
 
 import type { Invoke, ServerState } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
+import { type Operation, statesOf, wasRefused } from '../../common/run-model/operations.ts';
+import { writtenAt } from '../../common/run-model/row-changes.ts';
 import { type Claim, claim, type Explanation } from '../../course/workloads/services/run-explanation.ts';
 import { commandPhrase } from '../../engine/checkers/core/message-formatting.ts';
-import { type Operation, statesOf, wasRefused } from '../../engine/checkers/core/operations.ts';
-import { writtenAt } from '../../engine/checkers/core/row-changes.ts';
 import { type ChangePair, describeDelay, isQueued, resendOf, sentAt, versionIn } from './change-pair.ts';
 
 const isLockCommand = ({ invoke }: Operation): boolean => invoke.key?.startsWith('lock:') === true;

@@ -3,10 +3,10 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { RunSummary } from '../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { type Operations, operationsOf, statesOf } from '../../common/run-model/operations.ts';
 import type { CheckedRun, Summarizer } from '../../course/summarize-run.ts';
 import { checkerClaim, claim, summaryOf } from '../../course/workloads/services/run-explanation.ts';
 import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
-import { type Operations, operationsOf, statesOf } from '../../engine/checkers/core/operations.ts';
 import { lineIn } from './cart.ts';
 import { pairOf } from './change-pair.ts';
 import { type SentChange, sentChanges } from './checker.ts';

@@ -3,12 +3,12 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { operationsOf } from '../../common/run-model/operations.ts';
 import { committedOrders } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blame, type Explanation } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
-import { operationsOf } from '../../engine/checkers/core/operations.ts';
 import type { Miscount } from '../../engine/checkers/messaging/exactly-once.ts';
 import { checkUnfinished } from '../../engine/checkers/transactions/unfinished-work.ts';
 import type { HalfMessage } from './harness.ts';

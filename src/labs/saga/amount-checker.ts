@@ -3,11 +3,11 @@
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { formatMoney } from '../../common/protocol/money.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { operationsOf } from '../../common/run-model/operations.ts';
+import { lastStates } from '../../common/run-model/row-changes.ts';
 import type { ShopOrder } from '../../course/workloads/orders/order-inputs.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
-import { operationsOf } from '../../engine/checkers/core/operations.ts';
-import { lastStates } from '../../engine/checkers/core/row-changes.ts';
 
 /** A number that one service's steps change. */
 interface Total {

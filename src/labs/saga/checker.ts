@@ -4,13 +4,13 @@ import { formatDuration } from '../../common/protocol/duration.ts';
 import type { Completion, HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { formatMoney } from '../../common/protocol/money.ts';
 import { text } from '../../common/protocol/text.ts';
+import { operationsOf } from '../../common/run-model/operations.ts';
+import { changesOf, operationOf } from '../../common/run-model/row-changes.ts';
 import { requireCompleted } from '../../course/workloads/orders/order-checker.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blame, blameCommands } from '../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
-import { operationsOf } from '../../engine/checkers/core/operations.ts';
-import { changesOf, operationOf } from '../../engine/checkers/core/row-changes.ts';
 import {
   checkAtomicity,
   type Transactions,

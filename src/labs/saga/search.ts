@@ -2,14 +2,14 @@
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
+import { type Completed, type Operation, operationsOf } from '../../common/run-model/operations.ts';
+import { lastStates } from '../../common/run-model/row-changes.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { orderInputs, orderServed, type ShopOrder, withFullStock } from '../../course/workloads/orders/order-inputs.ts';
 import { stillInProgress } from '../../course/workloads/services/service-search.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
 import { resultField } from '../../engine/checkers/core/contract.ts';
-import { type Completed, type Operation, operationsOf } from '../../engine/checkers/core/operations.ts';
-import { lastStates } from '../../engine/checkers/core/row-changes.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { succeeds } from '../../engine/search/workload/process-tracker.ts';
 import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';

@@ -3,6 +3,7 @@
 import { formatMoney } from '../../common/protocol/money.ts';
 import type { ComparedValue, RunSummary } from '../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { childrenOf } from '../../common/run-model/operations.ts';
 import type { Summarizer } from '../../course/summarize-run.ts';
 import { isPaid, isPlaced, numberIn, type Order, statusOf } from '../../course/workloads/orders/summary/order-run.ts';
 import {
@@ -21,7 +22,6 @@ import {
 } from '../../course/workloads/orders/summary/order-values.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
-import { childrenOf } from '../../engine/checkers/core/operations.ts';
 import { anomaliesOf } from '../../engine/checkers/transactions/saga-isolation.ts';
 import { isolation } from './checker.ts';
 import { failureRules } from './summary/failures.ts';

@@ -2,10 +2,10 @@
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
+import { operationsOf } from '../../common/run-model/operations.ts';
 import { blame } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
-import { operationsOf } from '../../engine/checkers/core/operations.ts';
 import { operations as all } from './operations.ts';
 import { checkReportLines, linesOf } from './report-content-checker.ts';
 import { findReportFailure } from './report-failure-checker.ts';

@@ -2,10 +2,10 @@
 
 import type { RunSummary } from '../../common/protocol/run-summary.ts';
 import { text } from '../../common/protocol/text.ts';
+import { statesOf } from '../../common/run-model/operations.ts';
 import type { CheckedRun } from '../../course/summarize-run.ts';
 import { checkerClaim, claim, summaryOf } from '../../course/workloads/services/run-explanation.ts';
 import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
-import { statesOf } from '../../engine/checkers/core/operations.ts';
 import { findWrongCell } from './report-content-checker.ts';
 import { type ComparedReport, callsOf, callsRow, describeOutage, linesRow, splitBefore } from './report-facts.ts';
 import { deniedTable, ownerOf } from './report-history.ts';

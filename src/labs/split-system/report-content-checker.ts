@@ -1,9 +1,9 @@
 /** Compares a report's lines with the expected lines. Lines can be matched even if some of their fields are null. */
 
 import { text } from '../../common/protocol/text.ts';
+import { lastCommandOf, type Operations } from '../../common/run-model/operations.ts';
 import { blame } from '../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
-import { lastCommandOf, type Operations } from '../../engine/checkers/core/operations.ts';
 import type { Line } from './naive.ts';
 import { columnOwners, type Report } from './report-history.ts';
 

@@ -3,9 +3,9 @@
 import type { Completion, HistoryEvent, Invoke } from '../../common/protocol/history.ts';
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { activeFaults } from '../../common/run-model/history-indexes.ts';
 import { type Claim, claim } from '../../course/workloads/services/run-explanation.ts';
 import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
-import { activeFaults } from '../../engine/checkers/core/history-indexes.ts';
 import { maxCalls } from './checker.ts';
 import { linesOf } from './report-content-checker.ts';
 import { isCall, type Report } from './report-history.ts';

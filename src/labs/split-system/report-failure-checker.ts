@@ -2,9 +2,9 @@
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
+import { operationsOf } from '../../common/run-model/operations.ts';
 import { blame } from '../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
-import { operationsOf } from '../../engine/checkers/core/operations.ts';
 import { deniedTable, isCall, ownerOf, type Report } from './report-history.ts';
 
 /** Returns the violation for a failed report, or undefined if the report was generated. */

@@ -1,8 +1,8 @@
 /** Reads a run's reports from its history, each with the expected result that `dba` computed right afterward. */
 
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
-import { IntervalIndex, memoized } from '../../engine/checkers/core/interval-index.ts';
-import { childrenOf, type Operation, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
+import { IntervalIndex, memoized } from '../../common/run-model/interval-index.ts';
+import { childrenOf, type Operation, type Operations, operationsOf } from '../../common/run-model/operations.ts';
 import type { Line } from './naive.ts';
 import type { Owner } from './tables.ts';
 

@@ -5,8 +5,8 @@
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
+import { childrenOf, type Operation, operationsOf } from '../../common/run-model/operations.ts';
 import { type CheckResult, inconclusive } from '../../engine/checkers/core/check-result.ts';
-import { childrenOf, type Operation, operationsOf } from '../../engine/checkers/core/operations.ts';
 import { monolithOperations, operations, type ServiceOperation } from './operations.ts';
 
 export interface Impact {

@@ -3,6 +3,8 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { lastCommandOf, operationsOf } from '../../common/run-model/operations.ts';
+import { lastStates } from '../../common/run-model/row-changes.ts';
 import { requireCompleted } from '../../course/workloads/orders/order-checker.ts';
 import { shopServices } from '../../course/workloads/orders/shop-databases.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
@@ -10,8 +12,6 @@ import { blame } from '../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
 import { formatList, formatTimes } from '../../engine/checkers/core/message-formatting.ts';
-import { lastCommandOf, operationsOf } from '../../engine/checkers/core/operations.ts';
-import { lastStates } from '../../engine/checkers/core/row-changes.ts';
 import { checkExactlyOnce } from '../../engine/checkers/messaging/exactly-once.ts';
 import { committed } from '../../engine/checkers/messaging/message-effects.ts';
 import {

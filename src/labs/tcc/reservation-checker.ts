@@ -4,11 +4,11 @@ import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { formatMoney } from '../../common/protocol/money.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../common/run-model/operations.ts';
+import { type Change, changesOf, commandOf, operationOf } from '../../common/run-model/row-changes.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blame, blameCommands } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
-import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../engine/checkers/core/operations.ts';
-import { type Change, changesOf, commandOf, operationOf } from '../../engine/checkers/core/row-changes.ts';
 import { checkUnfinished, findUnfinished, type OpenItem } from '../../engine/checkers/transactions/unfinished-work.ts';
 
 /** Money is in cents. */

@@ -1,13 +1,13 @@
 /** The fault search for TCC account services. */
 
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
+import { operationsOf, type Operation as RecordedOperation } from '../../common/run-model/operations.ts';
+import { lastStates } from '../../common/run-model/row-changes.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { orderInputs, orderServed, type ShopOrder, withFullStock } from '../../course/workloads/orders/order-inputs.ts';
 import { openKeys, recoverUntilClosed, stillInProgress } from '../../course/workloads/services/service-search.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
-import { operationsOf, type Operation as RecordedOperation } from '../../engine/checkers/core/operations.ts';
-import { lastStates } from '../../engine/checkers/core/row-changes.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { succeeds } from '../../engine/search/workload/process-tracker.ts';
 import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';

@@ -1,8 +1,8 @@
 /** Decides whether order requests were served, without scanning the whole history for each request. */
 
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
-import { cachedByHistory } from '../../../engine/checkers/core/history-indexes.ts';
-import type { Completed } from '../../../engine/checkers/core/operations.ts';
+import { cachedByHistory } from '../../../common/run-model/history-indexes.ts';
+import type { Completed } from '../../../common/run-model/operations.ts';
 import { type Order, orderCommitted } from './stock-withdrawals.ts';
 
 /** Returns the strings in a row key or a status check that could be order IDs. */

@@ -2,7 +2,7 @@
 
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import type { DataAnnotations } from '../../../common/protocol/lab-data-annotations.ts';
-import type { Completed } from '../../../engine/checkers/core/operations.ts';
+import type { Completed } from '../../../common/run-model/operations.ts';
 import { committed, type Effect } from '../../../engine/checkers/messaging/message-effects.ts';
 import { shop } from '../orders/shop-databases.ts';
 import { rowOf } from '../services/table-rows.ts';

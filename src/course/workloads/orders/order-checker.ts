@@ -2,9 +2,9 @@
 
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
+import { lastStates } from '../../../common/run-model/row-changes.ts';
 import type { CheckResult } from '../../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../../engine/checkers/core/combine-checks.ts';
-import { lastStates } from '../../../engine/checkers/core/row-changes.ts';
 import {
   checkAtomicity,
   type TransactionOutcome,

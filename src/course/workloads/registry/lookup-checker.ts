@@ -6,10 +6,10 @@
 import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
+import { childrenOf, lastCommandOf, type Operations, operationsOf } from '../../../common/run-model/operations.ts';
 import { blame } from '../../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../../engine/checkers/core/check-result.ts';
 import { formatList } from '../../../engine/checkers/core/message-formatting.ts';
-import { childrenOf, lastCommandOf, type Operations, operationsOf } from '../../../engine/checkers/core/operations.ts';
 import { type Cluster, clusterOf, electionOf, type Lookup, lookupsOf } from './lookup-history.ts';
 import type { Registry } from './registry.ts';
 

@@ -3,9 +3,9 @@
 import type { Fault, HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import type { ComparedValue } from '../../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
-import { activeFaults } from '../../../engine/checkers/core/history-indexes.ts';
-import { IntervalIndex } from '../../../engine/checkers/core/interval-index.ts';
-import { childrenOf, type Operation, operationsOf, statesOf } from '../../../engine/checkers/core/operations.ts';
+import { activeFaults } from '../../../common/run-model/history-indexes.ts';
+import { IntervalIndex } from '../../../common/run-model/interval-index.ts';
+import { childrenOf, type Operation, operationsOf, statesOf } from '../../../common/run-model/operations.ts';
 import { compared, none } from '../summaries/compared-values.ts';
 import { type Lookup, lookupsOf } from './lookup-history.ts';
 import type { Registry } from './registry.ts';

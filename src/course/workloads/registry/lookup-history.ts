@@ -1,8 +1,8 @@
 /** Reads the history of a registry lab: the servers' addresses and roles, and the response to each lookup. */
 
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
-import { activeFaults, type FaultAt, statesByService } from '../../../engine/checkers/core/history-indexes.ts';
-import { type Operation, operationsOf, statesOf } from '../../../engine/checkers/core/operations.ts';
+import { activeFaults, type FaultAt, statesByService } from '../../../common/run-model/history-indexes.ts';
+import { type Operation, operationsOf, statesOf } from '../../../common/run-model/operations.ts';
 import { clientOf, hasAddress, type Registry, roleKey } from './registry.ts';
 
 /** A completed lookup. */

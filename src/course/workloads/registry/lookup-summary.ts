@@ -3,7 +3,7 @@
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import type { ComparedValue } from '../../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
-import { type Operation, statesOf } from '../../../engine/checkers/core/operations.ts';
+import { type Operation, statesOf } from '../../../common/run-model/operations.ts';
 import type { Lab } from '../../lab.ts';
 import type { CheckedRun, Summarizer } from '../../summarize-run.ts';
 import { type Claim, checkerClaim, claim, summaryOf } from '../services/run-explanation.ts';

@@ -2,9 +2,9 @@
 
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { text } from '../../../common/protocol/text.ts';
+import { childrenOf, type Operation, operationsOf } from '../../../common/run-model/operations.ts';
 import { blame } from '../../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../../engine/checkers/core/check-result.ts';
-import { childrenOf, type Operation, operationsOf } from '../../../engine/checkers/core/operations.ts';
 import { lookupsOf } from './lookup-history.ts';
 import type { Registry } from './registry.ts';
 

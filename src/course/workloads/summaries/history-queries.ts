@@ -1,7 +1,7 @@
 /** History queries that the summaries of several labs share. */
 
 import type { Fault, HistoryEvent } from '../../../common/protocol/history.ts';
-import { childrenOf, type Operation, type Operations } from '../../../engine/checkers/core/operations.ts';
+import { childrenOf, type Operation, type Operations } from '../../../common/run-model/operations.ts';
 
 /** Returns a command's SQL, or an empty string if the command is not a statement. */
 export function sqlOf({ invoke: { operation, value } }: Operation): string {

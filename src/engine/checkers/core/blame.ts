@@ -1,8 +1,8 @@
 /** Attributes a violation to an operation and a source line. */
 import type { HistoryEvent, SourceLine } from '../../../common/protocol/history.ts';
 import type { Text } from '../../../common/protocol/text.ts';
+import { lineOf, type Operation, type Operations, operationsOf } from '../../../common/run-model/operations.ts';
 import type { CheckResult } from './check-result.ts';
-import { lineOf, type Operation, type Operations, operationsOf } from './operations.ts';
 
 /** The cause of a violation and, if known, the operation responsible for it. */
 export interface Explanation {

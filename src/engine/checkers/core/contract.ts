@@ -1,9 +1,7 @@
 /** Checks what an exercise promises about each result, in addition to the lab's invariants. */
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
-import { blame } from './blame.ts';
-import type { CheckResult } from './check-result.ts';
-import { IntervalIndex } from './interval-index.ts';
+import { IntervalIndex } from '../../../common/run-model/interval-index.ts';
 import {
   type Completed,
   childrenOf,
@@ -11,7 +9,9 @@ import {
   type Operation,
   type Operations,
   operationsOf,
-} from './operations.ts';
+} from '../../../common/run-model/operations.ts';
+import { blame } from './blame.ts';
+import type { CheckResult } from './check-result.ts';
 
 export interface Contract {
   /** For each operation of the code under test, the values that one field of its result may have. */

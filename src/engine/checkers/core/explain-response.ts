@@ -2,9 +2,9 @@
 
 import { serverName } from '../../../common/protocol/server-kinds.ts';
 import { text } from '../../../common/protocol/text.ts';
+import { lastCommandOf, type Operations } from '../../../common/run-model/operations.ts';
 import { blame, type Explanation } from './blame.ts';
 import { commandPhrase } from './message-formatting.ts';
-import { lastCommandOf, type Operations } from './operations.ts';
 
 /**
  * Attributes a violation to an operation's last command. A cause is reported in two cases: the server refused that

@@ -2,12 +2,24 @@ import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke, ServerState } from '../../../common/protocol/history.ts';
 import { serverName } from '../../../common/protocol/server-kinds.ts';
 import { text } from '../../../common/protocol/text.ts';
+import { indexStates, operationsByProcess } from '../../../common/run-model/history-indexes.ts';
+import {
+  type GroupedIndex,
+  type IntervalIndex,
+  indexByGroup,
+  indexByTime,
+} from '../../../common/run-model/interval-index.ts';
+import {
+  childrenOf,
+  type Operation,
+  type Operations,
+  operationsOf,
+  statesOf,
+  wasRefused,
+} from '../../../common/run-model/operations.ts';
 import { blame } from '../core/blame.ts';
 import { type CheckResult, inconclusive, type LockChecker } from '../core/check-result.ts';
 import { explainResponse } from '../core/explain-response.ts';
-import { indexStates, operationsByProcess } from '../core/history-indexes.ts';
-import { type GroupedIndex, type IntervalIndex, indexByGroup, indexByTime } from '../core/interval-index.ts';
-import { childrenOf, type Operation, type Operations, operationsOf, statesOf, wasRefused } from '../core/operations.ts';
 import { checkMissingLease } from './leases/missing-lease.ts';
 import { withInferredOwners } from './model/infer-owners.ts';
 import { type Acquisition, acquisitionsOf, type Grant, withGrantedLeases } from './model/server-grants.ts';

@@ -3,10 +3,8 @@ import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { Fault, HistoryEvent } from '../../../common/protocol/history.ts';
 import { serverErrorIn } from '../../../common/protocol/server-errors.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
-import { blame } from '../core/blame.ts';
-import { type CheckResult, inconclusive } from '../core/check-result.ts';
-import { cachedByHistory, statesByService } from '../core/history-indexes.ts';
-import { IntervalIndex, indexByGroup, indexByTime } from '../core/interval-index.ts';
+import { cachedByHistory, statesByService } from '../../../common/run-model/history-indexes.ts';
+import { IntervalIndex, indexByGroup, indexByTime } from '../../../common/run-model/interval-index.ts';
 import {
   type Completed,
   childrenOf,
@@ -17,7 +15,9 @@ import {
   operationsNamed,
   operationsOf,
   successfulAcquires,
-} from '../core/operations.ts';
+} from '../../../common/run-model/operations.ts';
+import { blame } from '../core/blame.ts';
+import { type CheckResult, inconclusive } from '../core/check-result.ts';
 import { quorumOf } from './quorum/majority-view.ts';
 
 /** A slower response may exceed the client's own timeout, in ns. Quorum locks use very short timeouts. */

@@ -4,10 +4,16 @@
  */
 
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import { longestFaultFree } from '../../../common/run-model/fault-intervals.ts';
+import { faultsByProcess, indexStates } from '../../../common/run-model/history-indexes.ts';
+import {
+  childrenOf,
+  observerLag,
+  operationsOf,
+  statesOf,
+  successfulAcquires,
+} from '../../../common/run-model/operations.ts';
 import type { CheckResult } from '../core/check-result.ts';
-import { longestFaultFree } from '../core/fault-intervals.ts';
-import { faultsByProcess, indexStates } from '../core/history-indexes.ts';
-import { childrenOf, observerLag, operationsOf, statesOf, successfulAcquires } from '../core/operations.ts';
 import { checkExclusion } from './exclusion/mutual-exclusion.ts';
 import { checkLock } from './granted-and-released.ts';
 import { checkLeaseValidity } from './leases/overstated-lease.ts';

@@ -2,12 +2,12 @@
 import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { text } from '../../../common/protocol/text.ts';
+import { faultIntervalsOf } from '../../../common/run-model/fault-intervals.ts';
+import { operationsByProcess } from '../../../common/run-model/history-indexes.ts';
+import { indexByTime, memoized } from '../../../common/run-model/interval-index.ts';
+import { childrenOf, type Operation, operationsOf, statesOf } from '../../../common/run-model/operations.ts';
 import { blame } from '../core/blame.ts';
 import type { CheckResult } from '../core/check-result.ts';
-import { faultIntervalsOf } from '../core/fault-intervals.ts';
-import { operationsByProcess } from '../core/history-indexes.ts';
-import { indexByTime, memoized } from '../core/interval-index.ts';
-import { childrenOf, type Operation, operationsOf, statesOf } from '../core/operations.ts';
 import { turnsAtOneServer } from './fencing/lock-turns.ts';
 
 /** Work that is interrupted within this time, in ns, was refused from the start. */

@@ -1,10 +1,10 @@
 import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
+import { lastCommandOf, operationsOf } from '../../../common/run-model/operations.ts';
+import { commandOf } from '../../../common/run-model/row-changes.ts';
 import { blame, blameCommands } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
-import { lastCommandOf, operationsOf } from '../core/operations.ts';
-import { commandOf } from '../core/row-changes.ts';
 import {
   confirmingOperation,
   type EffectReader,

@@ -1,8 +1,8 @@
 /** Extracts the observed and expected effects of messages and requests from a history. */
 import type { HistoryEvent, Invoke, ServerState } from '../../../common/protocol/history.ts';
-import type { Operation, Operations } from '../core/operations.ts';
-import { operationsOf } from '../core/operations.ts';
-import { changesOf, commandOf, operationOf } from '../core/row-changes.ts';
+import type { Operation, Operations } from '../../../common/run-model/operations.ts';
+import { operationsOf } from '../../../common/run-model/operations.ts';
+import { changesOf, commandOf, operationOf } from '../../../common/run-model/row-changes.ts';
 
 /** The effect of a message or request, as shown by a row change. */
 export interface Effect {

@@ -2,11 +2,11 @@
 
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { text } from '../../../common/protocol/text.ts';
+import { IntervalIndex } from '../../../common/run-model/interval-index.ts';
+import { operationsOf } from '../../../common/run-model/operations.ts';
+import { commandOf } from '../../../common/run-model/row-changes.ts';
 import { blameCommands } from '../core/blame.ts';
 import type { CheckResult } from '../core/check-result.ts';
-import { IntervalIndex } from '../core/interval-index.ts';
-import { operationsOf } from '../core/operations.ts';
-import { commandOf } from '../core/row-changes.ts';
 import { type EffectReader, effectsOf } from './message-effects.ts';
 
 /**

@@ -1,11 +1,11 @@
 import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { text } from '../../../common/protocol/text.ts';
+import { type Operation, operationsOf } from '../../../common/run-model/operations.ts';
+import { commandOf } from '../../../common/run-model/row-changes.ts';
 import { blameCommands } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
 import { formatCount, formatList, formatTimes } from '../core/message-formatting.ts';
-import { type Operation, operationsOf } from '../core/operations.ts';
-import { commandOf } from '../core/row-changes.ts';
 import { type EffectReader, effectsOf } from './message-effects.ts';
 
 /** Options for checking that a poison message is dead-lettered without blocking other keys. */

@@ -7,6 +7,14 @@
 import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke, Life, ServerState } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
+import {
+  exitAfter,
+  lastCommandOf,
+  type Operation,
+  type Operations,
+  operationsOf,
+} from '../../../common/run-model/operations.ts';
+import { lastStates } from '../../../common/run-model/row-changes.ts';
 import { blame } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
 import {
@@ -17,8 +25,6 @@ import {
   formatStore,
   joinSentences,
 } from '../core/message-formatting.ts';
-import { exitAfter, lastCommandOf, type Operation, type Operations, operationsOf } from '../core/operations.ts';
-import { lastStates } from '../core/row-changes.ts';
 
 /** The state of one transaction branch, as recorded in a row. */
 export interface BranchState {

@@ -1,11 +1,11 @@
 import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
+import { exitAfter, mentionsTransaction, type Operation, operationsOf } from '../../../common/run-model/operations.ts';
+import { lastStates } from '../../../common/run-model/row-changes.ts';
 import { blame } from '../core/blame.ts';
 import { type CheckResult, passed } from '../core/check-result.ts';
 import { commandPhrase, formatProcess } from '../core/message-formatting.ts';
-import { exitAfter, mentionsTransaction, type Operation, operationsOf } from '../core/operations.ts';
-import { lastStates } from '../core/row-changes.ts';
 import { longestWait, type Wait, waitsOf } from './row-lock-waits.ts';
 
 /**

@@ -2,10 +2,10 @@
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { formatMoney } from '../../../common/protocol/money.ts';
 import { text } from '../../../common/protocol/text.ts';
+import { operationsOf } from '../../../common/run-model/operations.ts';
+import { commandOf, lastStates } from '../../../common/run-model/row-changes.ts';
 import { blameCommands } from '../core/blame.ts';
 import type { CheckResult } from '../core/check-result.ts';
-import { operationsOf } from '../core/operations.ts';
-import { commandOf, lastStates } from '../core/row-changes.ts';
 
 /** An amount in cents that must have left one account and, unless it is kept elsewhere, reached another. */
 export interface Transfer {

@@ -4,11 +4,11 @@ import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { formatMoney } from '../../../common/protocol/money.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
+import { type Operation, operationsOf } from '../../../common/run-model/operations.ts';
+import { type Change, changesOf, commandOf, rowId } from '../../../common/run-model/row-changes.ts';
 import { blameCommands } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
 import { commandPhrase } from '../core/message-formatting.ts';
-import { type Operation, operationsOf } from '../core/operations.ts';
-import { type Change, changesOf, commandOf, rowId } from '../core/row-changes.ts';
 
 /** Lab-specific rules for reading account balances from a history. */
 export interface Money {

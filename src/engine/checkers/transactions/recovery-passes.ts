@@ -3,12 +3,18 @@
 import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke, ServerState } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
+import { IntervalIndex, indexByTime, memoized } from '../../../common/run-model/interval-index.ts';
+import {
+  childrenOf,
+  mentionsTransaction,
+  type Operation,
+  type Operations,
+  operationsOf,
+} from '../../../common/run-model/operations.ts';
+import { rowId } from '../../../common/run-model/row-changes.ts';
 import { blameCommands } from '../core/blame.ts';
 import type { CheckResult } from '../core/check-result.ts';
-import { IntervalIndex, indexByTime, memoized } from '../core/interval-index.ts';
 import { commandPhrase, formatStore } from '../core/message-formatting.ts';
-import { childrenOf, mentionsTransaction, type Operation, type Operations, operationsOf } from '../core/operations.ts';
-import { rowId } from '../core/row-changes.ts';
 
 /** How long a pass may take, in milliseconds. */
 export const recoveryLimit = 10_000;

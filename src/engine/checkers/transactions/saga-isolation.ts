@@ -7,12 +7,17 @@
 import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
+import {
+  type IntervalIndex,
+  indexByGroup,
+  indexIntervals,
+  memoized,
+} from '../../../common/run-model/interval-index.ts';
+import { type Operation, observerLag, operationsOf } from '../../../common/run-model/operations.ts';
+import { changesOf, commandOf, operationOf, rowId } from '../../../common/run-model/row-changes.ts';
 import { blame, blameCommands } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
-import { type IntervalIndex, indexByGroup, indexIntervals, memoized } from '../core/interval-index.ts';
 import { formatProcess } from '../core/message-formatting.ts';
-import { type Operation, observerLag, operationsOf } from '../core/operations.ts';
-import { changesOf, commandOf, operationOf, rowId } from '../core/row-changes.ts';
 
 /** A local transaction that ran as part of a saga. */
 export interface SagaStep {

@@ -4,11 +4,16 @@ import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { serverName } from '../../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
+import {
+  mentionsTransaction,
+  type Operation,
+  type Operations,
+  operationsOf,
+} from '../../../common/run-model/operations.ts';
+import { commandOf, rowId } from '../../../common/run-model/row-changes.ts';
 import { blameCommands } from '../core/blame.ts';
 import { type CheckResult, passed } from '../core/check-result.ts';
 import { formatStore } from '../core/message-formatting.ts';
-import { mentionsTransaction, type Operation, type Operations, operationsOf } from '../core/operations.ts';
-import { commandOf, rowId } from '../core/row-changes.ts';
 import { longestWait, waitsOf } from './row-lock-waits.ts';
 
 /** An item on a server that still needs to be resolved. */

@@ -4,10 +4,10 @@
  * first violation so that later requests cannot repair the damage.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { type Operation, operationsOf } from '../../../common/run-model/operations.ts';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { isLatestServed, probeDelays } from '../../checkers/core/contract.ts';
 import { needsFinishedRun } from '../../checkers/core/interrupted-run.ts';
-import { type Operation, operationsOf } from '../../checkers/core/operations.ts';
 import type { Checker } from '../../plan.ts';
 import { ClientError } from '../../processes/client-errors.ts';
 import type { Stage } from '../../stage/stage.ts';

@@ -1,10 +1,10 @@
 /** Explains why an order disagrees with its payment, did not ship exactly once, or was notified too often. */
 
 import { text } from '../../../common/protocol/text.ts';
+import { type Operation, parentOf, succeeded } from '../../../common/run-model/operations.ts';
+import { inSameTransaction, operationOf, writtenAt } from '../../../common/run-model/row-changes.ts';
 import { faultOn, faultSentence } from '../../../course/workloads/messaging/summaries/faults.ts';
 import { checkerCause, type Explanation } from '../../../course/workloads/summaries/explanation.ts';
-import { type Operation, parentOf, succeeded } from '../../../engine/checkers/core/operations.ts';
-import { inSameTransaction, operationOf, writtenAt } from '../../../engine/checkers/core/row-changes.ts';
 import { receiver, sender } from '../harness.ts';
 import { orderIn } from '../tables.ts';
 import { failureOf, type PaymentTrace, type TracedRun } from './payment-traces.ts';

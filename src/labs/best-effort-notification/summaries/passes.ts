@@ -1,12 +1,12 @@
 /** Explains what protected a payment's notification, or why it got through only by luck. */
 
 import { type Text, text } from '../../../common/protocol/text.ts';
+import { childrenOf, succeeded } from '../../../common/run-model/operations.ts';
+import { inSameTransaction, operationOf, writtenAt } from '../../../common/run-model/row-changes.ts';
 import { faultOn, faultSentence } from '../../../course/workloads/messaging/summaries/faults.ts';
 import type { Explanation } from '../../../course/workloads/summaries/explanation.ts';
 import { handlerOf, sqlOf } from '../../../course/workloads/summaries/history-queries.ts';
 import { formatCount } from '../../../engine/checkers/core/message-formatting.ts';
-import { childrenOf, succeeded } from '../../../engine/checkers/core/operations.ts';
-import { inSameTransaction, operationOf, writtenAt } from '../../../engine/checkers/core/row-changes.ts';
 import { receiver, sender } from '../harness.ts';
 import { attemptsOf } from '../retry-checker.ts';
 import { failureOf, type PaymentTrace, type TracedRun } from './payment-traces.ts';

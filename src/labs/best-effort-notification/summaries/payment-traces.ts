@@ -2,6 +2,8 @@
 
 import type { Fault, ServerState } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
+import { type Operation, type Operations, operationsOf, succeeded } from '../../../common/run-model/operations.ts';
+import { changesOf, operationOf } from '../../../common/run-model/row-changes.ts';
 import type { CheckedRun } from '../../../course/summarize-run.ts';
 import {
   type FaultPeriod,
@@ -10,8 +12,6 @@ import {
   faultPeriods,
 } from '../../../course/workloads/messaging/summaries/faults.ts';
 import { handlerOf } from '../../../course/workloads/summaries/history-queries.ts';
-import { type Operation, type Operations, operationsOf, succeeded } from '../../../engine/checkers/core/operations.ts';
-import { changesOf, operationOf } from '../../../engine/checkers/core/row-changes.ts';
 import { link, notifyCall, receiver, sender } from '../harness.ts';
 import type { Payment } from '../naive.ts';
 import { attemptsOf } from '../retry-checker.ts';

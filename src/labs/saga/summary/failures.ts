@@ -3,6 +3,7 @@
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import type { MissingCall } from '../../../common/protocol/run-summary.ts';
 import { text } from '../../../common/protocol/text.ts';
+import { childrenOf, succeeded } from '../../../common/run-model/operations.ts';
 import {
   crashDuring,
   disruptionOf,
@@ -15,7 +16,6 @@ import {
 import type { Rule } from '../../../course/workloads/orders/summary/order-summary.ts';
 import { handlerOf, sqlOf } from '../../../course/workloads/summaries/history-queries.ts';
 import { formatCount, joinSentences } from '../../../engine/checkers/core/message-formatting.ts';
-import { childrenOf, succeeded } from '../../../engine/checkers/core/operations.ts';
 import {
   callsOf,
   charge,

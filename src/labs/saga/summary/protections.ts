@@ -1,6 +1,7 @@
 /** Explains what kept the sagas of a passing run consistent. */
 
 import { text } from '../../../common/protocol/text.ts';
+import { childrenOf, isUnanswered, succeeded } from '../../../common/run-model/operations.ts';
 import {
   crashDuring,
   disruptionOf,
@@ -12,7 +13,6 @@ import type { Rule } from '../../../course/workloads/orders/summary/order-summar
 import { handlerOf, sqlOf } from '../../../course/workloads/summaries/history-queries.ts';
 import { resultField } from '../../../engine/checkers/core/contract.ts';
 import { formatList, joinSentences } from '../../../engine/checkers/core/message-formatting.ts';
-import { childrenOf, isUnanswered, succeeded } from '../../../engine/checkers/core/operations.ts';
 import {
   callsOf,
   charge,

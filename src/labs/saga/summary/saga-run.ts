@@ -2,10 +2,10 @@
 
 import type { ServerState } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
+import type { Operation } from '../../../common/run-model/operations.ts';
 import type { CheckedRun } from '../../../course/summarize-run.ts';
 import { type Order, type OrderRun, readOrderRun } from '../../../course/workloads/orders/summary/order-run.ts';
 import { resultField } from '../../../engine/checkers/core/contract.ts';
-import type { Operation } from '../../../engine/checkers/core/operations.ts';
 import { transactions } from '../checker.ts';
 
 export interface Step {

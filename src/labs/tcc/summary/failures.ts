@@ -1,11 +1,11 @@
 /** Explains how the account service mishandled a Try, Confirm or Cancel. */
 
 import { text } from '../../../common/protocol/text.ts';
+import { succeeded } from '../../../common/run-model/operations.ts';
 import { disruptionOf, endOf, isPaid } from '../../../course/workloads/orders/summary/order-run.ts';
 import type { Rule } from '../../../course/workloads/orders/summary/order-summary.ts';
 import { resultField } from '../../../engine/checkers/core/contract.ts';
 import { formatTimes, joinSentences } from '../../../engine/checkers/core/message-formatting.ts';
-import { succeeded } from '../../../engine/checkers/core/operations.ts';
 import { explainRepeat, raceEvidence, requestsOf, type TccRun } from './tcc-run.ts';
 
 const appliedTwice =

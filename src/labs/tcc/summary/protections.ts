@@ -1,12 +1,12 @@
 /** Explains what kept the reservations of a passing run correct. */
 
 import { text } from '../../../common/protocol/text.ts';
+import { childrenOf, succeeded } from '../../../common/run-model/operations.ts';
 import { endOf } from '../../../course/workloads/orders/summary/order-run.ts';
 import type { Rule } from '../../../course/workloads/orders/summary/order-summary.ts';
 import { sqlOf } from '../../../course/workloads/summaries/history-queries.ts';
 import { resultField } from '../../../engine/checkers/core/contract.ts';
 import { joinSentences } from '../../../engine/checkers/core/message-formatting.ts';
-import { childrenOf, succeeded } from '../../../engine/checkers/core/operations.ts';
 import { explainRepeat, raceEvidence, requestsOf, type TccRun } from './tcc-run.ts';
 
 const blockedLateTry: Rule<TccRun> = (run, order) => {

@@ -2,6 +2,9 @@
 
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
+import type { Operation } from '../../../common/run-model/operations.ts';
+import { succeeded } from '../../../common/run-model/operations.ts';
+import { type Change, operationOf, writtenAt } from '../../../common/run-model/row-changes.ts';
 import type { CheckedRun } from '../../../course/summarize-run.ts';
 import {
   crashDuring,
@@ -12,9 +15,6 @@ import {
   readOrderRun,
 } from '../../../course/workloads/orders/summary/order-run.ts';
 import { rowOf } from '../../../course/workloads/services/table-rows.ts';
-import type { Operation } from '../../../engine/checkers/core/operations.ts';
-import { succeeded } from '../../../engine/checkers/core/operations.ts';
-import { type Change, operationOf, writtenAt } from '../../../engine/checkers/core/row-changes.ts';
 import { transactions } from '../checker.ts';
 import { branchOf, reservedBy } from '../reservation-checker.ts';
 

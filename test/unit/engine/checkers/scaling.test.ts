@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { HistoryEvent, Invoke } from '../../../../src/common/protocol/history.ts';
-import { IntervalIndex } from '../../../../src/engine/checkers/core/interval-index.ts';
-import { lineOf, operationsOf } from '../../../../src/engine/checkers/core/operations.ts';
+import { IntervalIndex } from '../../../../src/common/run-model/interval-index.ts';
+import { lineOf, operationsOf } from '../../../../src/common/run-model/operations.ts';
 import { checkFailFast } from '../../../../src/engine/checkers/locks/quorum/fail-fast.ts';
 import { labs } from '../../../../src/labs/index.ts';
 import { type CheckerCase, checkerCases, repeated } from '../../../support/repeated-history.ts';

@@ -2,9 +2,9 @@
 
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import { indexStates } from '../../../../engine/checkers/core/history-indexes.ts';
+import { indexStates } from '../../../../common/run-model/history-indexes.ts';
+import { isUnanswered } from '../../../../common/run-model/operations.ts';
 import { commandName, formatTimes } from '../../../../engine/checkers/core/message-formatting.ts';
-import { isUnanswered } from '../../../../engine/checkers/core/operations.ts';
 import { findRecovery } from '../../../../engine/checkers/locks/leases/crash-recovery.ts';
 import { queueOf } from '../../../../engine/checkers/locks/model/znode-queue.ts';
 import { findUnknownGrants, isSelfWait } from '../../../../engine/checkers/locks/waiting/waiting-for-own-lock.ts';

@@ -2,9 +2,9 @@
 
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
+import { type Operation, observerLag } from '../../../../common/run-model/operations.ts';
 import { explainResponse } from '../../../../engine/checkers/core/explain-response.ts';
 import { commandName } from '../../../../engine/checkers/core/message-formatting.ts';
-import { type Operation, observerLag } from '../../../../engine/checkers/core/operations.ts';
 import { acquiredEvent, callsOf, commandsOf, type Finding, type LockRun } from './lock-run.ts';
 import { explainTakeover, isUnfenced, sentWrite } from './takeovers.ts';
 

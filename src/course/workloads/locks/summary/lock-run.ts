@@ -2,15 +2,15 @@
 
 import type { Fault, HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
 import type { Text } from '../../../../common/protocol/text.ts';
-import { operationsByProcess } from '../../../../engine/checkers/core/history-indexes.ts';
-import { byLeader } from '../../../../engine/checkers/core/leader-view.ts';
+import { operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
 import {
   childrenOf,
   type Operation,
   type Operations,
   operationsOf,
   statesOf,
-} from '../../../../engine/checkers/core/operations.ts';
+} from '../../../../common/run-model/operations.ts';
+import { byLeader } from '../../../../engine/checkers/core/leader-view.ts';
 import { analyzeBelievedHolds } from '../../../../engine/checkers/locks/model/hold-intervals.ts';
 import { withInferredOwners } from '../../../../engine/checkers/locks/model/infer-owners.ts';
 import { type Acquisition, acquisitionsOf } from '../../../../engine/checkers/locks/model/server-grants.ts';

@@ -1,9 +1,9 @@
 /** Explains how a quorum lock survived masters that were down, slow or restarted. */
 
 import { text } from '../../../../common/protocol/text.ts';
-import { activeFaults } from '../../../../engine/checkers/core/history-indexes.ts';
+import { activeFaults } from '../../../../common/run-model/history-indexes.ts';
+import { observerLag } from '../../../../common/run-model/operations.ts';
 import { formatList } from '../../../../engine/checkers/core/message-formatting.ts';
-import { observerLag } from '../../../../engine/checkers/core/operations.ts';
 import { quorumOf } from '../../../../engine/checkers/locks/quorum/majority-view.ts';
 import { acquiredEvent, callsOf, commandsOf, type Finding, type LockRun } from './lock-run.ts';
 

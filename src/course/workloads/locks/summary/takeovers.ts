@@ -2,8 +2,8 @@
 
 import { serverName } from '../../../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { activeFaults, operationsByProcess } from '../../../../engine/checkers/core/history-indexes.ts';
-import { type Operation, observerLag, wasRefused } from '../../../../engine/checkers/core/operations.ts';
+import { activeFaults, operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
+import { type Operation, observerLag, wasRefused } from '../../../../common/run-model/operations.ts';
 import { fenceBefore } from '../../../../engine/checkers/locks/fencing/describe-ordered-writes.ts';
 import { fenceOfTurn } from '../../../../engine/checkers/locks/fencing/explain-stale-write.ts';
 import { turnsAtOneServer } from '../../../../engine/checkers/locks/fencing/lock-turns.ts';

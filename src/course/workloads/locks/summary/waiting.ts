@@ -1,7 +1,7 @@
 /** Explains how waiting clients took turns. */
 
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { wasRefused } from '../../../../engine/checkers/core/operations.ts';
+import { wasRefused } from '../../../../common/run-model/operations.ts';
 import { handoversOf, setsWatch } from '../../../../engine/checkers/locks/model/handovers.ts';
 import { queueOf } from '../../../../engine/checkers/locks/model/znode-queue.ts';
 import { acquiredEvent, commandsOf, type Finding, type LockRun } from './lock-run.ts';

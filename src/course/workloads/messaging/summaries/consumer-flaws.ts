@@ -1,7 +1,7 @@
 /** Recognizes consumer flaws from the consumer's statements and the rows that it committed. */
 
 import type { Invoke, ServerState } from '../../../../common/protocol/history.ts';
-import { inSameTransaction } from '../../../../engine/checkers/core/row-changes.ts';
+import { inSameTransaction } from '../../../../common/run-model/row-changes.ts';
 import { sqlOf } from '../../summaries/history-queries.ts';
 import { consumer, type OrderTrace, type TracedRun } from './order-traces.ts';
 

@@ -1,8 +1,8 @@
 /** Explains why stock was deducted the wrong number of times for an order, or why its half message is unresolved. */
 
 import { text } from '../../../../common/protocol/text.ts';
+import { writtenAt } from '../../../../common/run-model/row-changes.ts';
 import { formatCount } from '../../../../engine/checkers/core/message-formatting.ts';
-import { writtenAt } from '../../../../engine/checkers/core/row-changes.ts';
 import { rowOf } from '../../services/table-rows.ts';
 import { checkerCause, type Explanation } from '../../summaries/explanation.ts';
 import { earlyAcknowledgment, inboxFlaw } from './consumer-flaws.ts';

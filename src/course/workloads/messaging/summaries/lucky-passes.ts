@@ -2,7 +2,7 @@
 
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { inSameTransaction } from '../../../../engine/checkers/core/row-changes.ts';
+import { inSameTransaction } from '../../../../common/run-model/row-changes.ts';
 import type { Explanation } from '../../summaries/explanation.ts';
 import { earlyAcknowledgment, inboxFlaw } from './consumer-flaws.ts';
 import { consumer, isBeforeCommit, type OrderTrace, producer, type TracedRun } from './order-traces.ts';

@@ -1,13 +1,8 @@
 /** Follows each order from the producer to the consumer, through a Redis stream, the lab's broker or RocketMQ. */
 
 import type { Completion, Fault, Invoke, ServerState } from '../../../../common/protocol/history.ts';
-import {
-  childrenOf,
-  type Operation,
-  type Operations,
-  operationsOf,
-} from '../../../../engine/checkers/core/operations.ts';
-import { changesOf } from '../../../../engine/checkers/core/row-changes.ts';
+import { childrenOf, type Operation, type Operations, operationsOf } from '../../../../common/run-model/operations.ts';
+import { changesOf } from '../../../../common/run-model/row-changes.ts';
 import type { CheckedRun } from '../../../summarize-run.ts';
 import { sqlOf } from '../../summaries/history-queries.ts';
 import type { Order } from '../stock-withdrawals.ts';

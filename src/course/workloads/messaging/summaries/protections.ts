@@ -1,7 +1,7 @@
 /** Names the mechanism that protected an order. Each rule returns undefined if its mechanism did not act. */
 
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { inSameTransaction, writtenAt } from '../../../../engine/checkers/core/row-changes.ts';
+import { inSameTransaction, writtenAt } from '../../../../common/run-model/row-changes.ts';
 import { rowOf } from '../../services/table-rows.ts';
 import type { Explanation } from '../../summaries/explanation.ts';
 import { inboxRowOf } from './consumer-flaws.ts';

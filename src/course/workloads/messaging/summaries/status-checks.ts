@@ -1,12 +1,7 @@
 /** Reads the status checks and decisions for a half message, from calls to the lab's broker or RocketMQ commands. */
 
 import type { Completion, Invoke } from '../../../../common/protocol/history.ts';
-import {
-  cachedIndex,
-  childrenOf,
-  type Operation,
-  type Operations,
-} from '../../../../engine/checkers/core/operations.ts';
+import { cachedIndex, childrenOf, type Operation, type Operations } from '../../../../common/run-model/operations.ts';
 import { sqlOf } from '../../summaries/history-queries.ts';
 
 export interface StatusCheck {

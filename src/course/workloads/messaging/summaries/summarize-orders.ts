@@ -2,8 +2,8 @@
 
 import type { ComparedValue, RunSummary } from '../../../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
+import { statesOf } from '../../../../common/run-model/operations.ts';
 import { formatCount, formatTimes } from '../../../../engine/checkers/core/message-formatting.ts';
-import { statesOf } from '../../../../engine/checkers/core/operations.ts';
 import { rowOf } from '../../services/table-rows.ts';
 import { compared, none } from '../../summaries/compared-values.ts';
 import { orderName } from '../../summaries/customer-orders.ts';

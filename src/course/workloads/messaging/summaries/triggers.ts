@@ -2,8 +2,8 @@
 
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
+import { writtenAt } from '../../../../common/run-model/row-changes.ts';
 import { formatTimes } from '../../../../engine/checkers/core/message-formatting.ts';
-import { writtenAt } from '../../../../engine/checkers/core/row-changes.ts';
 import { faultClause, faultOn, faultSentence } from './faults.ts';
 import { consumer, isBeforeCommit, type OrderTrace, producer, type TracedRun } from './order-traces.ts';
 import { type Decision, foundNoRow } from './status-checks.ts';

@@ -8,8 +8,8 @@ import {
   type Operations,
   operationsOf,
   succeeded,
-} from '../../../../engine/checkers/core/operations.ts';
-import { type Change, changesOf } from '../../../../engine/checkers/core/row-changes.ts';
+} from '../../../../common/run-model/operations.ts';
+import { type Change, changesOf } from '../../../../common/run-model/row-changes.ts';
 import {
   type TransactionOutcome,
   type Transactions,

@@ -3,8 +3,8 @@
 import { formatMoney } from '../../../../common/protocol/money.ts';
 import type { ComparedValue, RunSummary } from '../../../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
+import { childrenOf } from '../../../../common/run-model/operations.ts';
 import { formatCount } from '../../../../engine/checkers/core/message-formatting.ts';
-import { childrenOf } from '../../../../engine/checkers/core/operations.ts';
 import { firstNonAtomic } from '../../../../engine/checkers/transactions/atomicity.ts';
 import { totalOf } from '../../summaries/customer-orders.ts';
 import { type Explanation, toSummary } from '../../summaries/explanation.ts';

@@ -3,8 +3,8 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import type { MissingCall } from '../../../../common/protocol/run-summary.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { childrenOf, type Operation, succeeded } from '../../../../common/run-model/operations.ts';
 import { formatList, joinSentences } from '../../../../engine/checkers/core/message-formatting.ts';
-import { childrenOf, type Operation, succeeded } from '../../../../engine/checkers/core/operations.ts';
 import { sqlOf } from '../../summaries/history-queries.ts';
 import { crashDuring, endOf, type Order, pauseDuring, recoveryAfter } from '../summary/order-run.ts';
 import type { Rule } from '../summary/order-summary.ts';

@@ -1,8 +1,8 @@
 /** Explains what kept the two-phase commits of a passing run atomic. */
 
 import { text } from '../../../../common/protocol/text.ts';
+import { childrenOf, succeeded } from '../../../../common/run-model/operations.ts';
 import { joinSentences } from '../../../../engine/checkers/core/message-formatting.ts';
-import { childrenOf, succeeded } from '../../../../engine/checkers/core/operations.ts';
 import { sqlOf } from '../../summaries/history-queries.ts';
 import { crashDuring, endOf, faultsDuring, isPlaced, pauseDuring, recoveryAfter } from '../summary/order-run.ts';
 import type { Rule } from '../summary/order-summary.ts';

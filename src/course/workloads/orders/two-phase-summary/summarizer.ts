@@ -3,9 +3,9 @@
 import { formatMoney } from '../../../../common/protocol/money.ts';
 import type { ComparedValue } from '../../../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
+import type { Operation } from '../../../../common/run-model/operations.ts';
+import { succeeded } from '../../../../common/run-model/operations.ts';
 import { formatCount, formatList } from '../../../../engine/checkers/core/message-formatting.ts';
-import type { Operation } from '../../../../engine/checkers/core/operations.ts';
-import { succeeded } from '../../../../engine/checkers/core/operations.ts';
 import { isPartial } from '../../../../engine/checkers/transactions/atomicity.ts';
 import type { Summarizer } from '../../../summarize-run.ts';
 import { compared, none } from '../../summaries/compared-values.ts';

@@ -2,8 +2,8 @@
 
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { childrenOf, type Operation, parentOf, succeeded } from '../../../../engine/checkers/core/operations.ts';
-import { lastStates } from '../../../../engine/checkers/core/row-changes.ts';
+import { childrenOf, type Operation, parentOf, succeeded } from '../../../../common/run-model/operations.ts';
+import { lastStates } from '../../../../common/run-model/row-changes.ts';
 import { type Wait, waitsOf } from '../../../../engine/checkers/transactions/row-lock-waits.ts';
 import type { CheckedRun } from '../../../summarize-run.ts';
 import { sqlOf } from '../../summaries/history-queries.ts';

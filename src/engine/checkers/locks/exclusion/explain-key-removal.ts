@@ -3,9 +3,7 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import { blame, type Explanation } from '../../core/blame.ts';
-import type { Interval } from '../../core/fault-intervals.ts';
-import { commandName } from '../../core/message-formatting.ts';
+import type { Interval } from '../../../../common/run-model/fault-intervals.ts';
 import {
   childrenOf,
   keyOf,
@@ -17,7 +15,9 @@ import {
   statesOf,
   wasFrozen,
   wasRefused,
-} from '../../core/operations.ts';
+} from '../../../../common/run-model/operations.ts';
+import { blame, type Explanation } from '../../core/blame.ts';
+import { commandName } from '../../core/message-formatting.ts';
 import type { Hold } from '../model/hold-intervals.ts';
 
 /**

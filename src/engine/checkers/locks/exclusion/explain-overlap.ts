@@ -6,10 +6,7 @@ import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
 import { serverName } from '../../../../common/protocol/server-kinds.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import { blame, type Explanation } from '../../core/blame.ts';
-import { explainResponse } from '../../core/explain-response.ts';
-import type { Interval } from '../../core/fault-intervals.ts';
-import { commandPhrase } from '../../core/message-formatting.ts';
+import type { Interval } from '../../../../common/run-model/fault-intervals.ts';
 import {
   childrenOf,
   isWrite,
@@ -21,7 +18,10 @@ import {
   statesOf,
   wasFrozen,
   wasRefused,
-} from '../../core/operations.ts';
+} from '../../../../common/run-model/operations.ts';
+import { blame, type Explanation } from '../../core/blame.ts';
+import { explainResponse } from '../../core/explain-response.ts';
+import { commandPhrase } from '../../core/message-formatting.ts';
 import type { Hold, Overlap } from '../model/hold-intervals.ts';
 import { acquisitionsOf } from '../model/server-grants.ts';
 import { explainRemoval, findRemoval } from './explain-key-removal.ts';

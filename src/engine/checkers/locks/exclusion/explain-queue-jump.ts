@@ -3,7 +3,6 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { blame, type Explanation } from '../../core/blame.ts';
 import {
   childrenOf,
   lastCommandOf,
@@ -11,7 +10,8 @@ import {
   observerLag,
   operationsNamed,
   succeeded,
-} from '../../core/operations.ts';
+} from '../../../../common/run-model/operations.ts';
+import { blame, type Explanation } from '../../core/blame.ts';
 import type { Overlap } from '../model/hold-intervals.ts';
 import { acquisitionsOf, isOfOldSession, lastResponseOf } from '../model/server-grants.ts';
 import { type QueueNode, queueOf, shortNodeName } from '../model/znode-queue.ts';

@@ -2,9 +2,9 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { childrenOf, operationsOf, statesOf } from '../../../../common/run-model/operations.ts';
 import type { CheckResult } from '../../core/check-result.ts';
 import { formatCount } from '../../core/message-formatting.ts';
-import { childrenOf, operationsOf, statesOf } from '../../core/operations.ts';
 import { analyzeBelievedHolds } from '../model/hold-intervals.ts';
 import { fenceOfTurn } from './explain-stale-write.ts';
 import type { Turn } from './lock-turns.ts';

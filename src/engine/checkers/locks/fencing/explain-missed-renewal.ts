@@ -2,8 +2,8 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { childrenOf, lastCommandOf, operationsOf } from '../../../../common/run-model/operations.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
-import { childrenOf, lastCommandOf, operationsOf } from '../../core/operations.ts';
 import type { RequestedWrite } from './store-writes.ts';
 
 /**

@@ -2,8 +2,8 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
+import { childrenOf, type Operations, operationsOf, wasFrozen } from '../../../../common/run-model/operations.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
-import { childrenOf, type Operations, operationsOf, wasFrozen } from '../../core/operations.ts';
 import type { AcceptedWrite, StaleWrite } from './store-writes.ts';
 
 export function explainStale(events: readonly HistoryEvent[], { newer, late }: StaleWrite): Explanation {

@@ -4,7 +4,7 @@
  * function.
  */
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { type Operations, observerLag } from '../../core/operations.ts';
+import { type Operations, observerLag } from '../../../../common/run-model/operations.ts';
 import { acquisitionsOf } from '../model/server-grants.ts';
 
 /** A period in which a client owned a lock, according to the servers. */

@@ -1,10 +1,10 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { faultsByProcess, operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
+import { childrenOf, operationsOf } from '../../../../common/run-model/operations.ts';
 import type { CheckResult } from '../../core/check-result.ts';
 import { explainResponse } from '../../core/explain-response.ts';
-import { faultsByProcess, operationsByProcess } from '../../core/history-indexes.ts';
-import { childrenOf, operationsOf } from '../../core/operations.ts';
 import { describeOrderedWrites } from './describe-ordered-writes.ts';
 import { explainMissedRenewal } from './explain-missed-renewal.ts';
 import { explainStale } from './explain-stale-write.ts';

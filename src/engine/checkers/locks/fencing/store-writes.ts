@@ -7,8 +7,8 @@
  */
 
 import type { Completion, HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
-import { indexByTime } from '../../core/interval-index.ts';
-import { type Operation, operationsNamed, operationsOf } from '../../core/operations.ts';
+import { indexByTime } from '../../../../common/run-model/interval-index.ts';
+import { type Operation, operationsNamed, operationsOf } from '../../../../common/run-model/operations.ts';
 import type { Turn } from './lock-turns.ts';
 
 /** The resource that a lock protects: one row in a store that reports every change in the order it was applied. */

@@ -7,8 +7,14 @@ import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
 import { serverName } from '../../../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
+import {
+  type Operations,
+  operationsNamed,
+  operationsOf,
+  statesOf,
+  successfulAcquires,
+} from '../../../../common/run-model/operations.ts';
 import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
-import { type Operations, operationsNamed, operationsOf, statesOf, successfulAcquires } from '../../core/operations.ts';
 import { analyzeHolds, type Hold } from '../model/hold-intervals.ts';
 
 /**

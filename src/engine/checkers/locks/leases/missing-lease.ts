@@ -3,9 +3,9 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { lastCommandOf, operationsNamed, operationsOf } from '../../../../common/run-model/operations.ts';
 import { blame } from '../../core/blame.ts';
 import type { CheckResult } from '../../core/check-result.ts';
-import { lastCommandOf, operationsNamed, operationsOf } from '../../core/operations.ts';
 import type { Acquisition } from '../model/server-grants.ts';
 
 /** A client that is still waiting after this many lease durations is assumed to wait forever. */

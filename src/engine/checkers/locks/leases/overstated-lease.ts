@@ -3,10 +3,8 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { blame } from '../../core/blame.ts';
-import type { CheckResult } from '../../core/check-result.ts';
-import { faultsByProcess, operationsByProcess } from '../../core/history-indexes.ts';
-import { type GroupedIndex, type IntervalIndex, indexByTime } from '../../core/interval-index.ts';
+import { faultsByProcess, operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
+import { type GroupedIndex, type IntervalIndex, indexByTime } from '../../../../common/run-model/interval-index.ts';
 import {
   childrenOf,
   isUnanswered,
@@ -14,7 +12,9 @@ import {
   type Operation,
   operationsOf,
   statesOf,
-} from '../../core/operations.ts';
+} from '../../../../common/run-model/operations.ts';
+import { blame } from '../../core/blame.ts';
+import type { CheckResult } from '../../core/check-result.ts';
 import { type Acquisition, acquisitionsOf } from '../model/server-grants.ts';
 
 /** Tolerance for comparing lease times, in ns. A smaller difference could be caused by observer lag. */

@@ -1,10 +1,8 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { Completion, HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import { blame } from '../../core/blame.ts';
-import type { CheckResult } from '../../core/check-result.ts';
-import { faultsByProcess, operationsByProcess } from '../../core/history-indexes.ts';
-import { indexByGroup, indexByTime } from '../../core/interval-index.ts';
+import { faultsByProcess, operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
+import { indexByGroup, indexByTime } from '../../../../common/run-model/interval-index.ts';
 import {
   childrenOf,
   lastCommandOf,
@@ -13,7 +11,9 @@ import {
   operationsNamed,
   operationsOf,
   statesOf,
-} from '../../core/operations.ts';
+} from '../../../../common/run-model/operations.ts';
+import { blame } from '../../core/blame.ts';
+import type { CheckResult } from '../../core/check-result.ts';
 import { explainMissedRenewal } from '../fencing/explain-missed-renewal.ts';
 import { askedAt, type Turn, turnsAtOneServer } from '../fencing/lock-turns.ts';
 import { isSlowOrLost } from '../lock-results.ts';

@@ -1,9 +1,9 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { childrenOf, operationsOf, statesOf, successfulAcquires } from '../../../../common/run-model/operations.ts';
 import { blame } from '../../core/blame.ts';
 import type { CheckResult } from '../../core/check-result.ts';
-import { childrenOf, operationsOf, statesOf, successfulAcquires } from '../../core/operations.ts';
 
 /** A lease may be this fraction shorter or longer than requested, for example to allow for clock drift. */
 const tolerance = 0.25;

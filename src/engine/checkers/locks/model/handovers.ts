@@ -1,8 +1,8 @@
 /** Determines which waiters each lock release woke and how many requests the handover took. */
 
 import type { HistoryEvent, Invoke } from '../../../../common/protocol/history.ts';
-import { IntervalIndex, indexByTime } from '../../core/interval-index.ts';
-import { type Operation, operationsOf } from '../../core/operations.ts';
+import { IntervalIndex, indexByTime } from '../../../../common/run-model/interval-index.ts';
+import { type Operation, operationsOf } from '../../../../common/run-model/operations.ts';
 
 /**
  * A waiter that was woken when the lock was released. `op` identifies the waiter's `acquire` call. `request` identifies

@@ -4,8 +4,15 @@
  */
 
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
-import { memoized } from '../../core/interval-index.ts';
-import { isUnanswered, isWrite, keyOf, type Operation, operationsOf, wasRefused } from '../../core/operations.ts';
+import { memoized } from '../../../../common/run-model/interval-index.ts';
+import {
+  isUnanswered,
+  isWrite,
+  keyOf,
+  type Operation,
+  operationsOf,
+  wasRefused,
+} from '../../../../common/run-model/operations.ts';
 
 /**
  * Returns a copy of the history with the missing owners of `key` filled in. An owner is inferred only if exactly one

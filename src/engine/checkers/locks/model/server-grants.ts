@@ -4,8 +4,8 @@
  */
 
 import type { Completion, HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
-import { operationsByProcess } from '../../core/history-indexes.ts';
-import { type IntervalIndex, indexByGroup } from '../../core/interval-index.ts';
+import { operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
+import { type IntervalIndex, indexByGroup } from '../../../../common/run-model/interval-index.ts';
 import {
   type Completed,
   childrenOf,
@@ -14,7 +14,7 @@ import {
   operationsOf,
   statesOf,
   successfulAcquires,
-} from '../../core/operations.ts';
+} from '../../../../common/run-model/operations.ts';
 
 /** Maximum delay before a grant is observed on a busy machine, in ns. */
 export const maxGrantLag = 700e6;

@@ -1,6 +1,6 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { operationsByProcess } from '../../core/history-indexes.ts';
-import { operationsNamed, operationsOf } from '../../core/operations.ts';
+import { operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
+import { operationsNamed, operationsOf } from '../../../../common/run-model/operations.ts';
 
 /** The old primary can still grant the lock for this long after a promotion begins, in ns. */
 const promotionTime = 500e6;

@@ -1,6 +1,6 @@
 /** Reconstructs a lock's znode queue from the observed server states, independently of what the clients report. */
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
-import { type GroupedIndex, indexByGroup } from '../../core/interval-index.ts';
+import { type GroupedIndex, indexByGroup } from '../../../../common/run-model/interval-index.ts';
 
 /** A znode in the queue, or the lock znode itself. Times are in ns since the start of the run. */
 export interface QueueNode {

@@ -1,8 +1,8 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { statesOf } from '../../../../common/run-model/operations.ts';
 import type { CheckResult } from '../../core/check-result.ts';
-import { statesOf } from '../../core/operations.ts';
 import { checkExclusion } from '../exclusion/mutual-exclusion.ts';
 
 /** How far apart the same lease may expire on different servers, in ns. */

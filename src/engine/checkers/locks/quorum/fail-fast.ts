@@ -1,9 +1,9 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { operationsNamed, operationsOf } from '../../../../common/run-model/operations.ts';
 import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
 import { formatList } from '../../core/message-formatting.ts';
-import { operationsNamed, operationsOf } from '../../core/operations.ts';
 
 /**
  * Checks that every attempt to acquire `key` fails within `limit` ms when a majority of the servers are down. The

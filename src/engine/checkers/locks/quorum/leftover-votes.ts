@@ -6,12 +6,9 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import { blame } from '../../core/blame.ts';
-import type { CheckResult } from '../../core/check-result.ts';
-import type { Interval } from '../../core/fault-intervals.ts';
-import { activeFaults, operationsByProcess, statesByService } from '../../core/history-indexes.ts';
-import type { IntervalIndex } from '../../core/interval-index.ts';
-import { formatList } from '../../core/message-formatting.ts';
+import type { Interval } from '../../../../common/run-model/fault-intervals.ts';
+import { activeFaults, operationsByProcess, statesByService } from '../../../../common/run-model/history-indexes.ts';
+import type { IntervalIndex } from '../../../../common/run-model/interval-index.ts';
 import {
   type Completed,
   childrenOf,
@@ -19,7 +16,10 @@ import {
   type Operation,
   type Operations,
   operationsOf,
-} from '../../core/operations.ts';
+} from '../../../../common/run-model/operations.ts';
+import { blame } from '../../core/blame.ts';
+import type { CheckResult } from '../../core/check-result.ts';
+import { formatList } from '../../core/message-formatting.ts';
 
 /**
  * Grace period after an operation completes, in ns. During this period, the observer may still report a deleted key.

@@ -6,10 +6,16 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { type GroupedIndex, indexByGroup } from '../../../../common/run-model/interval-index.ts';
+import {
+  childrenOf,
+  lastCommandOf,
+  type Operations,
+  operationsOf,
+  statesOf,
+} from '../../../../common/run-model/operations.ts';
 import { blame } from '../../core/blame.ts';
 import type { CheckResult, LockChecker } from '../../core/check-result.ts';
-import { type GroupedIndex, indexByGroup } from '../../core/interval-index.ts';
-import { childrenOf, lastCommandOf, type Operations, operationsOf, statesOf } from '../../core/operations.ts';
 import { checkExclusion } from '../exclusion/mutual-exclusion.ts';
 import { checkLock } from '../granted-and-released.ts';
 import { checkLockUnderFaults, type WaitLimits } from '../lock-under-faults.ts';

@@ -4,7 +4,7 @@
  * few unexpired leases remain to form a majority.
  */
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
-import { statesOf } from '../../core/operations.ts';
+import { statesOf } from '../../../../common/run-model/operations.ts';
 
 /** Tolerance in ns. A smaller change in a lease's end is measurement noise, not a renewal. */
 const leaseTolerance = 20e6;

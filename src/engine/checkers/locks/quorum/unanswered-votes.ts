@@ -1,12 +1,12 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { faultIntervalsOf } from '../../../../common/run-model/fault-intervals.ts';
+import { activeFaults, operationsByProcess, statesByService } from '../../../../common/run-model/history-indexes.ts';
+import { memoized } from '../../../../common/run-model/interval-index.ts';
+import { childrenOf, observerLag, operationsOf, statesOf } from '../../../../common/run-model/operations.ts';
 import { blame } from '../../core/blame.ts';
 import type { CheckResult } from '../../core/check-result.ts';
-import { faultIntervalsOf } from '../../core/fault-intervals.ts';
-import { activeFaults, operationsByProcess, statesByService } from '../../core/history-indexes.ts';
-import { memoized } from '../../core/interval-index.ts';
-import { childrenOf, observerLag, operationsOf, statesOf } from '../../core/operations.ts';
 
 /**
  * Checks that a failed attempt withdraws the votes whose responses were late. Applies only if every fault merely delayed

@@ -1,9 +1,9 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { operationsNamed, operationsOf } from '../../../../common/run-model/operations.ts';
 import { blame } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
-import { operationsNamed, operationsOf } from '../../core/operations.ts';
 
 /**
  * Checks that `process` kept using its lock on `key` after reconnecting to the same session. Every write by the process

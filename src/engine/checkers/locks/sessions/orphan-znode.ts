@@ -1,8 +1,6 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { blame } from '../../core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
 import {
   childrenOf,
   isUnanswered,
@@ -10,7 +8,9 @@ import {
   type Operations,
   operationsNamed,
   operationsOf,
-} from '../../core/operations.ts';
+} from '../../../../common/run-model/operations.ts';
+import { blame } from '../../core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
 import { type QueueNode, queueNodesByOwner, shortNodeName } from '../model/znode-queue.ts';
 
 /** Time allowed for a client to delete a duplicate node from the queue, in ns. */

@@ -1,8 +1,8 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { operationsOf, successfulAcquires } from '../../../../common/run-model/operations.ts';
 import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
-import { operationsOf, successfulAcquires } from '../../core/operations.ts';
 import { analyzeHolds } from '../model/hold-intervals.ts';
 import { queueOf } from '../model/znode-queue.ts';
 

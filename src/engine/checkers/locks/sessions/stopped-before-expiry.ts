@@ -1,9 +1,9 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { operationsOf } from '../../../../common/run-model/operations.ts';
 import { blame } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
-import { operationsOf } from '../../core/operations.ts';
 
 /**
  * Checks a process that is disconnected from the lock servers. The process must stop its work and report the lock as

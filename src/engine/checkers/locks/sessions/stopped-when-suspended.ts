@@ -1,9 +1,9 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { Fault, HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { operationsNamed, operationsOf } from '../../../../common/run-model/operations.ts';
 import { blame } from '../../core/blame.ts';
 import type { CheckResult } from '../../core/check-result.ts';
-import { operationsNamed, operationsOf } from '../../core/operations.ts';
 import { workedUntil } from '../stopped-after-loss.ts';
 
 /** ZooKeeper clients suspend a session after this fraction of its timeout passes without a response. */

@@ -2,10 +2,7 @@ import { isPreparation } from '../../../../common/protocol/command-classificatio
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import { blame } from '../../core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
-import { IntervalIndex } from '../../core/interval-index.ts';
-import { formatList } from '../../core/message-formatting.ts';
+import { IntervalIndex } from '../../../../common/run-model/interval-index.ts';
 import {
   type Completed,
   childrenOf,
@@ -13,7 +10,10 @@ import {
   operationsNamed,
   operationsOf,
   successfulAcquires,
-} from '../../core/operations.ts';
+} from '../../../../common/run-model/operations.ts';
+import { blame } from '../../core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
+import { formatList } from '../../core/message-formatting.ts';
 import { queueNodesByOwner } from '../model/znode-queue.ts';
 
 /**

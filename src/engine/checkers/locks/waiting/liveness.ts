@@ -2,9 +2,9 @@ import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke } from '../../../../common/protocol/history.ts';
 import { serverName } from '../../../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
+import { operationsOf, statesOf } from '../../../../common/run-model/operations.ts';
 import { sourceLinesOf } from '../../core/blame.ts';
 import type { CheckResult } from '../../core/check-result.ts';
-import { operationsOf, statesOf } from '../../core/operations.ts';
 
 /**
  * Detects a client that is running but stuck. The check applies only if the run ends with a long quiet period, during

@@ -3,9 +3,15 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import {
+  childrenOf,
+  isWrite,
+  type Operation,
+  operationsOf,
+  wasRefused,
+} from '../../../../common/run-model/operations.ts';
 import { sourceLinesOf } from '../../core/blame.ts';
 import { type CheckResult, inconclusive } from '../../core/check-result.ts';
-import { childrenOf, isWrite, type Operation, operationsOf, wasRefused } from '../../core/operations.ts';
 import { handoversOf } from '../model/handovers.ts';
 
 export interface LockCost {

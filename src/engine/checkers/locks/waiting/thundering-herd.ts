@@ -1,9 +1,9 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { operationsOf } from '../../../../common/run-model/operations.ts';
 import { blame } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
 import { formatCount } from '../../core/message-formatting.ts';
-import { operationsOf } from '../../core/operations.ts';
 import { handoversOf } from '../model/handovers.ts';
 
 /** Options for checking that releasing a lock does not wake too many waiters (a thundering herd). */

@@ -9,10 +9,7 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { Completion, HistoryEvent, Invoke, ServerState } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { blame } from '../../core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
-import { memoized } from '../../core/interval-index.ts';
-import { commandName } from '../../core/message-formatting.ts';
+import { memoized } from '../../../../common/run-model/interval-index.ts';
 import {
   isUnanswered,
   isWrite,
@@ -20,7 +17,10 @@ import {
   type Operations,
   operationsOf,
   wasRefused,
-} from '../../core/operations.ts';
+} from '../../../../common/run-model/operations.ts';
+import { blame } from '../../core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
+import { commandName } from '../../core/message-formatting.ts';
 
 /**
  * An `acquire` call that obtained the lock on the server but never received the server's response. Times are in ns

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { text } from '../../../../../src/common/protocol/text.ts';
-import { changesOf, lastStates } from '../../../../../src/engine/checkers/core/row-changes.ts';
+import { changesOf, lastStates } from '../../../../../src/common/run-model/row-changes.ts';
 import { findUnfinished } from '../../../../../src/engine/checkers/transactions/unfinished-work.ts';
 import { assertDetected, loadMutant } from '../support/load-mutant.ts';
 import { ServicesScript } from '../support/service-history-builder.ts';
 
-type Changes = typeof import('../../../../../src/engine/checkers/core/row-changes.ts');
+type Changes = typeof import('../../../../../src/common/run-model/row-changes.ts');
 type Unfinished = typeof import('../../../../../src/engine/checkers/transactions/unfinished-work.ts');
 
 const runs = { numRuns: 1_500, seed: 42 };
@@ -107,7 +107,7 @@ describe('row changes and unfinished work', () => {
   for (const [name, original, bug] of bugs) {
     it(`detects a row reader mutant that ${name}`, async () => {
       const mutant = await loadMutant<Changes>(
-        import.meta.resolve('../../../../../src/engine/checkers/core/row-changes.ts'),
+        import.meta.resolve('../../../../../src/common/run-model/row-changes.ts'),
         original,
         bug,
       );

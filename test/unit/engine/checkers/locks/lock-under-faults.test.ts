@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import type { CheckResult } from '../../../../../src/engine/checkers/core/check-result.ts';
 import {
   faultIntervalsOf,
   type Interval,
   longestFaultFree,
-} from '../../../../../src/engine/checkers/core/fault-intervals.ts';
+} from '../../../../../src/common/run-model/fault-intervals.ts';
+import type { CheckResult } from '../../../../../src/engine/checkers/core/check-result.ts';
 import { checkLockUnderFaults } from '../../../../../src/engine/checkers/locks/lock-under-faults.ts';
 import { HistoryBuilder, lockKey } from '../../../../support/history-builder.ts';
 import { verdictName } from '../support/golden-messages.ts';

@@ -1,12 +1,5 @@
 /** Pairs a history's events into operations and provides queries on them. */
-import type {
-  Completion,
-  HistoryEvent,
-  Invoke,
-  Life,
-  ServerState,
-  SourceLine,
-} from '../../../common/protocol/history.ts';
+import type { Completion, HistoryEvent, Invoke, Life, ServerState, SourceLine } from '../protocol/history.ts';
 
 /** A client operation, which consists of an invocation event and its completion event. */
 export interface Operation {

@@ -2,7 +2,7 @@
  * Finds the periods when a process was affected by faults. Checkers use these periods to avoid mistaking an injected
  * fault for a bug.
  */
-import type { HistoryEvent } from '../../../common/protocol/history.ts';
+import type { HistoryEvent } from '../protocol/history.ts';
 
 /** A time range, in ns since the start of the run. `to` is Infinity if the range extends to the end of the run. */
 export interface Interval {

@@ -1,6 +1,6 @@
 /** Derives row changes from observed server states and traces each change to a command. */
 
-import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import type { HistoryEvent, ServerState } from '../protocol/history.ts';
 import { indexByGroup, memoized } from './interval-index.ts';
 import { cachedIndex, latestEffect, type Operation, type Operations, observerLag } from './operations.ts';
 

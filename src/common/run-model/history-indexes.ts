@@ -2,7 +2,7 @@
  * Indexes shared by several checkers. Building an index scans the whole history, so do not build indexes inside loops.
  */
 
-import type { Fault, HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import type { Fault, HistoryEvent, ServerState } from '../protocol/history.ts';
 import { faultIntervalsOf, type Interval } from './fault-intervals.ts';
 import {
   type GroupedIndex,

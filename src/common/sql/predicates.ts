@@ -1,0 +1,68 @@
+/** Answers common questions about analyzed SQL. */
+import { type Analysis, analyze, analyzeCommand, dialectOf, type RecordedCommand, type Statement } from './analyze.ts';
+import { stringValue, tokenize } from './tokens.ts';
+
+export const endsTransaction = ({ step }: Statement): boolean =>
+  step === 'commit' || step === 'rollback' || step === 'prepare';
+
+/** Returns whether the row count in the response has a meaning. */
+export const countsRows = ({ kind, verb }: Statement): boolean =>
+  kind === 'query' || kind === 'write' || verb === 'WITH';
+
+/** Returns the first function that acquires or releases an advisory lock. */
+export const lockFunctionOf = ({ calls }: Statement): string | undefined =>
+  calls.find((name) => /^(pg_(try_)?advisory\w*|get_lock|release_lock)$/.test(name));
+
+/** Names a statement by its command and, if it writes, its table: 'INSERT INTO orders' or 'COMMIT'. */
+export function statementPhrase({ verb, writes }: Statement): string {
+  const last = writes.at(-1);
+  return last ? `${last.action} ${last.table}` : verb;
+}
+
+/**
+ * Returns whether any statement does what a phrase describes, or undefined if the phrase has neither form:
+ * - A command, such as 'commit prepared'. 'commit' covers every kind of commit, including `END` and `XA COMMIT`.
+ * - A write, such as 'update account' or 'into orders'. `MERGE` counts as any write, and an upsert also as an update.
+ */
+export function matchesPhrase({ statements }: Analysis, phrase: string): boolean | undefined {
+  const wanted = phrase.toUpperCase().replace(/\s+/g, ' ');
+  const named = analyze(wanted.replace(/^INTO /, 'INSERT INTO '), 'postgres');
+  const isCommand =
+    named.verb === wanted && /query|write|transaction/.test(named.kind) && !named.step?.includes('savepoint');
+  if (isCommand || wanted === 'PREPARE') return statements.some(({ verb }) => ` ${verb} `.includes(` ${wanted} `));
+  if (named.writes.length === 0 || !statementPhrase(named).toUpperCase().endsWith(wanted)) return undefined;
+  const action = wanted.slice(0, wanted.lastIndexOf(' '));
+  return statements.some(({ writes, onConflict }) => {
+    const upserts = action === 'UPDATE' && onConflict === 'update';
+    return writes.some(
+      (one) =>
+        one.table.toLowerCase() === named.table &&
+        (one.action.endsWith(action) || one.action === 'MERGE INTO' || (upserts && one.action === 'INSERT INTO')),
+    );
+  });
+}
+
+/** Returns whether any statement contains the table's name as an identifier. Schemas and case are ignored. */
+export function mentionsTable({ statements }: Analysis, table: string): boolean {
+  const name = table.slice(table.lastIndexOf('.') + 1).toUpperCase();
+  return statements.some(({ words }) => [name, `"${name}"`, `\`${name}\``].some((word) => words.includes(word)));
+}
+
+/**
+ * Returns the ID of the transaction that a command prepares or resolves. As in the observers' reports, a comma joins the
+ * two parts of an XA ID.
+ * @param verb Selects among several statements. The default is the last two-phase statement.
+ */
+export function transactionIdOf(command: RecordedCommand, verb?: string): string | undefined {
+  const statement = analyzeCommand(command).statements.findLast(
+    (one) => one.isTwoPhase && one.verb === (verb ?? one.verb),
+  );
+  if (!statement) return undefined;
+  const dialect = dialectOf(command.operation);
+  const parameters = (command.value as unknown[]).slice(1);
+  const parts = tokenize(statement.text, dialect)
+    .filter(({ kind, text }) => text === '?' || (kind === 'literal' && /^0x|.['"]$/is.test(text)))
+    .slice(0, 2)
+    .map(({ text }) => (text === '?' ? String(parameters.shift()) : stringValue(text, dialect)));
+  return parts.length > 0 ? parts.filter(Boolean).join(',') : undefined;
+}

@@ -215,7 +215,7 @@ describe('dlab', function () {
       'processes',
     );
     assert.equal(code, 0);
-    assert.match(out, /^✓ crash · naive · [\d.]+ s\n {4}A .*lock:order-42/);
+    assert.match(out, /^✓ crash · naive · [\d.]+ s\n {4}A crashed while holding the lock.*\n {4}A .*lock:order-42/);
   });
 
   for (const [what, args, message] of [

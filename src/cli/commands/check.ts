@@ -5,11 +5,13 @@ import { readHistory } from '../../common/history/read.ts';
 import { userPath } from '../../common/platform/files/user-path.ts';
 import { appLabId } from '../../common/protocol/app/evidence.ts';
 import { HumanError } from '../../common/protocol/errors.ts';
+import { headlineOf } from '../../common/protocol/headline.ts';
 import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
 import { notReproduced } from '../../common/protocol/scene-evidence.ts';
 import { text } from '../../common/protocol/text.ts';
 import { storedScene } from '../../course/check-stored-run.ts';
-import { isExpected, type Scene } from '../../course/lab.ts';
+import { isExpected, type Lab, type Scene } from '../../course/lab.ts';
+import { withSummary } from '../../course/summarize-run.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
 import { checkInterruptedRun } from '../../engine/checkers/core/interrupted-run.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
@@ -25,9 +27,9 @@ export function check({ values, positionals: [file = ''] }: Arguments<'check'>):
   return collectResults('check', values.junit, async (report) => report(await checkFile(userPath(file, 'dlab check'))));
 }
 
-async function findScene(id: string, sceneId: string): Promise<Scene> {
+async function findLab(id: string): Promise<Lab> {
   const lab = labNamed(await allLabs(), id);
-  if (lab) return storedScene(lab, sceneId);
+  if (lab) return lab;
   throw new HumanError(
     'unknown-lab',
     text(`This history belongs to the lab '${id}', which was not found.`, `这份历史属于实验 '${id}'，但找不到该实验。`),
@@ -38,18 +40,20 @@ async function findScene(id: string, sceneId: string): Promise<Scene> {
   );
 }
 
-async function checkFile(file: string): Promise<Result> {
+export async function checkFile(file: string): Promise<Result> {
   const { history, truncated } = await readHistory(file);
   const { lab: id, scene: sceneId, client } = history.header;
-  const scene = id === appLabId ? undefined : await findScene(id, sceneId);
+  const lab = id === appLabId ? undefined : await findLab(id);
+  const scene = lab && storedScene(lab, sceneId);
   const recorded = history.events.findLast((event) => event.type === 'verdict');
-  const result = checkStored(file, () => checkScene(scene ?? { check: checkInvariants }, history.events, recorded));
+  const checked = checkStored(file, () => checkScene(scene ?? { check: checkInvariants }, history.events, recorded));
+  const result = withCurrentSummary(lab, history.events, checked, recorded);
   const expected = scene ? isExpected(scene, history.header, result.outcome) : result.outcome === 'holds';
   const same = result.outcome === recorded?.outcome ? recorded : undefined;
   const incomplete = same?.incomplete;
   const { sign, status, note } = sceneMarks({ ...same, outcome: result.outcome, expected });
   const name = `${sceneId} · ${client}`;
-  const message = result.sentence[language];
+  const message = headlineOf(result)[language];
   const truncation = text(
     'The file ends in the middle of a line. Only the events before that line were checked.',
     '文件在一行中间截断；以上结论只依据截断之前的内容。',
@@ -89,4 +93,16 @@ function checkScene(
   // A diagnosis depends on source files and other runs, so it cannot be derived again from the history.
   if (recorded?.diagnosis && recorded.name === result.name) return { ...recorded, ...result, line: recorded.line };
   return recorded ? result : checkInterruptedRun(result);
+}
+
+/** Derives the summary again from the events. As in the panel, a history that was stored without a summary gets none. */
+function withCurrentSummary(
+  lab: Lab | undefined,
+  events: readonly HistoryEvent[],
+  checked: CheckResult | Verdict,
+  recorded: Verdict | undefined,
+): CheckResult | Verdict {
+  if (!recorded?.summary || checked === recorded) return checked;
+  const { type, index, time, expected } = recorded;
+  return withSummary(lab?.summarize, events, { type, index, time, expected, ...checked, summary: undefined });
 }

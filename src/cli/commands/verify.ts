@@ -55,10 +55,12 @@ function warnOfAbortedSearch(partial: SearchResult): void {
   warn(text(`Unfinished search (--seed ${partial.seed}): ${en}`, `未完成的搜索（--seed ${partial.seed}）：${zh}`));
 }
 
-function formatClaim(lab: string, claim: Claim, strict?: boolean): Result {
+export function formatClaim(lab: string, claim: Claim, strict?: boolean): Result {
   const { proven, inconclusive, complete = true, seed, history } = claim;
   const name = [claim.claim, claim.scene, claim.client].filter((part) => part !== undefined).join(' · ');
   const sentence = claim.sentence[language];
+  const headline = claim.headline?.[language];
+  const report = headline && !sentence.includes(headline) ? [headline, sentence] : [sentence];
   const caveat = (inconclusive ? loadCaveat : complete ? claim.incomplete?.note : incompleteSearch)?.[language];
   const isSkipped = proven && isUntested(claim);
   const sign = proven && complete ? '✓' : proven || inconclusive ? '?' : '✗';
@@ -66,12 +68,12 @@ function formatClaim(lab: string, claim: Claim, strict?: boolean): Result {
     suite: lab,
     name,
     status: inconclusive ? 'error' : isSkipped ? 'skipped' : searchStatus(!proven, complete, strict),
-    message: ((isSkipped || !complete) && caveat) || sentence,
-    json: { lab, ...claim, ...incompleteJson(claim), sentence },
+    message: ((isSkipped || !complete) && caveat) || report.join(' '),
+    json: { lab, ...claim, ...incompleteJson(claim), headline, sentence },
     lines: [
       `${isSkipped ? untestedSign : sign} ${lab} · ${name}`,
       ...indented(
-        sentence,
+        ...report,
         caveat,
         seed === undefined ? undefined : `--seed ${seed}`,
         proven ? undefined : verbatim(history),

@@ -1,5 +1,6 @@
 /** Formats the result of a scene. */
 
+import { headlineOf } from '../../common/protocol/headline.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import { isInconclusiveFromLoad, isUntested, loadCaveat } from '../../common/protocol/scene-evidence.ts';
 import { text } from '../../common/protocol/text.ts';
@@ -46,7 +47,7 @@ export function formatScene(subject: SceneSubject, { verdict, file, duration }: 
   const { expected, places = [] } = verdict;
   const { sign, status, note } = sceneMarks(verdict);
   const name = `${subject.scene} · ${subject.client}`;
-  const message = verdict.sentence[language];
+  const message = headlineOf(verdict)[language];
   const inconclusive = isInconclusiveFromLoad(verdict);
   const remark = expected || inconclusive ? '' : text('  (not the expected result)', '  （与预期不符）')[language];
   const sources = new Set([verdict, ...places].map(({ line }) => line && `${line.file}:${line.line}`));

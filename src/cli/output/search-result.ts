@@ -43,6 +43,7 @@ export function formatSearch(subject: SearchSubject, result: SearchResult, requi
   const isDoubtful = !result.found && result.unconfirmed && !subject.interrupted;
   const caveat = complete ? undefined : isDoubtful ? loadCaveat[language] : searchCaveat(subject.interrupted);
   const found = result.found ? result : undefined;
+  const explanation = found ? explanationLines(found.verdict) : [];
   const line = found?.verdict.line;
   return {
     suite: subject.lab,
@@ -53,7 +54,7 @@ export function formatSearch(subject: SearchSubject, result: SearchResult, requi
     json: { ...subject, complete, ...searchJson(result) },
     lines: [
       `${found ? '✗' : complete ? '✓' : '?'} ${summary}`,
-      ...indented(...explanationLines(found?.verdict), verbatim(line && `${line.file}:${line.line}`), caveat),
+      ...indented(...explanation, verbatim(line && `${line.file}:${line.line}`), caveat),
       ...pointLines(result.places),
       ...coverageLines(coverageToShow(result), complete),
       ...indented(`--seed ${result.seed}`, verbatim(found?.file)),

@@ -1,6 +1,7 @@
 /** The parts of a verdict that `run`, `break` and `check` print. */
 
 import { diagnosisLines } from '../../common/protocol/diagnosis.ts';
+import { detailLines, headlineOf, type VerdictText } from '../../common/protocol/headline.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
@@ -12,6 +13,7 @@ export function verdictJson(verdict: Verdict | CheckResult): object {
   return {
     verdict: verdict.outcome,
     name: verdict.name,
+    headline: headlineOf(verdict)[language],
     sentence: verdict.sentence[language],
     cause: verdict.cause?.[language],
     reason: 'reason' in verdict ? verdict.reason : undefined,
@@ -34,9 +36,9 @@ function diagnosisJson({ diagnosis, sentence, line }: Verdict): object | undefin
   };
 }
 
-/** Returns the lines that follow a verdict's sentence: its cause and its diagnosis. */
-export function explanationLines({ cause, diagnosis }: Pick<Verdict, 'cause' | 'diagnosis'> = {}): string[] {
-  return [...(cause ? [cause] : []), ...diagnosisLines(diagnosis)].map((line) => line[language]);
+/** Returns the lines that follow a verdict's headline: its details and its diagnosis. */
+export function explanationLines(verdict: VerdictText & Pick<Verdict, 'diagnosis'>): string[] {
+  return [...detailLines(verdict), ...diagnosisLines(verdict.diagnosis)].map((line) => line[language]);
 }
 
 export function verdictStatus(outcome: Verdict['outcome'], expected: boolean): TestCase['status'] {

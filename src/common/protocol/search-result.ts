@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import type { SceneInfo } from './catalogue.ts';
 import { coverageReport } from './code-coverage.ts';
 import { describeReplays } from './diagnosis.ts';
+import { headlineOf } from './headline.ts';
 import { verdict } from './history.ts';
 import {
   countOutcomes,
@@ -117,7 +118,7 @@ export function solvesExercise(result: SearchResult): boolean {
   return isComplete({ ...result, untriedSituations: [] });
 }
 
-/** Summarizes a search in a few sentences. If the search found a failure, its verdict comes first. */
+/** Summarizes a search in a few sentences. If the search found a failure, its headline comes first. */
 export function searchSummary(result: SearchResult): Text {
   const { tries } = result;
   const seconds = Math.round(result.ms / 1000);
@@ -141,13 +142,12 @@ export function searchSummary(result: SearchResult): Text {
       ? 'The code fails even without faults.'
       : `Minimal reproduction: ${joinSentences(shrunk, 'en')}`;
   const zh = shrunk.length === 0 ? '不注入任何故障也会出错。' : `最小复现：${joinSentences(shrunk, 'zh-cn')}`;
+  const headline = headlineOf(verdict);
   // A diagnosis reports its own replays.
   const seen = verdict.diagnosis ? text('', '') : replaySummary(playbacks);
   return text(
-    [terminated(verdict.sentence.en, '.'), `Found after ${counted(tries, 'run')}.`, en, seen.en]
-      .filter(Boolean)
-      .join(' '),
-    [terminated(verdict.sentence['zh-cn'], '。'), `运行 ${tries} 次后找到。`, zh, seen['zh-cn']].join(''),
+    [terminated(headline.en, '.'), `Found after ${counted(tries, 'run')}.`, en, seen.en].filter(Boolean).join(' '),
+    [terminated(headline['zh-cn'], '。'), `运行 ${tries} 次后找到。`, zh, seen['zh-cn']].join(''),
   );
 }
 

@@ -5,6 +5,7 @@
 import { rm } from 'node:fs/promises';
 import type { SceneInfo } from '../../common/protocol/catalogue.ts';
 import { HumanError } from '../../common/protocol/errors.ts';
+import { headlineOf } from '../../common/protocol/headline.ts';
 import { isFailure } from '../../common/protocol/scene-evidence.ts';
 import { failureSceneInfo, type SearchResult, searchSceneId } from '../../common/protocol/search-result.ts';
 import { text } from '../../common/protocol/text.ts';
@@ -89,8 +90,8 @@ async function replay(
         replays: { of: replays.of + of, failed: replays.failed + failed },
       }),
     );
+  const { en, 'zh-cn': zh } = headlineOf(withSummary(lab.summarize, run.events, run.verdict));
   for (let of = 1; of <= times; of++) {
-    const { en, 'zh-cn': zh } = run.verdict.sentence;
     progress?.(
       text(`Found a failure: ${en} Replaying the failure (attempt ${of}).`, `攻破了：${zh}第 ${of} 次重放。`),
       1,

@@ -39,6 +39,8 @@ export interface Claim {
   readonly seed?: number;
   /** Present if a scene that the claim relies on did not run as planned. */
   readonly incomplete?: Verdict['incomplete'];
+  /** The headline of the run whose verdict `sentence` reports, if there is one. */
+  readonly headline?: Text;
   readonly sentence: Text;
   /** Absolute path to the history file that provides the evidence for this result. */
   readonly history?: string;

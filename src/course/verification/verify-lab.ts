@@ -3,6 +3,7 @@
 import { resolve } from 'node:path';
 import { labsFolder } from '../../common/platform/package-paths.ts';
 import { type LabInfo, mine } from '../../common/protocol/catalogue.ts';
+import { headlineOf } from '../../common/protocol/headline.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import { isFailure, isInconclusiveFromLoad, isUntested } from '../../common/protocol/scene-evidence.ts';
 import type { Text } from '../../common/protocol/text.ts';
@@ -107,7 +108,9 @@ function claimsOf(
       if (isInconclusiveFromLoad(last)) spoiled = saved;
       return saved;
     });
-    if (claim.proven || !spoiled || (last && isFailure(last))) return claim;
+    const reportsVerdict = claim.history !== undefined && !(claim.claim === 'cause' && claim.proven);
+    if (claim.proven || !spoiled || (last && isFailure(last)))
+      return last && reportsVerdict ? { ...claim, headline: headlineOf(last) } : claim;
     // A passing run's own sentence would not say what was expected.
     const { sentence } = spoiled.verdict.outcome === 'holds' ? claim : spoiled.verdict;
     return { ...claim, inconclusive: true, sentence, history: spoiled.file };

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { labsFolder } from '../../common/platform/package-paths.ts';
 import { mine } from '../../common/protocol/catalogue.ts';
+import { headlineOf } from '../../common/protocol/headline.ts';
 import {
   hasInconclusiveRuns,
   isComplete,
@@ -37,7 +38,7 @@ export async function* verifySearch(
 
 function claimOf(client: string, kind: 'right' | 'wrong', result: SearchResult): Claim {
   const proven = result.found === (kind === 'wrong');
-  const history = result.found ? { history: result.file } : {};
+  const failure = result.found ? { headline: headlineOf(result.verdict), history: result.file } : {};
   return {
     claim: 'places',
     client,
@@ -45,7 +46,8 @@ function claimOf(client: string, kind: 'right' | 'wrong', result: SearchResult):
     ...(!proven && hasInconclusiveRuns(result) && { inconclusive: true }),
     complete: isComplete(result),
     seed: result.seed,
-    sentence: searchSummary(result),
-    ...history,
+    // The headline has its own field, so this one starts with the checker's sentence.
+    sentence: searchSummary(result.found ? { ...result, verdict: { ...result.verdict, summary: undefined } } : result),
+    ...failure,
   };
 }

@@ -106,11 +106,7 @@ async function showCoverage({ coverage }: Host, result: SearchResult, file: stri
 }
 
 function showResult(result: SearchResult, { viewer, session, log }: Host): void {
-  // Lead with the same headline as the panel.
-  const headline = result.found && result.verdict.summary?.consequence;
-  const summary = localize(
-    searchSummary(headline ? { ...result, verdict: { ...result.verdict, sentence: headline } } : result),
-  );
+  const summary = localize(searchSummary(result));
   if (!result.found) {
     void vscode.window.showInformationMessage(summary);
     return;

@@ -2,6 +2,7 @@
 import * as vscode from 'vscode';
 import { extensionOf, isModule } from '../../common/platform/programming-languages.ts';
 import { type LabInfo, mine } from '../../common/protocol/catalogue.ts';
+import { headlineOf } from '../../common/protocol/headline.ts';
 import { libraryIn } from '../../common/protocol/library-list.ts';
 import { commands, contexts } from '../manifest-ids.ts';
 import type { LabRequest, LabRequestOptions } from '../processes/lab-process.ts';
@@ -55,7 +56,7 @@ export async function runScene(host: Host, target: Target, options: SceneOptions
   await attempt?.recordRun(scene, result.verdict, debug !== undefined);
   await setLatestHistory(host, result.file);
   if (!panel.page.visible && !quiet && session.verdict) {
-    offerCommand(localize(session.verdict.sentence), vscode.l10n.t('Open Panel'), commands.openPanel);
+    offerCommand(localize(headlineOf(session.verdict)), vscode.l10n.t('Open Panel'), commands.openPanel);
   }
   return { ...result, revision: attempt?.revision };
 }

@@ -2,13 +2,14 @@
 import { isAbsolute } from 'node:path';
 import { mine } from '../../common/protocol/catalogue.ts';
 import { diagnosisLines } from '../../common/protocol/diagnosis.ts';
+import { detailLines, headlineOf } from '../../common/protocol/headline.ts';
 import type { RunHeader, SourceLine, Verdict } from '../../common/protocol/history.ts';
 import type { Language, Text } from '../../common/protocol/text.ts';
 import { text } from '../../common/protocol/text.ts';
 
 export interface BlamedLine {
   readonly line: SourceLine;
-  /** The full verdict, its cause and its diagnosis. */
+  /** The verdict's headline, its details and its diagnosis. */
   readonly message: Text;
   /** A short annotation for the end of the line. */
   readonly short: Text;
@@ -24,17 +25,18 @@ const maxAnnotationLength = 90;
  * is unknown.
  */
 export function blamedLineOf(header: Pick<RunHeader, 'client'>, verdict: Verdict): BlamedLine | undefined {
-  const { outcome, sentence, cause, places = [], guilty, diagnosis } = verdict;
+  const { outcome, cause, places = [], guilty, diagnosis } = verdict;
   if (header.client !== mine || (outcome !== 'violated' && outcome !== 'aborted')) return undefined;
   const line = verdict.line ?? places.at(-1)?.line;
   // A relative path refers to built-in lab code, which the learner can import but cannot edit.
   if (!line || !isAbsolute(line.file)) return undefined;
   const blamed = verdict.line ? guilty : places.at(-1)?.op;
-  const parts = [sentence, ...(cause ? [cause] : []), ...diagnosisLines(diagnosis)];
+  const headline = headlineOf(verdict);
+  const parts = [headline, ...detailLines(verdict), ...diagnosisLines(diagnosis)];
   return {
     line,
     message: text(parts.map(({ en }) => en).join('\n'), parts.map((part) => part['zh-cn']).join('\n')),
-    short: outcome === 'violated' ? shortOf(cause ?? sentence, /:,? |\. |[：（。]/) : shortOf(sentence, undefined),
+    short: outcome === 'violated' ? shortOf(cause ?? headline, /:,? |\. |[：（。]/) : shortOf(headline, undefined),
     related: places.filter(({ op, line: { file } }) => op !== blamed && isAbsolute(file)),
   };
 }

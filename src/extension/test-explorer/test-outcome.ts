@@ -2,6 +2,7 @@
 import { isAbsolute } from 'node:path';
 import type { AppReplayResult } from '../../common/protocol/app/results.ts';
 import { failureRemains } from '../../common/protocol/exercise-results.ts';
+import { detailLines, headlineOf } from '../../common/protocol/headline.ts';
 import type { LogLine, SourceLine, Verdict } from '../../common/protocol/history.ts';
 import { isInconclusiveFromLoad, isUntested, loadCaveat } from '../../common/protocol/scene-evidence.ts';
 import type { Language, Text } from '../../common/protocol/text.ts';
@@ -12,7 +13,7 @@ import { redact } from '../../common/redaction/process-secrets.ts';
 export interface TestOutcome {
   /** The test state. A run that was canceled, lacked its fault or was spoiled by load is `skipped`. */
   readonly state: 'passed' | 'failed' | 'errored' | 'skipped';
-  /** The verdict and its cause. */
+  /** The verdict's headline and its details. */
   readonly message: Text;
   /** The line in the learner's code that the verdict points to. */
   readonly line?: SourceLine;
@@ -22,7 +23,7 @@ const states = { holds: 'passed', violated: 'failed', unknown: 'errored', aborte
 
 /** @param failedBefore whether the same code has already failed the scene */
 export function testOutcome(verdict: Verdict, failedBefore = false): TestOutcome {
-  const { outcome, reason, sentence, cause, line, expected, incomplete } = verdict;
+  const { outcome, reason, line, expected, incomplete } = verdict;
   if (failedBefore && outcome === 'holds') return { state: 'failed', message: failureRemains };
   // Report an expected failure as a passing test, because some scenes demonstrate failures that no code can prevent.
   const expectedFailure = outcome === 'violated' && expected;
@@ -30,8 +31,8 @@ export function testOutcome(verdict: Verdict, failedBefore = false): TestOutcome
   const isSkipped =
     caveat !== undefined || (outcome === 'aborted' && reason === 'cancelled') || isUntested({ incomplete });
   const state = isSkipped ? 'skipped' : expectedFailure ? 'passed' : states[outcome];
-  const lines = (language: Language): string =>
-    [sentence, cause, incomplete?.note, caveat].flatMap((part) => part?.[language] ?? []).join('\n');
+  const parts = [headlineOf(verdict), ...detailLines(verdict), incomplete?.note, caveat];
+  const lines = (language: Language): string => parts.flatMap((part) => part?.[language] ?? []).join('\n');
   const message = text(lines('en'), lines('zh-cn'));
   return { state, message, ...(line && isAbsolute(line.file) ? { line } : {}) };
 }

@@ -1,0 +1,103 @@
+import assert from 'node:assert/strict';
+import { language } from '../../../src/cli/arguments/language-and-usage-error.ts';
+import { checkFile } from '../../../src/cli/commands/check.ts';
+import { formatClaim } from '../../../src/cli/commands/verify.ts';
+import type { Result } from '../../../src/cli/output/collect-results.ts';
+import { junitXml } from '../../../src/cli/output/junit-xml.ts';
+import { formatLines } from '../../../src/cli/output/output.ts';
+import { formatScene } from '../../../src/cli/output/scene-result.ts';
+import { formatSearch } from '../../../src/cli/output/search-result.ts';
+import type { History, Verdict } from '../../../src/common/protocol/history.ts';
+import { text } from '../../../src/common/protocol/text.ts';
+import { verifySearch } from '../../../src/course/verification/verify-search.ts';
+import { blamedLineOf } from '../../../src/extension/editor/blamed-line.ts';
+import { testOutcome } from '../../../src/extension/test-explorer/test-outcome.ts';
+import { labs } from '../../../src/labs/index.ts';
+import { verdictCard } from '../../../webview/parts/verdict.ts';
+import { stringsOf } from '../../../webview/strings/strings.ts';
+import { rechecked } from '../../support/recheck-recording.ts';
+import { scratchFolder } from '../../support/scratch-folder.ts';
+
+const headline = text('Ann paid 25.00 for a rejected order.', 'Ann 为一笔被拒绝的订单支付了 25.00。')[language];
+const subject = { lab: 'saga', scene: 'late-refusal', client: 'mine', runtime: 'processes', page: undefined };
+
+/** Renders a Lit template as text. */
+function markupOf(part: unknown): string {
+  if (typeof part === 'string') return part;
+  if (Array.isArray(part)) return part.map(markupOf).join('');
+  const { strings, values } = Object(part);
+  return strings ? String.raw({ raw: strings }, ...values.map(markupOf)) : '';
+}
+
+describe("a run's headline", () => {
+  const folder = scratchFolder();
+  const lab = labs.find(({ id }) => id === 'saga');
+  let run: History;
+  let verdict: Verdict;
+
+  before(() => {
+    ({ run, verdict } = rechecked(lab, 'saga/naive/late-refusal'));
+    verdict = { ...verdict, expected: false, line: { file: import.meta.filename, line: 1 } };
+  });
+
+  const sceneResult = (shown: Verdict): Result => formatScene(subject, { verdict: shown, file: 'run', duration: 1 });
+  const search = () => ({
+    found: true,
+    seed: 1,
+    tries: 1,
+    ms: 1,
+    shrunk: [],
+    playbacks: { of: 1, failed: 1 },
+    verdict,
+  });
+
+  async function checked(stored: Verdict): Promise<Result> {
+    const lines = [{ ...run.header, client: 'reference' }, ...run.events.slice(0, -1), stored];
+    return checkFile(await folder.write('run.jsonl', lines.map((line) => `${JSON.stringify(line)}\n`).join('')));
+  }
+
+  /** @param row the line of terminal output that starts with the headline */
+  function assertReported(result: Result, row = 1): void {
+    const [first, second] = formatLines(result.lines)
+      .replace(/^[✗ ]+/gm, '')
+      .split('\n')
+      .slice(row);
+    assert.ok(first.startsWith(headline), first);
+    assert.ok(second.startsWith(verdict.sentence[language]), second);
+    assert.ok(junitXml('', [result]).includes(`<failure message="${headline}`));
+    assert.equal(result.json.headline, headline);
+    assert.equal(result.json.sentence, second);
+  }
+
+  it('is the same in the panel, the terminal and the JUnit report', () => {
+    const frame = { t: stringsOf(language), language, view: { language }, folds: { isOpen: () => false } };
+    assert.equal(/<h3>(.*)<\/h3>/.exec(markupOf(verdictCard(frame, verdict)))?.[1], headline);
+    assertReported(sceneResult(verdict));
+  });
+
+  it('leads the result of a search and of a verification', async () => {
+    assertReported(formatSearch(subject, search()), 0);
+    const { value: claim } = await verifySearch(lab, async () => search(), new Set()).next();
+    assertReported(formatClaim('saga', claim));
+  });
+
+  it('is derived from the events when a history is checked', async () => {
+    assertReported(await checked({ ...verdict, summary: { ...verdict.summary, consequence: text('Edited.', '') } }));
+  });
+
+  it("is the checker's sentence, printed once, in a history without a summary", async () => {
+    const { message, lines } = await checked({ ...verdict, summary: undefined });
+    assert.equal(message, verdict.sentence[language]);
+    assert.equal(formatLines(lines).split(message).length, 2);
+  });
+
+  it("leads the editor's messages", () => {
+    for (const { message } of [testOutcome(verdict), blamedLineOf(subject, verdict)])
+      assert.deepEqual(message[language].split('\n').slice(0, 2), [headline, verdict.sentence[language]]);
+  });
+
+  it('is followed by the flaw if the run passed only by luck', () => {
+    const { lines } = sceneResult({ ...verdict, outcome: 'holds', summary: { ...verdict.summary, lucky: true } });
+    assert.equal(lines[2].trim(), verdict.summary.explanation[language]);
+  });
+});

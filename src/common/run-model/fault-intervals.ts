@@ -3,6 +3,7 @@
  * fault for a bug.
  */
 import type { HistoryEvent } from '../protocol/history.ts';
+import { runModelOf } from './run-model.ts';
 
 /** A time range, in ns since the start of the run. `to` is Infinity if the range extends to the end of the run. */
 export interface Interval {
@@ -12,19 +13,12 @@ export interface Interval {
 
 /** Returns the intervals of all faults that target the process, its links or any service. */
 export function faultIntervalsOf(events: readonly HistoryEvent[], process: string): Interval[] {
-  const clients = new Set(events.flatMap((event) => (event.type === 'invoke' ? [event.process] : [])));
-  const found = new Map<number, { from: number; to: number }>();
-  for (const event of events) {
-    if (event.type !== 'fault') continue;
-    const { target, phase, id, time } = event;
-    // A target that is neither a client nor a link is a service.
-    const concerns =
-      target === process || target.startsWith(`${process}>`) || !(clients.has(target) || target.includes('>'));
-    if (!concerns) continue;
-    if (phase === 'begin') found.set(id, { from: time, to: Number.POSITIVE_INFINITY });
-    else (found.get(id) ?? { to: 0 }).to = time;
-  }
-  return [...found.values()];
+  const { operations, faults } = runModelOf(events);
+  const clients = new Set([...operations.values()].map((operation) => operation.process));
+  const isService = (target: string): boolean => !clients.has(target) && !target.includes('>');
+  return faults
+    .filter(({ target }) => target === process || target.startsWith(`${process}>`) || isService(target))
+    .map(({ from, to }) => ({ from, to }));
 }
 
 /** Returns the length of the longest fault-free part of an interval, in ns. */

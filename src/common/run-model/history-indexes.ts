@@ -13,6 +13,7 @@ import {
   memoized,
 } from './interval-index.ts';
 import { type Operation, type Operations, statesOf } from './operations.ts';
+import { runModelOf } from './run-model.ts';
 
 /** Caches one index per history. The index is rebuilt if events have been added to the history. */
 export function cachedByHistory<T>(
@@ -63,24 +64,7 @@ export function faultsByProcess(events: readonly HistoryEvent[]): GroupedIndex<s
 export type FaultAt = (target: string, time: number) => Fault | undefined;
 
 export function activeFaults(events: readonly HistoryEvent[]): FaultAt {
-  const spans: { readonly begin: Fault; end: number }[] = [];
-  const open = new Map<string, { end: number }>();
-  for (const event of events) {
-    if (event.type !== 'fault') continue;
-    const id = `${event.id} ${event.target}`;
-    const ended = open.get(id);
-    if (ended) ended.end = event.time;
-    open.delete(id);
-    if (event.phase === 'end') continue;
-    const span = { begin: event, end: Number.POSITIVE_INFINITY };
-    spans.push(span);
-    open.set(id, span);
-  }
-  const on = indexByGroup(
-    spans,
-    ({ begin }) => begin.target,
-    ({ begin }) => begin.time,
-    ({ end }) => end,
-  );
-  return (target, time) => on(target).findLast({ from: time, to: time }, ({ end }) => end > time)?.begin;
+  const byTarget = Map.groupBy(runModelOf(events).faults, ({ target }) => target);
+  const on = memoized((target: string) => indexIntervals(byTarget.get(target) ?? []));
+  return (target, time) => on(target).findLast({ from: time, to: time }, ({ to }) => to > time)?.begin;
 }

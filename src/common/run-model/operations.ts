@@ -1,34 +1,25 @@
-/** Pairs a history's events into operations and provides queries on them. */
+/** Queries on a run's operations. */
 import type { Completion, HistoryEvent, Invoke, Life, ServerState, SourceLine } from '../protocol/history.ts';
+import type { Operation, Operations } from './model-types.ts';
+import { modelOf, runModelOf } from './run-model.ts';
 
-/** A client operation, which consists of an invocation event and its completion event. */
-export interface Operation {
-  readonly invoke: Invoke;
-  /** Undefined if the operation never completed. */
-  readonly completion: Completion | undefined;
-}
-
+export type { Operation, Operations };
 export type Completed = Operation & { readonly completion: Completion };
-
-/** A history's operations, keyed by `op`, in order of invocation. */
-export type Operations = ReadonlyMap<number, Operation>;
 
 /** Returns all operations in a history, keyed by `op`, in order of invocation. */
 export function operationsOf(events: readonly HistoryEvent[]): Operations {
-  const operations = new Map<number, { invoke: Invoke; completion: Completion | undefined }>();
-  for (const event of events) {
-    if (event.type === 'invoke') operations.set(event.op, { invoke: event, completion: undefined });
-    else if (event.type === 'ok' || event.type === 'fail' || event.type === 'info') {
-      const operation = operations.get(event.op);
-      if (operation !== undefined) operation.completion = event;
-    }
-  }
-  return operations;
+  return runModelOf(events).operations;
 }
 
 export function operationsNamed(operations: Operations, name: string, key: string): Operation[] {
   return [...operations.values()].filter(({ invoke }) => invoke.operation === name && invoke.key === key);
 }
+
+/** Returns an operation's completion time, or Infinity if it is pending. */
+export const endOf = ({ completion }: Operation): number => completion?.time ?? Number.POSITIVE_INFINITY;
+
+/** Returns whether an operation is a call to another process. */
+export const isCall = ({ invoke }: Operation): boolean => invoke.operation.startsWith('call ');
 
 /** Returns the successful `acquire` calls for `key`, in order of completion. */
 export function successfulAcquires(operations: Operations, key: string): Completed[] {
@@ -86,11 +77,9 @@ export function cachedIndex<T>(build: (operations: Operations) => T): (operation
   };
 }
 
-const byParent = cachedIndex((operations) => Map.groupBy(operations.values(), ({ invoke }) => invoke.parent));
-
 /** Returns the operations that `op` issued, in order, or the top-level operations if `op` is undefined. */
 export function childrenOf(operations: Operations, op: number | undefined): readonly Operation[] {
-  return byParent(operations).get(op) ?? [];
+  return op === undefined ? modelOf(operations).requests : modelOf(operations).childrenOf(op);
 }
 
 /** Returns the ID of an operation's last command. If the operation sent no commands, returns the operation's ID. */
@@ -134,13 +123,9 @@ export function exitAfter(events: readonly HistoryEvent[], { process, time }: In
 
 /** Returns whether a freeze fault was active on `process` at `time` (ns). */
 export function wasFrozen(events: readonly HistoryEvent[], process: string, time: number): boolean {
-  let frozen = false;
-  for (const event of events) {
-    if (event.time > time) break;
-    if (event.type === 'fault' && event.fault === 'freeze' && event.target === process)
-      frozen = event.phase === 'begin';
-  }
-  return frozen;
+  return runModelOf(events).faults.some(
+    ({ kind, target, from, to }) => kind === 'freeze' && target === process && from <= time && time < to,
+  );
 }
 
 /** Returns whether an operation's arguments name a prepared transaction. XA IDs have two parts: 'order-1,accounts'. */

@@ -1,15 +1,10 @@
 /** Derives row changes from observed server states and traces each change to a command. */
 
 import type { HistoryEvent, ServerState } from '../protocol/history.ts';
-import { indexByGroup, memoized } from './interval-index.ts';
-import { cachedIndex, latestEffect, type Operation, type Operations, observerLag } from './operations.ts';
+import type { Change, Operation, Operations } from './model-types.ts';
+import { modelOf } from './run-model.ts';
 
-/** A row that was inserted, updated or deleted. */
-export interface Change {
-  readonly state: ServerState;
-  /** The previous value, or null if the row did not exist. */
-  readonly before: string | null;
-}
+export type { Change };
 
 /**
  * Returns all changes in the order that the servers reported them. For a polled row, the change is the first sample
@@ -50,37 +45,9 @@ export function rowId({ service, key }: Pick<ServerState, 'service' | 'key'>): s
   return `${service} ${key}`;
 }
 
-/**
- * An index of the commands that could have written to each table. Commands are grouped by process and service. Each
- * command's interval covers the time when it could have taken effect.
- */
-const writesByTable = cachedIndex((operations) =>
-  memoized((table: string) =>
-    indexByGroup(
-      [...operations.values()].filter((command) => canWrite(command, table)),
-      ({ invoke }) => JSON.stringify([invoke.process, invoke.service]),
-      ({ invoke }) => invoke.time,
-      latestEffect,
-    ),
-  ),
-);
-
-/**
- * Returns the command that changed a row. The candidates are the writer's earlier commands that could have modified the
- * table. The last candidate that mentions the row is preferred. If no candidate mentions the row, the last candidate is
- * used. Returns undefined if the writer is unknown or there are no candidates.
- */
-export function commandOf(
-  operations: Operations,
-  { service, key, by, time, since }: ServerState,
-): Operation | undefined {
-  const made = since ?? time;
-  const [table = '', id = ''] = key.split('/');
-  const writes = writesByTable(operations)(table)(JSON.stringify([by, service]));
-  const possible = { from: made - observerLag, to: made };
-  return (
-    writes.findLast(possible, ({ invoke }) => JSON.stringify(invoke.value).includes(id)) ?? writes.findLast(possible)
-  );
+/** Returns the command that changed a row, or undefined if the history does not show it. */
+export function commandOf(operations: Operations, state: ServerState): Operation | undefined {
+  return modelOf(operations).writeOf(state);
 }
 
 /**
@@ -90,13 +57,6 @@ export function commandOf(
 export function operationOf(operations: Operations, state: ServerState): Operation | undefined {
   const parent = commandOf(operations, state)?.invoke.parent;
   return parent === undefined ? undefined : operations.get(parent);
-}
-
-function canWrite({ invoke, completion }: Operation, table: string): boolean {
-  const [statement] = Array.isArray(invoke.value) ? invoke.value : [];
-  if (completion?.type === 'fail' || typeof statement !== 'string') return false;
-  const { rowCount } = (completion?.value ?? {}) as { rowCount?: unknown };
-  return rowCount !== 0 && /\b(insert|update|delete|merge)\b/i.test(statement) && statement.includes(table);
 }
 
 /** Returns when a row was written. The observer reports the row later, after the commit. */

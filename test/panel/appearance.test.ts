@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import type { View } from '../../src/common/protocol/panel-state.ts';
 import { text } from '../../src/common/protocol/text.ts';
-import { en } from '../../webview/strings/en.ts';
+import { stringsOf } from '../../webview/strings/strings.ts';
 import { HistoryBuilder } from '../support/history-builder.ts';
 import { readyRedis, viewOf } from '../support/panel-views.ts';
 import { crash, lostReply, oneAtATime, wrongRelease } from '../support/redis-lock-histories.ts';
@@ -72,7 +72,7 @@ describe("the panel's appearance", () => {
     await panel.snapshot(viewOf(builder.history()));
     const labels = panel.page.locator('svg .frozen-text');
     await labels.first().waitFor();
-    assert.deepEqual(await labels.allTextContents(), [`${en.frozen} 390 ms`]);
+    assert.deepEqual(await labels.allTextContents(), [`${stringsOf('en').frozen} 390 ms`]);
   });
 
   it('is fully translated into Chinese', async () => {
@@ -147,8 +147,8 @@ describe("the panel's appearance", () => {
       await panel.page.locator('vscode-progress-ring').count(),
     ];
     await panel.snapshot(viewOf(undefined, { phase: 'running' }));
-    assert.deepEqual(await idleState(), [en.waitingForEvents, 1]);
+    assert.deepEqual(await idleState(), [stringsOf('en').waitingForEvents, 1]);
     await panel.batch([{ type: 'standing', standing: { aside: true } }]);
-    assert.deepEqual(await idleState(), [en.runningAside, 0]);
+    assert.deepEqual(await idleState(), [stringsOf('en').runningAside, 0]);
   });
 });

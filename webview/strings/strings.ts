@@ -2,13 +2,15 @@
 import type { CommandBoundary, Fault } from '../../src/common/protocol/history.ts';
 import type { Language } from '../../src/common/protocol/text.ts';
 import { truncate } from '../model/format.ts';
-import { en } from './en.ts';
-import { zhCn } from './zh-cn.ts';
+import { type Localized, localize } from './localize.ts';
+import { panelStrings } from './panel.ts';
 
-export type Strings = typeof en;
+export type Strings = Localized<typeof panelStrings>;
 export type StoryStrings = Strings['story'];
 /** A metric that is charted for each client implementation. */
 export type Figure = keyof Strings['comparison']['charts'];
+
+const tables = { en: localize(panelStrings, 'en'), 'zh-cn': localize(panelStrings, 'zh-cn') };
 
 /** Maximum number of characters shown for a statement. */
 const maxStatementLength = 40;
@@ -34,5 +36,5 @@ export function pauseLabel(t: Strings, process: string, debugged: string | undef
 
 /** Returns the panel's text in a language. */
 export function stringsOf(language: Language): Strings {
-  return language === 'zh-cn' ? zhCn : en;
+  return tables[language];
 }

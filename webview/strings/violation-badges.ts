@@ -1,7 +1,7 @@
 /** Short labels for the timeline's violation badge, keyed by verdict name. See `docs/history.md`. */
-import { type Language, type Text, text } from '../../src/common/protocol/text.ts';
+import { type Text, text } from '../../src/common/protocol/text.ts';
 
-const findings: Readonly<Record<string, Text>> = {
+export const findings: Readonly<Record<string, Text>> = {
   'approval-reversed': text('approval reversed', '确认被撤销'),
   'blocked-by-prepared': text('still locked', '一直锁着'),
   'call-for-each-line': text('N+1 calls', '逐行调用'),
@@ -33,8 +33,3 @@ const findings: Readonly<Record<string, Text>> = {
   'waited-for-itself': text('self-deadlock', '自己等自己'),
   'without-majority': text('no majority', '没有多数票'),
 };
-
-/** Returns all badge labels in one language. */
-export function findingsIn(language: Language): Readonly<Record<string, string>> {
-  return Object.fromEntries(Object.entries(findings).map(([name, label]) => [name, label[language]]));
-}

@@ -1,6 +1,6 @@
 /** Defines each fault's targets, duration and display text. `src/engine/faults/effects.ts` implements the faults. */
 import { type ServerErrorCode, serverErrorName } from './server-errors.ts';
-import { type Language, type Text, text } from './text.ts';
+import { type Text, text } from './text.ts';
 import { describeTimeSkip } from './time-skips.ts';
 
 /** The kinds of fault target: a client ('A'), a server ('redis') or a link ('A>redis'). */
@@ -253,8 +253,8 @@ export function faultBehavior(kind: FaultKind, targetKind: TargetKind): FaultBeh
 }
 
 /** Returns each fault's timeline label. */
-export function faultLabels(targetKind: TargetKind, language: Language): Readonly<Record<FaultKind, string>> {
-  const labels = faultKinds.map((kind) => [kind, faultBehavior(kind, targetKind).label[language]]);
+export function faultLabels(targetKind: TargetKind): Readonly<Record<FaultKind, Text>> {
+  const labels = faultKinds.map((kind) => [kind, faultBehavior(kind, targetKind).label]);
   return Object.fromEntries(labels);
 }
 

@@ -27,6 +27,8 @@ const oldestNode: BuildOptions = { target: 'node20.16', inject: ['src/common/pla
 const common: BuildOptions = {
   absWorkingDir: root,
   bundle: true,
+  // The default UMD build hides its imports from the bundler.
+  alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },
   sourcemap: true,
   metafile: true,
   logLevel: 'warning',

@@ -4,8 +4,7 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { appJsonSchema } from '../../src/break-my-service/service-file/schema.ts';
-import { labJsonSchema } from '../../src/course/workspace-labs/json-schema.ts';
+import { appJsonSchema, labJsonSchema } from './json-schemas.ts';
 
 const folder = process.argv[2];
 if (!folder) throw new Error('usage: node scripts/generate/lab-schema.ts <folder>');

@@ -1,20 +1,20 @@
 /** Generates the field tables of the service file reference from its JSON Schema. */
-import { appJsonSchema } from '../../src/break-my-service/service-file/schema.ts';
+
 import { type Language, text } from '../../src/common/protocol/text.ts';
+import { appJsonSchema } from './json-schemas.ts';
 import { code, localizedTable } from './markdown.ts';
 
 interface Node {
   readonly type?: string;
   readonly description?: string;
   readonly anyOf?: readonly Node[];
-  readonly enum?: readonly string[];
   readonly items?: Node;
   readonly properties?: Readonly<Record<string, Node>>;
   readonly additionalProperties?: Node;
 }
 
-function typeOf({ type, anyOf, items, enum: values }: Node): string {
-  if (anyOf || values) return [...new Set(anyOf?.map(typeOf) ?? ['string'])].join(' | ');
+function typeOf({ type, anyOf, items }: Node): string {
+  if (anyOf) return [...new Set(anyOf.map(typeOf))].join(' | ');
   return items ? `${typeOf(items).replace(/.*\|.*/, '($&)')}[]` : (type ?? 'any');
 }
 
@@ -27,7 +27,7 @@ export function serviceFileReference(language: Language): Record<string, string>
       ),
       language,
     );
-  const file: Node = appJsonSchema(language);
+  const file = appJsonSchema(language) as Node;
   const scenario = file.properties?.['scenarios']?.additionalProperties;
   return {
     'service fields': fields(file),

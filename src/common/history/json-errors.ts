@@ -22,7 +22,7 @@ export function parseJson(json: string, end: Text): { readonly value?: unknown; 
   try {
     return { value: JSON.parse(json) };
   } catch {
-    const offset = syntaxErrorOffset(json) ?? json.length;
+    const offset = syntaxErrorOffset(json);
     const what = offset < json.length ? unexpectedAt(json, offset) : end;
     return { flaw: { offset, expected: text(`invalid JSON (${what.en})`, `不是合法的 JSON：${what['zh-cn']}`) } };
   }

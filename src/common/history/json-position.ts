@@ -3,167 +3,69 @@
  * and it cannot report the position of a parsed value.
  */
 
+import { type JSONVisitor, visit } from 'jsonc-parser';
 import { maxNesting } from '../platform/files/size-limits.ts';
 
 export type JsonPath = readonly (string | number)[];
 
-/** Returns the offset of the first syntax error, the text's length if it is truncated, or undefined if it is valid. */
-export function syntaxErrorOffset(json: string): number | undefined {
-  return new JsonScanner(json).run();
+/** Visits strict JSON up to the first invalid token or the nesting limit, and returns the offset where it stopped. */
+function scan(
+  json: string,
+  onValue?: (path: JsonPath, offset: number) => void,
+  visitor?: JSONVisitor,
+): number | undefined {
+  let stoppedAt: number | undefined;
+  const stop = (offset: number): never => {
+    stoppedAt = offset;
+    throw new SyntaxError();
+  };
+  const begin = (offset: number, _length: number, _line: number, _column: number, pathOf: () => JsonPath): void => {
+    const path = pathOf();
+    if (path.length > maxNesting) stop(offset);
+    onValue?.(path, offset);
+  };
+  const values: JSONVisitor = { onObjectBegin: begin, onArrayBegin: begin, onLiteralValue: (_, ...at) => begin(...at) };
+  try {
+    visit(json, { ...visitor, ...values, onError: (_, offset) => stop(offset) }, { disallowComments: true });
+  } catch (error) {
+    if (stoppedAt === undefined) throw error;
+  }
+  return stoppedAt;
 }
 
-/** Returns the offset of the value at `path`, or of its nearest existing ancestor. */
+/** Matches the valid beginning of a string, a keyword or a number. */
+const validPrefix =
+  /^(?:"(?:[ !#-[\]-\uffff]+|\\["\\/bfnrt]|\\u[\da-fA-F]{4})*(?:\\(?:u[\da-fA-F]*)?)?|t(?:r(?:ue?)?)?|f(?:a(?:l(?:se?)?)?)?|n(?:u(?:ll?)?)?|-?(?:\d+(?:\.(?!\d)|(?:\.\d+)?[eE][+-]?))?)/;
+
+/** Returns the offset of the first invalid character in malformed JSON, or the text's length if it is truncated. */
+export function syntaxErrorOffset(json: string): number {
+  const token = scan(json) ?? json.length;
+  // If a valid token of the same kind is accepted in this place, the mistake is inside the token.
+  const isMisplaced = scan(`${json.slice(0, token)} ${json[token] === '"' ? '""' : '0'}`) === token + 1;
+  return isMisplaced ? token : token + (validPrefix.exec(json.slice(token))?.[0].length ?? 0);
+}
+
+/** Returns the offset of the value at `path`, or of its nearest existing ancestor. The last duplicate key wins. */
 export function offsetOf(json: string, path: JsonPath): number {
-  const scan = new JsonScanner(json, path);
-  scan.run();
-  return scan.nearest;
+  let nearest = 0;
+  scan(json, (found, offset) => {
+    if (found.length > 0 && found.every((key, i) => key === path[i])) nearest = offset;
+  });
+  return nearest;
 }
 
 /** Returns each key that repeats an earlier key of its object, which JSON.parse silently discards. */
 export function repeatedKeys(json: string): { readonly path: JsonPath; readonly offset: number }[] {
-  const scan = new JsonScanner(json);
-  scan.run();
-  return scan.repeated;
-}
-
-class ScanError extends Error {}
-
-class JsonScanner {
-  /**
-   * The offset of the last value found along the target path. If an object has duplicate keys, the last occurrence
-   * wins, as it does in JSON.parse.
-   */
-  nearest = 0;
-  readonly repeated: { path: JsonPath; offset: number }[] = [];
-  readonly #path: (string | number)[] = [];
-  readonly #target: JsonPath;
-  readonly #json: string;
-  #at = 0;
-
-  constructor(json: string, target: JsonPath = []) {
-    this.#target = target;
-    this.#json = json;
-  }
-
-  run(): number | undefined {
-    try {
-      this.#value(0, true);
-      this.#blank();
-      return this.#at < this.#json.length ? this.#at : undefined;
-    } catch (error) {
-      if (error instanceof ScanError) return this.#at;
-      throw error;
-    }
-  }
-
-  #value(depth: number, onPath: boolean): void {
-    this.#blank();
-    if (depth > maxNesting) throw new ScanError();
-    if (onPath && depth > 0) this.nearest = this.#at;
-    const first = this.#json[this.#at] ?? '';
-    if (first === '{') this.#object(depth, onPath);
-    else if (first === '[') this.#array(depth, onPath);
-    else if (first === '"') this.#string();
-    else if (first === 't') this.#word('true');
-    else if (first === 'f') this.#word('false');
-    else if (first === 'n') this.#word('null');
-    else this.#number();
-  }
-
-  #object(depth: number, onPath: boolean): void {
-    this.#word('{');
-    if (this.#ends('}')) return;
-    const keys = new Set<string>();
-    do {
-      this.#blank();
-      const begin = this.#at;
-      this.#string();
-      const key: string = JSON.parse(this.#json.slice(begin, this.#at));
-      this.#path[depth] = key;
-      if (keys.has(key)) this.repeated.push({ path: this.#path.slice(0, depth + 1), offset: begin });
-      keys.add(key);
-      this.#blank();
-      this.#word(':');
-      this.#value(depth + 1, onPath && this.#target[depth] === key);
-    } while (!this.#ends('}', ','));
-  }
-
-  #array(depth: number, onPath: boolean): void {
-    this.#word('[');
-    if (this.#ends(']')) return;
-    let i = 0;
-    do {
-      this.#path[depth] = i;
-      this.#value(depth + 1, onPath && this.#target[depth] === i);
-      i++;
-    } while (!this.#ends(']', ','));
-  }
-
-  /**
-   * If the next character is the closing bracket, consumes it and returns true. Otherwise, consumes the required
-   * separator (if one is specified) and returns false.
-   */
-  #ends(bracket: string, separator?: string): boolean {
-    this.#blank();
-    if (this.#json[this.#at] === bracket) {
-      this.#at++;
-      return true;
-    }
-    if (separator !== undefined) this.#word(separator);
-    return false;
-  }
-
-  #string(): void {
-    this.#word('"');
-    for (;;) {
-      const char = this.#json[this.#at];
-      if (char === undefined || char < ' ') throw new ScanError();
-      this.#at++;
-      if (char === '"') return;
-      if (char === '\\') this.#escape();
-    }
-  }
-
-  #escape(): void {
-    const unicode = this.#json[this.#at] === 'u';
-    this.#one(/["\\/bfnrtu]/);
-    for (let digits = unicode ? 4 : 0; digits > 0; digits--) this.#one(/[0-9a-fA-F]/);
-  }
-
-  #number(): void {
-    if (this.#json[this.#at] === '-') this.#at++;
-    if (this.#json[this.#at] === '0') this.#at++;
-    else this.#digits();
-    if (this.#json[this.#at] === '.') {
-      this.#at++;
-      this.#digits();
-    }
-    if (!/[eE]/.test(this.#json[this.#at] ?? '')) return;
-    this.#at++;
-    if (/[+-]/.test(this.#json[this.#at] ?? '')) this.#at++;
-    this.#digits();
-  }
-
-  #digits(): void {
-    do this.#one(/[0-9]/);
-    while (/[0-9]/.test(this.#json[this.#at] ?? ''));
-  }
-
-  #word(word: string): void {
-    for (const char of word) {
-      if (this.#json[this.#at] !== char) throw new ScanError();
-      this.#at++;
-    }
-  }
-
-  #one(allowed: RegExp): void {
-    if (!allowed.test(this.#json[this.#at] ?? '')) throw new ScanError();
-    this.#at++;
-  }
-
-  #blank(): void {
-    while (/[ \t\r\n]/.test(this.#json[this.#at] ?? '')) this.#at++;
-  }
+  const repeated: { path: JsonPath; offset: number }[] = [];
+  const keysByDepth = new Map<number, Set<string>>();
+  scan(json, (path) => keysByDepth.set(path.length, new Set()), {
+    onObjectProperty(key, offset, _length, _line, _column, pathOf) {
+      const keys = keysByDepth.get(pathOf().length);
+      if (keys?.has(key)) repeated.push({ path: [...pathOf(), key], offset });
+      keys?.add(key);
+    },
+  });
+  return repeated;
 }
 
 /** Converts an offset to a line and a column, both counted from 1. */

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { labJsonSchema } from '../../../../scripts/generate/json-schemas.ts';
 import { findLabs } from '../../../../src/course/workspace-labs/find.ts';
-import { labJsonSchema } from '../../../../src/course/workspace-labs/json-schema.ts';
 import { writeDocumentLab } from '../../../support/authoring-example-lab.ts';
 
 describe('docs/authoring.md', () => {

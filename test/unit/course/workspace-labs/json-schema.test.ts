@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
+import type { JsonSchema } from '@valibot/to-json-schema';
 import fc from 'fast-check';
 import * as v from 'valibot';
-import type { JsonSchema } from '../../../../src/common/protocol/json-schema.ts';
-import { labJsonSchema } from '../../../../src/course/workspace-labs/json-schema.ts';
+import { labJsonSchema } from '../../../../scripts/generate/json-schemas.ts';
 import { labFile } from '../../../../src/course/workspace-labs/schema.ts';
 import { fixtureFile } from '../../../support/workspace-lab.ts';
 
@@ -20,7 +20,8 @@ function isValid(value: unknown, by: JsonSchema): boolean {
     items?: JsonSchema;
     minItems?: number;
   };
-  if ($ref === '#/definitions/step') return isValid(value, (schema['definitions'] as { step: JsonSchema }).step);
+  if ($ref) return isValid(value, schema.$defs[$ref.replace('#/$defs/', '')]);
+  if (by.oneOf && by.oneOf.filter((one) => isValid(value, one)).length !== 1) return false;
   if (anyOf && !anyOf.some((one) => isValid(value, one))) return false;
   if (by['enum'] && !(by['enum'] as unknown[]).includes(value)) return false;
   if ('const' in by && by['const'] !== value) return false;
@@ -100,7 +101,7 @@ describe('the JSON schema of a lab file', () => {
         seen[taken ? 'taken' : 'refused']++;
         assert.equal(isValid(changed, schema), taken, `${path.join('.')} = ${JSON.stringify(value)}`);
       }),
-      { numRuns: 3000 },
+      { seed: 1, numRuns: 3000 },
     );
     assert.ok(seen.taken > 100 && seen.refused > 100, JSON.stringify(seen));
   });

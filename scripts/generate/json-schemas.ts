@@ -1,0 +1,25 @@
+/** The JSON Schemas that editors use to complete `lab.json` and service files. */
+import { type ConversionConfig, type JsonSchema, toJsonSchema } from '@valibot/to-json-schema';
+import * as v from 'valibot';
+import { appFile } from '../../src/break-my-service/service-file/schema.ts';
+import type { Language, Text } from '../../src/common/protocol/text.ts';
+import { labFile, stepOptions } from '../../src/course/workspace-labs/schema.ts';
+
+const localized = (language: Language): ConversionConfig => ({
+  overrideAction({ jsonSchema, valibotAction }) {
+    const { about, ...rest } = jsonSchema as JsonSchema & { about?: Text };
+    if (about) return { ...rest, description: about[language] };
+    // The converter rejects flags, but editors already apply the `u` flag.
+    return valibotAction.type === 'regex' ? jsonSchema : undefined;
+  },
+});
+
+export const appJsonSchema = (language: Language): JsonSchema => toJsonSchema(appFile, localized(language));
+
+export const labJsonSchema = (language: Language): JsonSchema =>
+  toJsonSchema(labFile, {
+    ...localized(language),
+    definitions: { step: v.union(stepOptions) },
+    // A step's schema depends on its input. Without input, it is the custom schema that rejects unknown steps.
+    overrideSchema: ({ valibotSchema }) => (valibotSchema.type === 'custom' ? { $ref: '#/$defs/step' } : undefined),
+  });

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { effectOf, leavesTransactionOpen, verbOf } from '../../src/common/protocol/command-classification.ts';
-import { matchesPhrase, statementPhrase } from '../../src/common/protocol/sql-statements.ts';
+import { effectOf, leavesTransactionOpen } from '../../src/common/protocol/command-classification.ts';
+import { analyze } from '../../src/common/sql/analyze.ts';
+import { matchesPhrase, statementPhrase } from '../../src/common/sql/predicates.ts';
 import { CrashPoints } from '../../src/servers/instrumentation/crash-points.ts';
 
 function pauses(words: string, args: readonly string[], operation = 'postgres.query'): boolean {
@@ -41,7 +42,7 @@ describe('matching SQL by meaning', () => {
   });
 
   it('classifies statements regardless of comments and synonyms', () => {
-    assert.equal(verbOf('-- pay\nWITH a AS (SELECT 1) UPDATE t SET b = 1'), 'UPDATE');
+    assert.equal(analyze('-- pay\nWITH a AS (SELECT 1) UPDATE t SET b = 1', 'postgres').verb, 'UPDATE');
     const statements = ['start transaction;', "/* (x) */ SELECT 'for';", 'WITH a AS (DELETE FROM t) SELECT 1'];
     assert.deepEqual(
       statements.map((sql) => effectOf('postgres.query', sql)),
@@ -66,7 +67,7 @@ describe('matching SQL by meaning', () => {
       const keywords = (lower ? action.toLowerCase() : action).split(' ');
       const write = ['', ...keywords, name, "AS a RETURNING 'update decoy', $$; commit$$"].join(gap);
       const sql = nested ? `WITH w AS (${write}) SELECT 1` : write;
-      assert.equal(statementPhrase(sql), `${action} ${table}`);
+      assert.equal(statementPhrase(analyze(sql, 'postgres')), `${action} ${table}`);
       const phrases = [`${action} ${table}`, `${action} ${table}s`, 'update decoy', 'commit'];
       assert.deepEqual(
         phrases.map((phrase) => pauses(phrase, [sql])),
@@ -79,7 +80,7 @@ describe('matching SQL by meaning', () => {
   it('never rejects the phrase that it derived, even from malformed SQL', () => {
     const token = fc.constantFrom(...'with update end insert into t ( ) ; " \' /* */ -- $$ . `'.split(' '));
     const property = fc.property(fc.array(fc.oneof(token, token, fc.string())), (tokens) => {
-      const sql = tokens.join(' ');
+      const sql = analyze(tokens.join(' '), 'postgres');
       assert.notEqual(matchesPhrase(sql, statementPhrase(sql)), false);
     });
     fc.assert(property, { seed: 1, numRuns: 500 });

@@ -1,7 +1,7 @@
 /** Tracks what a scenario's runs changed, so that a pass cannot rest on invariants that no run could have violated. */
 
-import { withoutLiterals } from '../../common/protocol/sql-literals.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { withoutLiterals } from '../../common/sql/tokens.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { countMatches, finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';

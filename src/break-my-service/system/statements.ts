@@ -1,15 +1,15 @@
 /** Classifies an application's commands, and names them in a way that is stable across runs. */
 
 import { isPreparation, isStatement } from '../../common/protocol/command-classification.ts';
-import { dialectOf, statementsOf, writesIn } from '../../common/protocol/sql-statements.ts';
 import { mask } from '../../common/redaction/credential-patterns.ts';
+import { type Analysis, analyzeCommand, type Statement as SqlStatement } from '../../common/sql/analyze.ts';
+import { lockFunctionOf } from '../../common/sql/predicates.ts';
 import { commandName } from '../../engine/checkers/core/message-formatting.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
-import { BoundedMap } from '../../inspector/locks/bounded-map.ts';
 import type { DecodedCommand, DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 
 export interface Statement {
-  /** The command without its literals and generated names. */
+  /** The command without its literals and generated names. Saved regression tests store it, so it must not change. */
   readonly shape: string;
   /** A short name for messages, such as 'UPDATE orders'. */
   readonly label: string;
@@ -23,21 +23,13 @@ export interface Statement {
   readonly isStructural: boolean;
 }
 
-const sqlStatements = new BoundedMap<string, Statement>(2000);
-const maxCachedLength = 10_000;
-
 /** @param redact masks the credentials in a key. It runs first, because a shortened credential cannot be recognized. */
 export function statementOf(
   { operation, key, args }: DecodedCommand,
   redact: (key: string) => string = String,
 ): Statement {
   if (!isStatement(operation)) return keyCommand(operation, key, redact(key ?? ''));
-  const sql = String(args[0]);
-  const known = sqlStatements.get(operation + sql);
-  if (known) return known;
-  const statement = sqlStatement(operation, sql);
-  if (sql.length <= maxCachedLength) sqlStatements.set(operation + sql, statement);
-  return statement;
+  return sqlStatement(analyzeCommand({ operation, value: args }));
 }
 
 /** Returns a key's first segment, because later segments often contain random IDs. */
@@ -66,25 +58,27 @@ function keyCommand(operation: string, key: string | undefined, redacted: string
   };
 }
 
-const readTable = /\b(?:from|join)\s+(?:["`]?[\p{L}\w]+["`]?\.)*["`]?([\p{L}\w]+)/giu;
-const lockFunction = /\b(pg_\w*advisory\w*|get_lock|release_lock)\s*\(/i;
-const harmlessCall =
-  /\b(now|version|database|current_\w+|set_config|cast|convert_tz|last_insert_id|lastval|currval)\s*\(/gi;
+const harmlessFunction =
+  /^(now|version|database|current_\w+|set_config|cast|convert_tz|last_insert_id|lastval|currval)$/i;
 
-function sqlStatement(operation: string, sql: string): Statement {
-  const parts = statementsOf(sql, dialectOf(operation));
-  const text = parts.map(({ shape }) => shape).join('; ');
-  const roles = parts.map(({ verb, shape }) => sqlRole(verb, shape));
+function sqlStatement({ statements }: Analysis): Statement {
+  const roles = statements.map(sqlRole);
   const role =
     (['write', 'commit', 'rollback', 'lock', 'read', 'begin'] as const).find((one) => roles.includes(one)) ?? 'setup';
-  const verb = parts[roles.indexOf(role)]?.verb ?? '';
-  const writes = writesIn(text);
-  const reads = Array.from(text.matchAll(readTable), ([, table = '']) => table);
+  const verb = statements[roles.indexOf(role)]?.verb ?? '';
+  const writes = statements.flatMap((one) => one.writes);
+  const reads = statements.flatMap((one) =>
+    one.words.includes('FROM') || one.kind === 'write' ? [...one.reads, ...one.tableFunctions] : [],
+  );
   const write = writes.at(-1);
-  const object = lockFunction.exec(text)?.[1] ?? (reads[0] && `FROM ${reads[0]}`);
+  const object = statements.map(lockFunctionOf).find(Boolean) ?? (reads[0] && `FROM ${reads[0]}`);
+  const truncated = statements.findIndex(({ shape }) => shape.endsWith('…'));
   return {
     // Comments become placeholders, and lists vary in length.
-    shape: text
+    shape: statements
+      .slice(0, truncated < 0 ? undefined : truncated + 1)
+      .map(({ shape }) => shape)
+      .join('; ')
       .replace(/\d+/g, '?')
       .replace(/\$?\?(?:[\s,]+\$?\?)*/g, '?')
       .replace(/\s+/g, ' ')
@@ -92,25 +86,26 @@ function sqlStatement(operation: string, sql: string): Statement {
     label: write ? `${write.action} ${write.table}` : `${verb} ${object ?? ''}`.trim(),
     role,
     subjects: [...new Set([...writes.map(({ table }) => table), ...reads])],
-    blocks: /\b(pg_advisory_lock|get_lock|(pg_)?sleep)\s*\(/i.test(text),
-    isStructural: parts.some((part) => /CREATE|DROP|ALTER|PREPARE|DO/.test(part.verb)),
+    blocks: statements.some(({ calls }) =>
+      calls.some((name) => /^(pg_advisory_lock|get_lock|(pg_)?sleep)$/.test(name)),
+    ),
+    isStructural: statements.some((one) => one.kind === 'schema' || one.verb === 'DO' || one.verb.includes('PREPARE')),
   };
 }
 
-function sqlRole(verb: string, shape: string): Statement['role'] {
-  if (/^(BEGIN|XA START|XA BEGIN)$/.test(verb)) return 'begin';
-  if (verb === 'COMMIT') return 'commit';
-  if (verb === 'ROLLBACK') return /\bto\b/i.test(shape) ? 'setup' : 'rollback';
-  if (/^(SET|RESET|SHOW|USE|DISCARD|DEALLOCATE|PREPARE|CLOSE|(UN)?LISTEN|SAVEPOINT|RELEASE|DESCRIBE|)$/.test(verb))
-    return 'setup';
-  if (writesIn(shape).length > 0 || !/^(SELECT|LOCK|UNLOCK|FETCH|DECLARE)$/.test(verb)) return 'write';
-  if (/advisory_unlock_all|\b(?:from|join)\s+["`]?(pg_|information_schema)/i.test(shape)) return 'setup';
-  if (verb.endsWith('LOCK') || lockFunction.test(shape) || /\bfor\s+(update|share|no|key)\b|\block\s+in\b/i.test(shape))
-    return 'lock';
-  if (/\bfrom\s+[\w."]+\s*\(/i.test(shape)) return 'write';
-  if (/\bfrom\b/i.test(shape) || verb === 'FETCH') return 'read';
+/** 'setup' and 'begin' commands have no injection points, so moving a form to these roles breaks saved tests. */
+function sqlRole(statement: SqlStatement): Statement['role'] {
+  const { verb, kind, step, words } = statement;
+  if (kind === 'session' || !verb) return 'setup';
+  if (step && !statement.isTwoPhase)
+    return step === 'begin' || step === 'commit' || step === 'rollback' ? step : 'setup';
+  if (statement.writes.length > 0 || (verb !== 'SELECT' && kind !== 'lock' && kind !== 'cursor')) return 'write';
+  if (statement.readsCatalog || statement.calls.includes('pg_advisory_unlock_all')) return 'setup';
+  if (kind === 'lock' || statement.lock || lockFunctionOf(statement)) return 'lock';
   // A stored function can write.
-  return shape.replace(harmlessCall, '').includes('(') ? 'write' : 'setup';
+  if (statement.tableFunctions.length > 0) return 'write';
+  if (words.includes('FROM') || verb === 'FETCH') return 'read';
+  return words.some((word, at) => word === '(' && !harmlessFunction.test(words[at - 1] ?? '')) ? 'write' : 'setup';
 }
 
 /** Returns whether a reply has no data, like the reply to a poll that found no work. */

@@ -1,7 +1,11 @@
 /** Classifies the commands in a history, independently of any lab. */
+
+import { analyze, dialectOf, isStatement } from '../sql/analyze.ts';
+import { endsTransaction } from '../sql/predicates.ts';
+import type { SqlDialect } from '../sql/tokens.ts';
 import type { Completion, HistoryEvent } from './history.ts';
-import type { SqlDialect } from './sql-literals.ts';
-import { dialectOf, statementsOf } from './sql-statements.ts';
+
+export { isStatement };
 
 const preparing: ReadonlySet<string> = new Set(
   ['subscribe', 'psubscribe', 'ssubscribe', 'script', 'function', 'client', 'time', 'ping'].map(
@@ -18,12 +22,9 @@ export function isPreparation(operation: string): boolean {
   return preparing.has(operation);
 }
 
-/** Returns whether an operation, such as 'postgres.query', is a SQL statement. */
-export const isStatement = (operation: string): boolean => operation.endsWith('.query');
-
 /** Returns a SQL statement's standard command name, such as 'UPDATE', 'COMMIT PREPARED' or 'XA COMMIT'. */
 export function verbOf(statement: string, dialect?: SqlDialect): string {
-  return statementsOf(statement, dialect)[0]?.verb ?? '';
+  return analyze(statement, dialect ?? 'postgres').verb;
 }
 
 /**
@@ -31,10 +32,8 @@ export function verbOf(statement: string, dialect?: SqlDialect): string {
  * transaction.
  */
 export function leavesTransactionOpen(statement: string, wasOpen: boolean): boolean {
-  const [first, ...others] = statementsOf(statement);
-  if (others.length > 0) return false;
-  if (!first || /^rollback\s+(\w+\s+)?to\b/i.test(first.shape)) return wasOpen;
-  return !/COMMIT|ROLLBACK|PREPARE/.test(first.verb) && (wasOpen || /BEGIN|START/.test(first.verb));
+  const sql = analyze(statement, 'postgres');
+  return sql.statements.length <= 1 && !endsTransaction(sql) && (wasOpen || sql.step === 'begin');
 }
 
 const reading = /^(redis\.(get|exists|p?ttl|hget|hgetall|hexists|time)|zookeeper\.(get|exists|children))$/;
@@ -46,11 +45,11 @@ const reading = /^(redis\.(get|exists|p?ttl|hget|hgetall|hexists|time)|zookeeper
  */
 export function effectOf(operation: string, words: string): 'none' | 'reads' | 'writes' {
   if (!isStatement(operation)) return reading.test(operation) ? 'reads' : 'writes';
-  const [first, ...others] = statementsOf(words, dialectOf(operation));
+  const { verb, shape, statements } = analyze(words, dialectOf(operation));
   // The missing part of a truncated statement could do anything.
-  if (!first || others.length > 0 || words.includes('…')) return 'writes';
-  if (first.verb === 'BEGIN' && !/\b(snapshot|atomic)\b/i.test(first.shape)) return 'none';
-  return first.verb === 'SELECT' && !/[(…]|\b(for|into|lock)\b/i.test(first.shape) ? 'reads' : 'writes';
+  if (statements.length !== 1 || words.includes('…')) return 'writes';
+  if (verb === 'BEGIN' && !/\bsnapshot\b/i.test(shape)) return 'none';
+  return verb === 'SELECT' && !/[(…]|\b(for|into|lock)\b/i.test(shape) ? 'reads' : 'writes';
 }
 
 /** Returns whether a command calls a script by hash, and therefore depends on the server's script cache. */

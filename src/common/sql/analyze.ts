@@ -13,7 +13,6 @@ interface Clauses {
   readonly lockWait?: 'nowait' | 'skip locked';
   /** How a write handles a duplicate key. */
   readonly onConflict?: 'update' | 'ignore';
-  readonly isolation?: 'serializable' | 'repeatable read' | 'read committed' | 'read uncommitted';
 }
 
 const matchClause = phraseMatcher<Clauses>({
@@ -25,10 +24,6 @@ const matchClause = phraseMatcher<Clauses>({
   'SKIP LOCKED': { lockWait: 'skip locked' },
   'DO UPDATE, DUPLICATE KEY UPDATE': { onConflict: 'update' },
   'DO NOTHING, INSERT IGNORE, IGNORE INTO': { onConflict: 'ignore' },
-  'LEVEL SERIALIZABLE': { isolation: 'serializable' },
-  'REPEATABLE READ': { isolation: 'repeatable read' },
-  'READ COMMITTED': { isolation: 'read committed' },
-  'READ UNCOMMITTED': { isolation: 'read uncommitted' },
 });
 
 export interface Statement extends Clauses, Pick<Form, 'kind' | 'step' | 'isTwoPhase'> {
@@ -40,8 +35,10 @@ export interface Statement extends Clauses, Pick<Form, 'kind' | 'step' | 'isTwoP
   readonly writes: readonly TableWrite[];
   /** The other tables, outermost query first. Common table expressions are omitted. */
   readonly reads: readonly string[];
+  /** The isolation level that the statement sets, such as 'repeatable read'. */
+  readonly isolation: string | undefined;
   readonly readsCatalog: boolean;
-  /** The functions that are used as tables. */
+  /** The functions that directly follow FROM. */
   readonly tableFunctions: readonly string[];
   /** The lowercase names that precede a parenthesis, which include every function that the statement calls. */
   readonly calls: readonly string[];
@@ -58,8 +55,11 @@ export interface Analysis extends Statement {
   readonly statements: readonly Statement[];
 }
 
+const isolationLevel = /ISOLATION \S+ ['"]?(SERIALIZABLE|REPEATABLE READ|READ (?:UN)?COMMITTED)/;
+const catalog = /^["`]?(PG_|INFORMATION_SCHEMA)/;
 const cache = { postgres: new Map<string, Analysis>(), mariadb: new Map<string, Analysis>() };
 const maxCachedCharacters = 500_000;
+const minEntryCost = 200;
 let cachedCharacters = 0;
 
 /** Analyzes any text, including truncated SQL, and never throws. Results are cached. */
@@ -74,7 +74,7 @@ export function analyze(sql: string, dialect: SqlDialect): Analysis {
   const statements = parts.map((part) => analyzeStatement(part, dialect)).filter(({ shape }) => shape);
   const analysis = { statements, ...(statements[0] ?? analyzeStatement([], dialect)) };
   cache[dialect].set(sql, analysis);
-  cachedCharacters += sql.length;
+  cachedCharacters += Math.max(sql.length, minEntryCost);
   if (cachedCharacters > maxCachedCharacters) {
     for (const one of Object.values(cache)) one.clear();
     cachedCharacters = 0;
@@ -99,7 +99,8 @@ function analyzeStatement(all: readonly Token[], dialect: SqlDialect): Statement
     table: writes.at(-1)?.table ?? reads[0],
     writes,
     reads,
-    readsCatalog: sources.some(({ schema, table }) => /^(pg_|information_schema)/i.test(schema ?? table)),
+    isolation: /^(SET|BEGIN)$/.test(form.verb) ? isolationLevel.exec(words.join(' '))?.[1]?.toLowerCase() : undefined,
+    readsCatalog: words.some((word, at) => (word === 'FROM' || word === 'JOIN') && catalog.test(words[at + 1] ?? '')),
     tableFunctions: sources.filter((one) => one.isFunction).map(({ table }) => table),
     calls: tokens.filter((_, at) => words[at + 1] === '(').flatMap((token) => nameOf(token)?.toLowerCase() ?? []),
     words: words.map((word, at) => (tokens[at]?.kind === 'literal' ? '?' : word)),

@@ -34,7 +34,7 @@ const forms: Readonly<Record<string, Form>> = {
   MERGE: { kind: 'write', action: 'MERGE INTO' },
   UPDATE: { kind: 'write', action: 'UPDATE' },
   DELETE: { kind: 'write', action: 'DELETE FROM' },
-  'WITH, EXPLAIN ANALYZE': { kind: 'other', isPrefix: true },
+  WITH: { kind: 'other', isPrefix: true },
   'SET STATEMENT': { kind: 'session', verb: 'SET', isPrefix: true },
   'LOCK, UNLOCK': { kind: 'lock' },
   'DECLARE, FETCH': { kind: 'cursor' },
@@ -59,7 +59,7 @@ const forms: Readonly<Record<string, Form>> = {
   'CREATE, ALTER, DROP': { kind: 'schema' },
   TRUNCATE: { kind: 'other', action: 'TRUNCATE' },
   'CALL, DO, EXECUTE': { kind: 'procedure' },
-  'BEGIN NOT ATOMIC, IF, ELSEIF, ELSE': { kind: 'procedure', isPrefix: true },
+  'BEGIN NOT ATOMIC, IF, ELSEIF, ELSE, EXPLAIN ANALYZE': { kind: 'procedure', isPrefix: true },
 };
 
 /** Returns a function that finds the longest of the table's phrases at a position in a list of uppercase words. */
@@ -84,3 +84,10 @@ export function formAt(words: readonly string[], at: number, dialect: SqlDialect
   if (found && (found.value.dialect ?? dialect) === dialect) return { verb: found.phrase.join(' '), ...found.value };
   return { kind: 'other', verb: /^[A-Z]*/.exec(words[at] ?? '')?.[0] ?? '' };
 }
+
+const stepWords = Object.entries(forms).flatMap(([phrases, { kind }]) =>
+  kind === 'transaction' ? phrases.split(', ').map((phrase) => phrase.split(' ')[0]) : [],
+);
+
+/** A quick test that every text with a transaction statement passes. */
+export const mayControlTransaction = new RegExp(`\\b(${stepWords.join('|')})\\b`, 'i');

@@ -1,6 +1,6 @@
 /** Answers common questions about analyzed SQL. */
 import { type Analysis, analyze, analyzeCommand, dialectOf, type RecordedCommand, type Statement } from './analyze.ts';
-import { stringValue, tokenize } from './tokens.ts';
+import { type SqlDialect, stringValue, tokenize } from './tokens.ts';
 
 export const endsTransaction = ({ step }: Statement): boolean =>
   step === 'commit' || step === 'rollback' || step === 'prepare';
@@ -66,3 +66,12 @@ export function transactionIdOf(command: RecordedCommand, verb?: string): string
     .map(({ text }) => (text === '?' ? String(parameters.shift()) : stringValue(text, dialect)));
   return parts.length > 0 ? parts.filter(Boolean).join(',') : undefined;
 }
+
+const mayLock = { postgres: /advisory|\bfor\s|;\s*\S/i, mariadb: /lock|\bfor\s|;\s*\S/i };
+
+/**
+ * Returns whether the text is obviously a single SELECT that acquires no lock. It does not analyze the text, because
+ * decoders call it even for the traffic that they skip under load.
+ */
+export const isPlainRead = (sql: string, dialect: SqlDialect): boolean =>
+  /^\s*select\b/i.test(sql) && !mayLock[dialect].test(sql);

@@ -11,10 +11,9 @@ export interface TableWrite {
 
 interface Reference {
   readonly table: string;
-  readonly schema: string | undefined;
   readonly alias: string | undefined;
   readonly isFunction: boolean;
-  readonly scope: Scope;
+  readonly depth: number;
 }
 
 /** The statement, or the content of a pair of parentheses. */
@@ -28,6 +27,7 @@ interface Scope {
   list?: 'tables' | 'ctes' | 'assignments';
   /** The common table expression (CTE) that is being defined. */
   cte?: string;
+  isRecursive?: boolean;
   /** In MariaDB, the targets select among several joined tables. */
   write?: { readonly action: string; readonly references: Reference[]; targets: string[] };
 }
@@ -71,12 +71,18 @@ export function findTables(
     const isTarget = scope.write?.references.length === 0;
     if (expected === 'ctes') {
       scope.cte = table;
-      if (words[first - 1] === 'RECURSIVE') ctes.add(table);
+      scope.isRecursive ||= words[first - 1] === 'RECURSIVE';
+      if (scope.isRecursive) ctes.add(table);
     } else if (expected === 'assignments') scope.write?.targets.push(schema ?? '');
     else if (table && words[at] !== 'DUAL' && (isTarget || schema || !ctes.has(table))) {
       const alias = nameOf(tokens[at + (words[at + 1] === 'AS' ? 2 : 1)]);
-      const reference = { table, schema, alias, scope, isFunction: scope.list === 'tables' && words[at + 1] === '(' };
-      references.push(reference);
+      const reference = {
+        table,
+        alias,
+        depth: scope.depth,
+        isFunction: scope.list === 'tables' && words[at + 1] === '(',
+      };
+      if (!reference.isFunction || words[first - 1] === 'FROM') references.push(reference);
       scope.write?.references.push(reference);
     }
     return at;
@@ -145,6 +151,6 @@ export function findTables(
     for (const one of action === 'TRUNCATE' ? all : named.length > 0 ? named : [all[0]])
       if (one) written.set(one, { action, table: one.table });
   }
-  const sources = references.filter((one) => !written.has(one)).sort((a, b) => a.scope.depth - b.scope.depth);
+  const sources = references.filter((one) => !written.has(one)).sort((a, b) => a.depth - b.depth);
   return { form, writes: [...written.values()], sources };
 }

@@ -81,7 +81,9 @@ export const withoutLiterals = (sql: string, dialect: SqlDialect): string => sha
 export function stringValue(literal: string, dialect: SqlDialect): string {
   if (/^0?x/i.test(literal)) {
     const bytes = literal.slice(2).match(/[\da-f]{2}/gi) ?? [];
-    return new TextDecoder().decode(Uint8Array.from(bytes, (byte) => Number.parseInt(byte, 16)));
+    return new TextDecoder('utf-8', { ignoreBOM: true }).decode(
+      Uint8Array.from(bytes, (byte) => Number.parseInt(byte, 16)),
+    );
   }
   const quote = literal.startsWith('"') ? '"' : "'";
   const backslash = dialect === 'mariadb' || /^e/i.test(literal) ? '\\\\' : '';

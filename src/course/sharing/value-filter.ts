@@ -10,7 +10,7 @@ import type {
   TransactionRecord,
 } from '../../common/protocol/inspector/records.ts';
 import { changeOf, type RecordChange } from '../../common/protocol/inspector/state.ts';
-import { withoutLiterals } from '../../common/protocol/sql-literals.ts';
+import { withoutLiterals } from '../../common/sql/tokens.ts';
 
 const actorFields = ['client', 'task', 'session', 'since', 'line'] as const;
 

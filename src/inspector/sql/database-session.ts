@@ -3,29 +3,23 @@
  * samples instead.
  */
 import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
-import { mentionsTable } from '../../common/protocol/sql-statements.ts';
+import { analyze, analyzeCommand, dialectOf } from '../../common/sql/analyze.ts';
+import { mentionsTable, transactionIdOf } from '../../common/sql/predicates.ts';
 import type { SampledSession } from '../../servers/core/sample-types.ts';
 import { gapDuration, type SampleTime } from '../tracker.ts';
 import type { Command, Reply } from '../traffic.ts';
 import type { PreparedTransactions } from './prepared.ts';
-import { gidOf, statementText, writtenTableOf } from './statements.ts';
+import { statementText } from './statements.ts';
 import { type SqlTrackerContext, type Statement, Transaction } from './transaction.ts';
 
 /** An autocommit statement is listed as a transaction once it has been running for this many nanoseconds. */
 const slowStatement = 50e6;
 
-/**
- * The command tags that indicate the end of a transaction. ROLLBACK TO SAVEPOINT also has the ROLLBACK tag, as does a
- * failed COMMIT on Postgres.
- */
-const endings: ReadonlyMap<string, ChangeCause> = new Map([
-  ['COMMIT', 'committed'],
-  ['ROLLBACK', 'rolled-back'],
-  ['PREPARE TRANSACTION', 'prepared'],
-  ['XA COMMIT', 'committed'],
-  ['XA ROLLBACK', 'rolled-back'],
-  ['XA PREPARE', 'prepared'],
-]);
+const endings: Readonly<Record<string, ChangeCause>> = {
+  commit: 'committed',
+  rollback: 'rolled-back',
+  prepare: 'prepared',
+};
 
 export class DatabaseSession {
   readonly id: string;
@@ -62,7 +56,7 @@ export class DatabaseSession {
     this.#samplesMayOmit = command.connection.kind === 'mariadb';
     this.lastTraffic = time;
     const sql = statementText(command);
-    this.#pending.set(command, { sql, time, writtenTable: writtenTableOf(sql) });
+    this.#pending.set(command, { sql, time, dialect: dialectOf(command.operation) });
     if (this.#pending.size === 1) this.#startNext(time);
   }
 
@@ -88,7 +82,7 @@ export class DatabaseSession {
     this.lastTraffic = time;
     statement.finished = time;
     statement.origin = command.origin;
-    for (const tag of tags) this.#completed(tag, String(command.args[0]), time);
+    for (const tag of tags) this.#completed(tag, command, time);
     this.#failed = error && status === 'idle' && this.#samplesMayOmit ? this.transaction : undefined;
     if (status === 'idle') this.#end(error ? 'rolled-back' : 'committed', time);
     else if (status) this.#begin(time);
@@ -96,11 +90,16 @@ export class DatabaseSession {
     this.#startNext(time);
   }
 
-  #completed(tag: string, sql: string, time: number): void {
-    if (tag === 'BEGIN' || tag === 'START TRANSACTION') return this.#begin(time);
-    const cause = endings.get(tag.replace(/ PREPARED$/, ''));
-    if (!cause || (tag === 'ROLLBACK' && /\brollback\s+(\w+\s+)?to\b/i.test(sql))) return;
-    const gid = gidOf(sql, tag);
+  /** @param tag A command tag. ROLLBACK TO SAVEPOINT also has the ROLLBACK tag, as does a failed COMMIT on Postgres. */
+  #completed(tag: string, { operation, args }: Command, time: number): void {
+    const { step = '', isTwoPhase } = analyze(tag, dialectOf(operation));
+    if (step === 'begin') return this.#begin(time);
+    const cause = endings[step];
+    const sent = { operation, value: args };
+    const isPartial =
+      tag === 'ROLLBACK' && analyzeCommand(sent).statements.some((one) => one.step === 'rollback-to-savepoint');
+    if (!cause || isPartial) return;
+    const gid = isTwoPhase ? transactionIdOf(sent, tag) : undefined;
     const open = gid === undefined ? undefined : this.transaction?.toRecord(this.client);
     this.#end(cause, time);
     if (gid === undefined) return;
@@ -202,7 +201,7 @@ export class DatabaseSession {
   /** Returns false if the proxy has seen the whole transaction, and none of its statements names the table. */
   mayHaveLocked(table: string): boolean {
     const statements = this.#isTraced ? this.transaction?.statements : undefined;
-    return statements?.some(({ sql }) => mentionsTable(sql, table, 'mariadb')) ?? true;
+    return statements?.some(({ sql }) => mentionsTable(analyze(sql, 'mariadb'), table)) ?? true;
   }
 
   /** Publishes the transaction's latest state. Multiple changes within one event batch produce a single update. */

@@ -1,9 +1,5 @@
-/**
- * Extracts table names, global transaction IDs and advisory lock calls from SQL statements. This is not a full
- * parser, so the Inspector relies on samples to correct the results.
- */
-import { writesIn } from '../../common/protocol/sql-statements.ts';
-import { branchIdIn } from '../../servers/mariadb/connector/xid.ts';
+/** Extracts advisory lock calls from SQL statements. The Inspector relies on samples to correct the results. */
+import { analyze } from '../../common/sql/analyze.ts';
 import { abbreviateText } from '../abbreviate.ts';
 import type { Command } from '../traffic.ts';
 
@@ -11,21 +7,6 @@ const statementLimit = 1000;
 
 export const statementText = ({ args }: Pick<Command, 'args'>): string =>
   abbreviateText(String(args[0] ?? ''), statementLimit);
-
-/** Strips a statement's literals and comments, so that executions with different values compare equal. */
-export const shapeOf = (sql: string): string => sql.replace(/'(?:[^']|'')*'?|\/\*.*?\*\/|--[^\n]*|\b\d+\b/gs, '?');
-
-/** Returns the first table that the statement modifies, without its schema. */
-export function writtenTableOf(sql: string): string | undefined {
-  return writesIn(shapeOf(sql))[0]?.table;
-}
-
-/** Returns the global ID that follows a command tag such as 'COMMIT PREPARED' or 'XA PREPARE', if any. */
-export function gidOf(sql: string, tag: string): string | undefined {
-  if (tag.startsWith('XA ')) return branchIdIn(sql, tag);
-  if (!tag.includes('PREPARE')) return undefined;
-  return new RegExp(`${tag.replace(' ', '\\s+')}\\s*'((?:[^']|'')*)'`, 'i').exec(sql)?.[1]?.replaceAll("''", "'");
-}
 
 export interface AdvisoryCall {
   readonly action: 'lock' | 'try' | 'unlock' | 'unlock-all';
@@ -46,11 +27,11 @@ const advisoryCall =
 /** Returns the advisory lock functions that a statement calls unconditionally and exactly once. */
 export function advisoryCallsOf(sql: string, parameters: readonly unknown[]): AdvisoryCall[] {
   if (!/advisory_/i.test(sql)) return [];
-  return sql.split(';').flatMap((part) => {
-    const shape = shapeOf(part);
-    if (!/^[\s?]*select\b.*advisory_/is.test(shape) || /\b(from|where|case)\b/i.test(shape)) return [];
+  return analyze(sql, 'postgres').statements.flatMap(({ words, calls, text }) => {
+    const isConditional = ['FROM', 'WHERE', 'CASE'].some((word) => words.includes(word));
+    if (words[0] !== 'SELECT' || isConditional || !calls.some((name) => name.includes('advisory_'))) return [];
     return Array.from(
-      part.matchAll(advisoryCall),
+      text.matchAll(advisoryCall),
       ([, attempt, xact, verb = '', suffix = '', args = '']): AdvisoryCall => {
         const action = verb.toLowerCase() === 'lock' ? (attempt ? 'try' : 'lock') : 'unlock';
         return {

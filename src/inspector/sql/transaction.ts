@@ -1,6 +1,7 @@
 /** The SQL tracker's state for an open or prepared transaction. */
 import { recordId, type TransactionRecord } from '../../common/protocol/inspector/records.ts';
 import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
+import type { SqlDialect } from '../../common/sql/tokens.ts';
 import type { SampledSession } from '../../servers/core/sample-types.ts';
 import type { TrackerContext } from '../tracker.ts';
 import type { Command } from '../traffic.ts';
@@ -11,7 +12,8 @@ const publishedStatements = 12;
 export interface Statement {
   readonly sql: string;
   readonly time: number;
-  readonly writtenTable?: string | undefined;
+  /** Absent if the statement is known only from a sample. */
+  readonly dialect?: SqlDialect;
   origin?: Command['origin'];
   finished?: number;
 }

@@ -8,10 +8,10 @@ import type { SourceLine } from '../../common/protocol/history.ts';
 import type { Evidence, Holder, LockRecord } from '../../common/protocol/inspector/records.ts';
 import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
 import { isSameTask } from '../../common/protocol/inspector/wait-graph.ts';
-import { mentionsTable } from '../../common/protocol/sql-statements.ts';
 import { text } from '../../common/protocol/text.ts';
+import { type Analysis, analyze } from '../../common/sql/analyze.ts';
+import { mentionsTable } from '../../common/sql/predicates.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
-import { shapeOf } from '../sql/statements.ts';
 import type { Statement, Transaction, TransactionListener } from '../sql/transaction.ts';
 import { type Finding, gapDuration } from '../tracker.ts';
 import type { Command } from '../traffic.ts';
@@ -47,12 +47,12 @@ class ClientActivity {
   hasRunConcurrentTransactions = false;
   incompleteUntil = Number.NEGATIVE_INFINITY;
 
-  areUnrelated(lock: LockRecord, { sql }: Statement): boolean {
+  areUnrelated(lock: LockRecord, statement: Statement): boolean {
     // If the lock was ever acquired after a transaction's last write, it probably belongs to an unrelated task. This
     // inference is safe only if the client has never run concurrent transactions. Otherwise, that task could be using
     // the lock to protect its own transaction.
     const hasOtherUse = this.acquiredAfterWrite.has(lock.id) && !this.hasRunConcurrentTransactions;
-    return hasOtherUse || this.unprotected.has(shapeOf(sql));
+    return hasOtherUse || this.unprotected.has(shapeOf(statement));
   }
 }
 
@@ -81,13 +81,13 @@ export class EarlyReleases implements TransactionListener {
     this.#activity(client).incompleteUntil = now + gapDuration;
   }
 
-  statement(client: string, transaction: Transaction, { sql }: Statement): void {
+  statement(client: string, transaction: Transaction, statement: Statement): void {
     const activity = this.#activity(client);
     const { open, holds, unprotected } = activity;
     open.add(transaction);
     activity.hasRunConcurrentTransactions ||= open.size > 1;
     const isUnprotected = transaction.explicit && holds.size === 0 && !this.#releases.has(transaction);
-    if (isUnprotected && unprotected.size < shapeLimit) unprotected.add(shapeOf(sql));
+    if (isUnprotected && unprotected.size < shapeLimit) unprotected.add(shapeOf(statement));
   }
 
   lockChanged(before: LockRecord | undefined, after: LockRecord | undefined, cause: ChangeCause, time: number): void {
@@ -136,7 +136,7 @@ export class EarlyReleases implements TransactionListener {
     const release = this.#releases.get(transaction);
     activity.open.delete(transaction);
     this.#releases.delete(transaction);
-    const writes = transaction.statements.filter(({ writtenTable }) => writtenTable !== undefined);
+    const writes = transaction.statements.filter(writtenTableOf);
     const lastWrite = writes.at(-1);
     if (cause !== 'committed' || !lastWrite) return;
     for (const [lock, holders] of transaction.explicit ? activity.holds : []) {
@@ -149,9 +149,9 @@ export class EarlyReleases implements TransactionListener {
     // Consider reads as well as writes. An ORM may read a row while the lock is held but defer the write until commit
     // time.
     const guarded =
-      release.statements.find(({ writtenTable }) => writtenTable !== undefined) ??
-      release.statements.find(({ sql }) =>
-        writes.some(({ writtenTable = '' }) => mentionsTable(shapeOf(sql), writtenTable)),
+      release.statements.find(writtenTableOf) ??
+      release.statements.find((read) =>
+        writes.some((write) => mentionsTable(analysisOf(read), writtenTableOf(write) ?? '')),
       );
     if (!guarded) return;
     const isLinked = release.lock.kind === 'advisory' || isSameTask(release.holder, guarded.origin ?? {}) === true;
@@ -221,3 +221,8 @@ function findingOf(
     ],
   };
 }
+
+const analysisOf = ({ sql, dialect = 'postgres' }: Statement): Analysis => analyze(sql, dialect);
+const shapeOf = (statement: Statement): string => String(analysisOf(statement).statements.map(({ words }) => words));
+const writtenTableOf = (statement: Statement): string | undefined =>
+  statement.dialect && analysisOf(statement).statements.flatMap(({ writes }) => writes)[0]?.table;

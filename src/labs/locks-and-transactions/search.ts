@@ -65,7 +65,7 @@ const contention: FaultCase = {
   meanwhile: ['another'],
   repeats: 120,
   until: { patient: true, fastForward: true, most: 6000 },
-  appliesAt: ({ side, command }) => side === 'after' && /^(SELECT|UPDATE)/.test(command),
+  appliesAt: ({ side, command }) => side === 'after' && ['SELECT', 'UPDATE'].some((verb) => command.startsWith(verb)),
 };
 
 export const purchaseSearch: LabSearch = {

@@ -1,7 +1,7 @@
 /** Sends cart changes, and tracks the statements and queues of the two service instances. */
 
 import type { Unrecorded } from '../../common/protocol/history.ts';
-import { statementsOf } from '../../common/protocol/sql-statements.ts';
+import { analyze } from '../../common/sql/analyze.ts';
 import { ServiceHarness } from '../../course/workloads/services/service-harness.ts';
 import { waitForEvent } from '../../course/workloads/services/wait-for-events.ts';
 import type { CrashPoint } from '../../engine/stage/crash-point.ts';
@@ -40,8 +40,8 @@ function idle(): Busy {
 
 /** Returns the number of transactions that the SQL begins, minus the number that it ends. */
 function openedBy(sql: string): number {
-  const statements = statementsOf(sql);
-  const ends = statements.filter(({ verb, shape }) => /^(COMMIT|ROLLBACK)$/.test(verb) && !/\bto\b/i.test(shape));
+  const { statements } = analyze(sql, 'postgres');
+  const ends = statements.filter(({ step, isTwoPhase }) => !isTwoPhase && (step === 'commit' || step === 'rollback'));
   return statements.filter(({ verb }) => verb === 'BEGIN').length - ends.length;
 }
 

@@ -5,7 +5,8 @@
 import type { Boundary } from '../../common/protocol/client-messages.ts';
 import { isStatement } from '../../common/protocol/command-classification.ts';
 import type { CommandBoundary, SourceLine } from '../../common/protocol/history.ts';
-import { dialectOf, matchesPhrase } from '../../common/protocol/sql-statements.ts';
+import { analyzeCommand } from '../../common/sql/analyze.ts';
+import { matchesPhrase } from '../../common/sql/predicates.ts';
 
 interface Armed {
   readonly boundary: Boundary;
@@ -97,8 +98,9 @@ function matches(boundary: Boundary, at: CommandAtBoundary): boolean {
 
 /** Matches SQL by meaning if `words` names a command or a write. Otherwise, searches the command's text. */
 function matchesWords({ operation, args }: CommandAtBoundary, words: string): boolean {
-  const sql: unknown = isStatement(operation) && Array.isArray(args) ? args[0] : undefined;
-  const byMeaning = typeof sql === 'string' ? matchesPhrase(sql, words, dialectOf(operation)) : undefined;
+  const byMeaning = isStatement(operation)
+    ? matchesPhrase(analyzeCommand({ operation, value: args }), words)
+    : undefined;
   return byMeaning ?? commandText(args).toLowerCase().includes(words.toLowerCase());
 }
 

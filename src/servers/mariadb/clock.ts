@@ -1,6 +1,7 @@
 /** Makes MariaDB statements see skipped time. No stored data changes. */
 
 import type { TimeUse } from '../../common/protocol/time-skips.ts';
+import { analyze } from '../../common/sql/analyze.ts';
 import { skippedTime } from '../instrumentation/skipped-time.ts';
 
 export function mariaDbTimeUse(statement: string): TimeUse | undefined {
@@ -16,6 +17,8 @@ export function mariaDbTimeUse(statement: string): TimeUse | undefined {
  */
 export function withSkippedTime(statement: string): string {
   const { total } = skippedTime;
-  if (total === 0 || /^\s*(xa|set|begin|start|commit|rollback)\b/i.test(statement)) return statement;
+  if (total === 0) return statement;
+  const { kind, words } = analyze(statement, 'mariadb');
+  if (kind === 'transaction' || ['SET', 'XA', 'BEGIN'].includes(words[0] ?? '')) return statement;
   return `SET STATEMENT timestamp = UNIX_TIMESTAMP(SYSDATE(6)) + ${total / 1000} FOR ${statement}`;
 }

@@ -4,6 +4,7 @@
  */
 
 import type { TimeUse } from '../../common/protocol/time-skips.ts';
+import { analyze } from '../../common/sql/analyze.ts';
 import { realNow, skippedTime } from '../instrumentation/skipped-time.ts';
 
 export const clockSchema = 'distributed_lab_time';
@@ -22,7 +23,6 @@ const inQuery = new RegExp(`${quoted}|${dollarQuoted}|${clock}`, 'gi');
 const inDefinition = new RegExp(`${quoted}|${clock}`, 'gi');
 /** The change journal keeps real time. */
 const inSetup = new RegExp(`CREATE TABLE distributed_lab\\.[^;]*|${quoted}|${clock}`, 'gi');
-const definition = /(^|;)\s*(create|alter|do|prepare(?!\s+transaction))\b/i;
 const fixedClock = /'(now|today|yesterday|tomorrow)'|\b(timeofday|age)\s*\(|\b(xact_start|query_start|state_change)\b/i;
 
 function replaceClocks(sql: string, pattern: RegExp, replace: (clock: string) => string): string {
@@ -35,7 +35,9 @@ function shifted(clock: string, ms: string | number): string {
 }
 
 function isDefinition(statement: string): boolean {
-  return definition.test(statement.replace(inQuery, ' '));
+  return analyze(statement, 'postgres').statements.some(
+    ({ kind, verb }) => kind === 'schema' || verb === 'DO' || verb === 'PREPARE',
+  );
 }
 
 export function postgresTimeUse(statement: string): TimeUse | undefined {
@@ -66,7 +68,7 @@ export function withSkippedTime(statement: string, connection: { getTransactionS
       /^(clock|statement)_/.test(name) ? total : (atTransactionStart.get(connection) ?? total),
     );
     // The subquery preserves the name of the result column. CALL does not accept subqueries.
-    return /^\s*call\b/i.test(statement) ? value : `(SELECT ${value} AS "${name}")`;
+    return analyze(statement, 'postgres').verb === 'CALL' ? value : `(SELECT ${value} AS "${name}")`;
   });
   return /\bpg_prepared_xacts\b/i.test(statement) ? withPreparedTimes(rewritten) : rewritten;
 }
@@ -79,6 +81,7 @@ function withPreparedTimes(statement: string): string {
   const prepared = shifted('prepared', `CASE ${cases.reverse().join(' ')} ELSE 0 END`);
   const view = `pg_prepared_xacts AS (
     SELECT transaction, gid, ${prepared} AS prepared, owner, database FROM pg_catalog.pg_prepared_xacts)`;
-  if (/^\s*(select|insert|update|delete)\b/i.test(statement)) return `WITH ${view} ${statement}`;
+  const { kind, verb, words } = analyze(statement, 'postgres');
+  if (words[0] === verb && (kind === 'query' || kind === 'write')) return `WITH ${view} ${statement}`;
   return statement.replace(/^\s*with(\s+recursive)?\b/i, `$& ${view},`);
 }

@@ -1,8 +1,9 @@
 /** Samples the transactions and locks in all databases of a Postgres server. It reads only system views and catalogs. */
 import type { Client } from 'pg';
 import { HumanError } from '../../common/protocol/errors.ts';
-import { mentionsTable } from '../../common/protocol/sql-statements.ts';
 import { text } from '../../common/protocol/text.ts';
+import { analyze } from '../../common/sql/analyze.ts';
+import { mentionsTable } from '../../common/sql/predicates.ts';
 import type { SampledSession, SqlSample } from '../core/sample-types.ts';
 import type { Limitation, Sampler, SamplerOptions } from '../core/sampler.ts';
 import type { StatementGuard } from '../core/statement-guard.ts';
@@ -263,7 +264,7 @@ class PostgresSampler implements Sampler {
     if (writesCatalog || !shared.every((one) => this.#tables.exists(database, one))) return { name: '' };
     const tables = this.#tablesOf({ database, relations: shared });
     if (tables.length <= 1) return { name: tables[0] ?? '' };
-    const [name, another] = tables.filter((table) => mentionsTable(statement, table));
+    const [name, another] = tables.filter((table) => mentionsTable(analyze(statement, 'postgres'), table));
     return name && !another ? { name, isNameInferred: true } : { name: '' };
   }
 }

@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { advisoryCallsOf, gidOf, shapeOf, writtenTableOf } from '../../../src/inspector/sql/statements.ts';
+import { analyze } from '../../../src/common/sql/analyze.ts';
+import { transactionIdOf } from '../../../src/common/sql/predicates.ts';
+import { advisoryCallsOf } from '../../../src/inspector/sql/statements.ts';
 
+const shapeOf = (sql: string) => analyze(sql, 'postgres').shape;
+const writtenTableOf = (sql: string) => analyze(sql, 'postgres').writes[0]?.table;
+const gidOf = (sql: string, tag: string) => transactionIdOf({ operation: 'postgres.query', value: [sql] }, tag);
 const literal = (value: string) => `'${value.replaceAll("'", "''")}'`;
 const seeded = { seed: 43, numRuns: 200 };
 const texts = fc.string({ unit: fc.constantFrom("'", ' ', '--', '/*', 'update t ', '7', '\n', '锁') });

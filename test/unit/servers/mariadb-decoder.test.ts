@@ -1,11 +1,12 @@
 /** Tests the MariaDB decoder with every combination of capabilities, on input that is split at arbitrary points. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import { transactionIdOf } from '../../../src/common/sql/predicates.ts';
 import { MariaDbDecoder } from '../../../src/servers/mariadb/connector/decoder.ts';
 import type { Capabilities } from '../../../src/servers/mariadb/connector/handshake.ts';
 import { ProgramRewriter } from '../../../src/servers/mariadb/connector/program-rewriter.ts';
 import { startsTls } from '../../../src/servers/mariadb/connector/wire.ts';
-import { branchIdIn, withReadableXid } from '../../../src/servers/mariadb/connector/xid.ts';
+import { withReadableXid } from '../../../src/servers/mariadb/connector/xid.ts';
 import { MariaDbErrorRewriter } from '../../../src/servers/mariadb/error-rewriter.ts';
 import type { MessageRewriter } from '../../../src/servers/network/message-rewriter.ts';
 import {
@@ -182,8 +183,11 @@ describe('the MariaDB decoder', () => {
     );
     const property = fc.property(fc.array(parts, { minLength: 1, maxLength: 2 }), spellings, (xid, spell) => {
       const sql = `xa  commit ${xid.map(spell).join(' , ')} ONE PHASE`;
-      assert.equal(branchIdIn(sql, 'XA COMMIT'), xid.join());
-      assert.equal(branchIdIn(withReadableXid(sql), 'XA COMMIT'), xid.join());
+      assert.equal(transactionIdOf({ operation: 'mariadb.query', value: [sql] }, 'XA COMMIT'), xid.join());
+      assert.equal(
+        transactionIdOf({ operation: 'mariadb.query', value: [withReadableXid(sql)] }, 'XA COMMIT'),
+        xid.join(),
+      );
     });
     fc.assert(property, options);
   });

@@ -3,9 +3,10 @@
  * Inspector only samples server state and cannot see commands.
  */
 import { html, nothing, type TemplateResult } from 'lit';
-import { verbOf } from '../../../src/common/protocol/command-classification.ts';
 import { formatDuration } from '../../../src/common/protocol/duration.ts';
 import type { Completion, Invoke } from '../../../src/common/protocol/history.ts';
+import { analyzeCommand } from '../../../src/common/sql/analyze.ts';
+import { countsRows } from '../../../src/common/sql/predicates.ts';
 import type { SessionView } from '../context.ts';
 import { clockTime, commandLine, valueText } from '../format.ts';
 import type { LoggedCommand } from '../model/command-log.ts';
@@ -44,11 +45,10 @@ function commandRow(view: SessionView, { invoke, completion }: LoggedCommand, is
   </li>`;
 }
 
-function replyText({ say }: SessionView, { value: args }: Invoke, { type, error, value }: Completion): string {
+function replyText({ say }: SessionView, invoke: Invoke, { type, error, value }: Completion): string {
   if (typeof value === 'object' && value !== null && 'rowCount' in value) {
-    const verb = verbOf(Array.isArray(args) ? String(args[0]) : '');
-    const countsRows = value.rowCount !== 0 || /^(SELECT|INSERT|UPDATE|DELETE|MERGE|WITH)$/.test(verb);
-    return say(countsRows && typeof value.rowCount === 'number' ? strings.rows(value.rowCount) : strings.succeeded);
+    const hasCount = value.rowCount !== 0 || countsRows(analyzeCommand(invoke));
+    return say(hasCount && typeof value.rowCount === 'number' ? strings.rows(value.rowCount) : strings.succeeded);
   }
   return valueText(error ?? value) || say({ ok: strings.succeeded, fail: strings.failed, info: strings.noReply }[type]);
 }

@@ -1,4 +1,5 @@
 /** Decodes one MariaDB connection. Source: https://mariadb.com/kb/en/clientserver-protocol/ */
+import { isPlainRead } from '../../../common/sql/predicates.ts';
 import type { Decoder, DecoderListener } from '../../instrumentation/wire/decoder.ts';
 import { PendingQueue } from '../../instrumentation/wire/pending-queue.ts';
 import { type Capabilities, type Greeting, readGreeting, readLogin } from './handshake.ts';
@@ -172,7 +173,7 @@ export class MariaDbDecoder implements Decoder {
   /** @param parameters Decodes the parameters of a prepared statement, whose rows use the binary encoding. */
   #report(statement: Statement, parameters?: () => unknown[]): Result {
     const { isOpen, isAutocommit } = this.#transaction;
-    const mayBeInTransaction = isOpen || !isAutocommit || this.awaitsReply || !statement.isPlainRead;
+    const mayBeInTransaction = isOpen || !isAutocommit || this.awaitsReply || !isPlainRead(statement.sql, 'mariadb');
     if (!this.#listener.admit(mayBeInTransaction)) return this.#unreported(statement);
     const sql = statement.redactedSql;
     const args = [sql, ...(parameters && sql === statement.sql ? parameters() : [])];

@@ -1,7 +1,8 @@
 /** A text or prepared statement. Source: https://mariadb.com/kb/en/com_stmt_execute/ */
 
-import { withoutLiterals } from '../../../common/protocol/sql-literals.ts';
-import { statementsOf } from '../../../common/protocol/sql-statements.ts';
+import { analyze } from '../../../common/sql/analyze.ts';
+import { mayControlTransaction } from '../../../common/sql/forms.ts';
+import { tokenize } from '../../../common/sql/tokens.ts';
 import { redacted } from '../../instrumentation/wire/decoder.ts';
 import { commands, type Packet, type ServerError } from './packets.ts';
 import { type Column, isBitSet, readBinaryValue, unlessTruncated, type ValueType } from './values.ts';
@@ -38,11 +39,6 @@ export class Statement {
     this.sql = sql;
   }
 
-  /** True for a single SELECT without a locking clause. */
-  get isPlainRead(): boolean {
-    return /^\s*select\b/i.test(this.sql) && !/lock|\bfor\s|;\s*\S/i.test(this.sql);
-  }
-
   /** The SQL text. If it contains an account's password, the password and everything after it are redacted. */
   get redactedSql(): string {
     const start = this.sql.search(mayContainPassword);
@@ -54,10 +50,10 @@ export class Statement {
 
   /** Returns the verb that corresponds to each result, or an empty list if no statement controls a transaction. */
   transactionVerbs(): string[] {
-    if (!/\b(begin|start|commit|rollback|xa)\b/i.test(this.sql)) return [];
-    const statements = statementsOf(this.sql, 'mariadb');
+    if (!mayControlTransaction.test(this.sql)) return [];
+    const { statements } = analyze(this.sql, 'mariadb');
     // A procedure or a compound statement returns any number of results.
-    const end = statements.findIndex(({ shape }) => /^(call|begin\s+not\s+atomic)\b/i.test(shape));
+    const end = statements.findIndex(({ verb }) => verb === 'CALL' || verb === 'BEGIN NOT ATOMIC');
     return statements.slice(0, end < 0 ? undefined : end).map(({ verb }) => verb);
   }
 
@@ -78,7 +74,7 @@ export class Statement {
    * cost little. For a bulk execution, it returns the parameters of the first row.
    */
   bind(packet: Packet): () => unknown[] {
-    const count = this.parameterCount ?? placeholdersIn(this.sql);
+    const count = this.parameterCount ?? tokenize(this.sql, 'mariadb').filter(({ text }) => text === '?').length;
     const longData = this.#longData;
     this.discardLongData();
     this.wasExecuted = true;
@@ -112,12 +108,4 @@ export class Statement {
       isUnsigned: (this.#types.readUInt8(2 * index + 1) & unsignedParameter) !== 0,
     };
   }
-}
-
-/** Counts the question marks outside literals and comments. */
-function placeholdersIn(sql: string): number {
-  const count = (text: string): number => withoutLiterals(text, 'mariadb').split('?').length;
-  // `withoutLiterals` gives up at an escaped quote, and replaces each literal with a question mark.
-  const unescaped = sql.replace(/\\./gs, '');
-  return count(unescaped) - count(unescaped.replaceAll('?', ' '));
 }

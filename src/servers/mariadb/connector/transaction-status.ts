@@ -2,13 +2,14 @@
  * Follows a session's transaction. MariaDB reports only whether a transaction is open, and only after a statement that
  * succeeds, so the rest is inferred from the statements and errors.
  */
+import { analyze } from '../../../common/sql/analyze.ts';
+import { endsTransaction } from '../../../common/sql/predicates.ts';
 import { type ServerError, statusFlags } from './packets.ts';
 
 /** ER_LOCK_DEADLOCK. */
 export const deadlockError = '1213';
 /** The errors that roll back the whole transaction: a deadlock, a snapshot conflict and a killed connection. */
 const rollsBack: ReadonlySet<string> = new Set([deadlockError, '1020', '1927']);
-const boundary = /^(BEGIN|(XA )?(COMMIT|ROLLBACK)|XA PREPARE)$/;
 
 export class TransactionStatus {
   #flags: number = statusFlags.autocommit;
@@ -30,7 +31,7 @@ export class TransactionStatus {
     this.#isPrepared = (this.#isPrepared || verb === 'XA PREPARE') && (flags & statusFlags.inTransaction) !== 0;
     // BEGIN implicitly commits an open transaction, as do statements such as CREATE TABLE.
     if (verb === 'BEGIN' && wasOpen) return ['COMMIT', 'BEGIN'];
-    if (boundary.test(verb)) return [verb];
+    if (verb === 'BEGIN' || endsTransaction(analyze(verb, 'mariadb'))) return [verb];
     if (wasOpen === this.isOpen) return [];
     return [wasOpen ? 'COMMIT' : 'BEGIN'];
   }

@@ -1,6 +1,7 @@
 /** Decodes one Postgres connection. Source: https://www.postgresql.org/docs/current/protocol-flow.html */
 
 import type { StatementPosition } from '../../../common/protocol/statement-position.ts';
+import { isPlainRead } from '../../../common/sql/predicates.ts';
 import type { DecodedReply, Decoder, DecoderListener } from '../../instrumentation/wire/decoder.ts';
 import { FieldReader } from '../../instrumentation/wire/field-reader.ts';
 import { MessageSplitter } from '../../instrumentation/wire/message-splitter.ts';
@@ -158,7 +159,7 @@ export class PostgresDecoder implements Decoder {
   #reportCommand(portal: Portal): Result | undefined {
     const { statement } = portal;
     if (statement.isHeartbeat) return undefined;
-    this.#mayBeInTransaction ||= !statement.isPlainRead;
+    this.#mayBeInTransaction ||= !isPlainRead(statement.sql, 'postgres');
     if (!this.#listener.admit(this.#mayBeInTransaction)) return undefined;
     const args = [statement.redactedSql, ...portal.binding.values];
     return new Result(portal, this.#listener.command({ operation: 'postgres.query', args }));

@@ -9,8 +9,6 @@ export class Statement {
   readonly sql: string;
   /** Connection pools send an empty statement or a comment as a heartbeat. */
   readonly isHeartbeat: boolean;
-  /** True for a single SELECT without a locking clause or advisory lock call. */
-  readonly isPlainRead: boolean;
   parameterTypes: readonly number[];
   /**
    * The statement's result columns. The columns are cached because clients request a prepared statement's description
@@ -22,7 +20,6 @@ export class Statement {
     this.sql = sql;
     this.parameterTypes = parameterTypes;
     this.isHeartbeat = /^(;|--.*)?$/.test(sql.trim());
-    this.isPlainRead = /^\s*select\b/i.test(sql) && !/advisory|\bfor\s|;\s*\S/i.test(sql);
   }
 
   /**

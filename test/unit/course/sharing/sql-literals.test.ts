@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { type SqlDialect, withoutLiterals } from '../../../../src/common/protocol/sql-literals.ts';
+import { type SqlDialect, withoutLiterals } from '../../../../src/common/sql/tokens.ts';
 
 /** The generated SQL uses the marker characters 'Z' and '7' only inside literals and comments. */
 const content = fc

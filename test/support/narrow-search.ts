@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { faultCases as definitions } from '../../src/common/protocol/faults.ts';
 import type { PublishedCaseName } from '../../src/common/protocol/published-faults.ts';
-import { publishedNames } from '../../src/common/protocol/published-faults.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { FaultCasePlan } from '../../src/engine/search/fault-case-plan.ts';
 import type { InjectionPoint } from '../../src/engine/search/injection-points.ts';
@@ -13,13 +13,13 @@ export type SearchPart = PublishedCaseName | 'scripts' | 'race' | 'partitions' |
 export function narrowSearch(lab: Lab, ...parts: readonly SearchPart[]): Lab {
   assert.ok(lab.search?.faultCases);
   const { faultCases, race, scenarios, partitions, ...search } = lab.search;
-  const each = faultCases.each.filter(({ id }) => parts.includes(publishedNames[id]));
+  const each = faultCases.each.filter(({ id }) => parts.includes(definitions[id].name));
   const phases = {
     ...(parts.includes('race') && race && { race }),
     ...(parts.includes('partitions') && partitions && { partitions }),
     ...(parts.includes('scenarios') && scenarios?.[0] && { scenarios }),
   };
-  const known = ['scripts', ...Object.keys(phases), ...each.map(({ id }) => publishedNames[id])];
+  const known = ['scripts', ...Object.keys(phases), ...each.map(({ id }) => definitions[id].name)];
   for (const part of parts) assert.ok(known.includes(part), `The search of ${lab.id} has no '${part}'.`);
   const generateScripts = parts.includes('scripts');
   return { ...lab, search: { ...search, ...phases, generateScripts, faultCases: { ...faultCases, each } } };

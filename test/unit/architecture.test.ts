@@ -180,7 +180,7 @@ describe('architecture', () => {
     const names = publishedCaseNames.filter((name) => name.includes('-') && !faultKinds.some((kind) => kind === name));
     const pattern = new RegExp(`'(${names.join('|')})'`);
     const users = files.filter((file) => !file.endsWith('/lab.ts') && pattern.test(codeOf(file)));
-    assert.deepEqual(users, ['src/common/protocol/published-faults.ts']);
+    assert.deepEqual(users, ['src/common/protocol/fault-table.ts']);
   });
 
   it('restricts drivers and frameworks to their folders', () => {

@@ -1,5 +1,4 @@
 /** UI strings specific to the Inspector panel and its shared page. */
-import type { FaultKind } from '../../src/common/protocol/faults.ts';
 import { type Text, text } from '../../src/common/protocol/text.ts';
 import { counted } from '../strings/counted.ts';
 
@@ -34,7 +33,6 @@ export const strings = {
     'The Inspector never writes to these servers. It samples them, so it can miss short locks and transactions.',
     '检查器不会向这些服务器写入任何内容。它只做采样，可能遗漏短暂的锁和事务。',
   ),
-  restart: (server: string): Text => text(`Restart ${server}`, `重启 ${server}`),
   limitations: text('What the Inspector cannot see', '检查器看不到的内容'),
   staleHint: text(
     'The server cannot be read. This is its last known state.',
@@ -83,8 +81,6 @@ export const strings = {
   keyPatternsHint: text('Choose which keys count as locks.', '指定哪些键算作锁。'),
   notALock: text('Not a lock', '不是锁'),
   notALockHint: text('Add this key to the ignored key patterns.', '把这个键加入忽略的键模式。'),
-  expire: text('Expire', '强制过期'),
-  expireHint: text('End the holder’s lease or session now.', '立即结束持有者的租约或会话。'),
   database: (name: string): Text => text(`database ${name}`, `数据库 ${name}`),
   token: text('token', '令牌'),
   session: text('session', '会话'),
@@ -103,22 +99,11 @@ export const strings = {
   noClients: text('None connected.', '当前没有客户端连接。'),
   noKnownClients: text('None identified.', '未识别出客户端。'),
   connections: (count: number): Text => text(counted(count, 'connection'), `${count} 个连接`),
-  cut: text('Cut network', '切断网络'),
-  cutHint: text(
-    'Blocks this client’s traffic until you press the button again.',
-    '阻断该客户端的流量，再按一次即可恢复。',
-  ),
-  delayLabel: text('Network delay', '网络延迟'),
   noDelay: text('No delay', '无延迟'),
   delay: (ms: number): Text => {
     const time = ms < 1000 ? `${ms} ms` : `${ms / 1000} s`;
     return text(`Delay ${time}`, `延迟 ${time}`);
   },
-  dropReply: text('Drop next reply', '丢弃下一个响应'),
-  dropReplyHint: text(
-    'The server runs the next command, but the client never receives the reply.',
-    '服务器会执行下一条命令，但客户端收不到响应。',
-  ),
   resumeForFaults: text('Return to the live view to inject faults.', '回到实时视图后才能注入故障。'),
 
   timeline: text('Timeline', '时间线'),
@@ -175,11 +160,3 @@ export const strings = {
     '本文件包含应用数据：键、命令参数、响应、错误信息、锁令牌和 SQL 字面量。主目录和工作区路径已移除。',
   ),
 } as const;
-
-export const faultNames: Readonly<Partial<Record<FaultKind, Text>>> = {
-  cut: text('Network cut', '网络切断'),
-  delay: strings.delayLabel,
-  sever: strings.dropReply,
-  kill: text('Forced expiry', '强制过期'),
-  restart: text('Restart', '重启'),
-};

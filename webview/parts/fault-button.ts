@@ -34,7 +34,8 @@ function setFault({ act }: Frame, fault: FaultKind, targets: readonly string[], 
 /** Returns whether a fault of this kind is still active. */
 export function isOn(spans: readonly FaultSpan[] | undefined, kind: string, target?: string): boolean {
   return (
-    spans?.some((s) => s.kind === kind && s.to === undefined && (target === undefined || s.target === target)) ?? false
+    spans?.some((s) => s.kind === kind && !Number.isFinite(s.to) && (target === undefined || s.target === target)) ??
+    false
   );
 }
 

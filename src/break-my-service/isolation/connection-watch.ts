@@ -162,12 +162,12 @@ export class ConnectionWatch {
       });
       const sockets = await this.#source?.socketsOf(programs.map(({ pid }) => pid)).catch(() => undefined);
       this.#hasGaps ||= !sockets;
-      for (const { pid, watched, log } of programs) await this.#judge(watched, sockets?.get(pid) ?? [], log);
+      for (const { pid, watched, log } of programs) await this.#checkSockets(watched, sockets?.get(pid) ?? [], log);
     });
     return this.#sampling;
   }
 
-  async #judge({ who, listensOn }: Watched, sockets: readonly TcpSocket[], log: string): Promise<void> {
+  async #checkSockets({ who, listensOn }: Watched, sockets: readonly TcpSocket[], log: string): Promise<void> {
     const logged = (state: string): Host[] =>
       Array.from(log.matchAll(new RegExp(`^${state} (\\S+) (\\d+)$`, 'gm')), ([, host = '', port]) => ({
         host,

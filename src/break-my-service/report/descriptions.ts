@@ -1,8 +1,8 @@
 /** Describes a run's faults and what the service did afterward. */
 
 import { isStatement } from '../../common/protocol/command-classification.ts';
+import { serviceFaults } from '../../common/protocol/faults.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import { describeTimeSkip } from '../../common/protocol/time-skips.ts';
 import { formatList, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { backgroundRace } from '../run/background-race.ts';
 import type { CaseRun } from '../run/run-case.ts';
@@ -11,7 +11,7 @@ import type { Attempt, Step } from '../run/trace.ts';
 import type { HttpResponse } from '../system/http.ts';
 
 export function describeFault({
-  fault: { fault, side, occurrence, ms = 0 },
+  fault: { fault, side, occurrence, error, ms = 0 },
   step: { command, attempt, outlives, invoke },
 }: Injected): Text {
   const who = invoke?.process ?? command.connection.client.id;
@@ -22,24 +22,7 @@ export function describeFault({
     `${side} ${name} ${within.en}`,
     `${within['zh-cn']}，在 ${name} ${side === 'before' ? '之前' : '之后'}`,
   );
-  switch (fault) {
-    case 'pause':
-      return text(`${who} pauses ${where.en}.`, `${who} ${where['zh-cn']}暂停。`);
-    case 'crash':
-      return text(`${who} crashes ${where.en}.`, `${who} ${where['zh-cn']}宕机。`);
-    case 'drop-reply':
-      return text(
-        `The server runs ${who}'s ${name} ${within.en}, but the reply is lost.`,
-        `${who} ${within['zh-cn']}发出的 ${name} 已被服务器执行，但响应丢失。`,
-      );
-    case 'skip-time': {
-      const skip = describeTimeSkip(ms * 1e6);
-      return text(
-        `${who} pauses ${where.en} while ${skip.en}.`,
-        `${who} ${where['zh-cn']}暂停，其间${skip['zh-cn']}。`,
-      );
-    }
-  }
+  return serviceFaults[fault].describe({ who, command: name, within, where, error, length: ms * 1e6 });
 }
 
 /** Returns whether a request or a driver sent the command with the dropped reply again. */
@@ -59,9 +42,14 @@ export function wasResent({
 
 /** Returns when a fault began, in nanoseconds. */
 export const faultTime = ({ fault, step }: Injected): number =>
-  fault.side === 'before' ? step.issuedAt : (step.time ?? 0);
+  fault.side === 'before' && !fault.error ? step.issuedAt : (step.time ?? 0);
 
 const maxListed = 3;
+
+function labelsOf(steps: readonly Step[]): Text | undefined {
+  const labels = [...new Set(steps.map(({ command }) => command.statement.label))];
+  return labels.length > 0 ? formatList(labels.slice(0, maxListed)) : undefined;
+}
 
 /**
  * Names the writes that follow a fault. It prefers those that failed, and then a request's writes to the same table or key.
@@ -76,8 +64,7 @@ function writesAfter(injected: Injected, steps: readonly Step[]): Text | undefin
   const related = writes.filter(({ attempt, command }) =>
     attempt ? command.statement.subjects.some((one) => subjects.includes(one)) : isStatement(command.operation),
   );
-  const best = [writes.filter(({ reply }) => reply?.error), related, writes].find((some) => some.length > 0);
-  return best && formatList([...new Set(best.map(({ command }) => command.statement.label))].slice(0, maxListed));
+  return labelsOf(writes.filter(({ reply }) => reply?.error)) ?? labelsOf(related) ?? labelsOf(writes);
 }
 
 function describeResult({ status, failure }: Partial<HttpResponse> = {}): Text {
@@ -130,28 +117,34 @@ export function describeReaction(run: CaseRun): Text {
       const own = injected.find(({ step }) => step.attempt === attempt);
       const steps = stepsOf(attempt).filter(({ after }) => after);
       const result = describeResult(response);
-      const say = (en: string, zh: string): Text => text(`${en} and ${result.en}.`, `${zh}，${result['zh-cn']}。`);
+      const ending = (en: string, zh: string): Text => text(`${en} and ${result.en}.`, `${zh}，${result['zh-cn']}。`);
       if (trace.attempts.find((one) => one.request === request) !== attempt)
-        return say(`${process} received a retry of ${operation}`, `${process} 收到 ${operation} 的重试`);
+        return ending(`${process} received a retry of ${operation}`, `${process} 收到 ${operation} 的重试`);
       const label = own?.step.command.statement.label;
-      if (own && wasResent(run)) return say(`${process} sent ${label} again`, `${process} 再次发送 ${label}`);
+      if (own && wasResent(run)) return ending(`${process} sent ${label} again`, `${process} 再次发送 ${label}`);
+      if (own?.fault.error) {
+        const next = labelsOf(steps.filter(({ issuedAt }) => issuedAt > own.step.issuedAt));
+        return next
+          ? ending(`After the error, ${process} sent ${next.en},`, `出错后，${process} 发送了 ${next['zh-cn']}`)
+          : ending(`${process} sent no further command`, `${process} 没有再发送命令`);
+      }
       if (own?.fault.fault === 'pause' || own?.fault.fault === 'skip-time') {
         const writes = writesAfter(own, steps);
         return writes
-          ? say(`${process} resumed, sent ${writes.en},`, `${process} 恢复后发送 ${writes['zh-cn']}`)
-          : say(`${process} resumed`, `${process} 恢复运行`);
+          ? ending(`${process} resumed, sent ${writes.en},`, `${process} 恢复后发送 ${writes['zh-cn']}`)
+          : ending(`${process} resumed`, `${process} 恢复运行`);
       }
-      if (!steps[0]?.overtakes) return say(`${process} received ${operation}`, `${process} 收到 ${operation}`);
+      if (!steps[0]?.overtakes) return ending(`${process} received ${operation}`, `${process} 收到 ${operation}`);
       const next = steps.find(({ overtakes }) => !overtakes)?.command.statement.label;
       if (!next)
-        return say(`During the pause, ${process} ran ${operation}`, `暂停期间，${process} 执行了 ${operation}`);
+        return ending(`During the pause, ${process} ran ${operation}`, `暂停期间，${process} 执行了 ${operation}`);
       blocked.push(
         text(
           `During the pause, ${process} ran ${operation} until it had to wait at ${next}.`,
           `暂停期间，${process} 执行 ${operation}，直到在 ${next} 处等待。`,
         ),
       );
-      return say(`${process} continued`, `${process} 继续执行`);
+      return ending(`${process} continued`, `${process} 继续执行`);
     });
   const [first] = injected;
   const early =

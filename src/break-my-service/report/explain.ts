@@ -50,11 +50,11 @@ export function explain(run: CaseRun, replays: Replays): Verdict {
   const atLine = steps.filter(
     ({ invoke }) => line && invoke?.line?.file === line.file && invoke.line.line === line.line,
   );
-  const guilty = warning?.line ? (atLine.findLast(({ parent }) => parent === faulted?.parent) ?? atLine[0]) : faulted;
+  const blamed = warning?.line ? (atLine.findLast(({ parent }) => parent === faulted?.parent) ?? atLine[0]) : faulted;
   return redactEvent({
     ...verdict,
     operations: trace.attempts.map(({ invoke }) => invoke.op),
-    guilty: guilty?.invoke?.op,
+    guilty: blamed?.invoke?.op,
     line,
     cause: isFaultFree ? describeFaultFree(run) : warning?.name === invariant ? undefined : warning?.message,
     summary,

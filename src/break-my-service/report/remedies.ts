@@ -111,6 +111,19 @@ export const remedies = {
       '后台任务可能在任何一条命令处中断。请在任务的结果提交之前一直保留该任务，并让任务具有幂等性。',
     ),
   },
+  abortedTransaction: {
+    lesson: lostUpdate,
+    advice: text(
+      'After this error, the transaction must not count as committed. Roll it back, then report a failure or retry the whole transaction. Make sure that effects outside the transaction are neither repeated nor left behind.',
+      '出现这个错误后，不能把事务当作已提交。请先回滚，再报告失败或重试整个事务，并确保事务之外的操作既不会重复，也不会残留。',
+    ),
+  },
+  rejectedCommand: {
+    advice: text(
+      'The rejected command had no effect. Check its result, and retry it or report a failure. If it must succeed together with other writes, put them in one transaction.',
+      '被拒绝的命令没有生效。请检查它的结果，然后重试或报告失败。如果它必须与其他写入一起成功，请把它们放进同一个事务。',
+    ),
+  },
 } as const satisfies Record<string, Remedy>;
 
 export function remedyFor(run: CaseRun): Remedy {
@@ -133,7 +146,8 @@ export function remedyFor(run: CaseRun): Remedy {
   if (first.step.outlives) return remedies.earlyResponse;
   if (kind === 'pause' && (first.fault.side === 'before' || backgroundRace(trace))) return remedies.unclaimedWork;
   if (isInterleaving) return kind === 'pause' ? raceRemedy(first.step, trace) : remedies.lease;
-  const { attempt } = first.step;
+  const { attempt, command } = first.step;
+  if (kind === 'server-error') return command.transaction ? remedies.abortedTransaction : remedies.rejectedCommand;
   if (!attempt) return remedies.consumer;
   if (wasResent(run)) return remedies.duplicate;
   // A retry is the cause only if it repeated a write that had already taken effect.

@@ -1,9 +1,10 @@
 /** The fault injectors of a service's test plan. */
 
-import type { AppFault } from '../../common/protocol/app/cases.ts';
+import type { AppFault, AppFaultKind } from '../../common/protocol/app/cases.ts';
 import type { FaultInjector } from '../../engine/plan.ts';
-import type { AppStage, PointListener } from './stage.ts';
-import { pointKey, type Step } from './trace.ts';
+import type { AppConnection } from '../system/gateway.ts';
+import type { AppStage, Injected, PointListener } from './stage.ts';
+import { pointKey } from './trace.ts';
 
 /** A listener that holds a reply must record the command's outcome, because only it knows whether the reply is lost. */
 function listening(listener: (stage: AppStage) => PointListener): FaultInjector<AppStage> {
@@ -24,7 +25,7 @@ export function injectFaults(faults: readonly AppFault[]): FaultInjector<AppStag
     const fault = faults[stage.injected.length];
     if (fault?.statement !== point.statement || pointKey(fault) !== pointKey(point)) return undefined;
     stage.injected.push({ fault, step });
-    return inject(stage, fault, step);
+    return effects[fault.fault](stage, { fault, step });
   });
 }
 
@@ -37,30 +38,48 @@ export const measureLeases: FaultInjector<AppStage> = listening((stage) => ({ si
   });
 });
 
-async function inject(stage: AppStage, { fault, side, ms = 1 }: AppFault, step: Step): Promise<void> {
-  const { trace, deployment } = stage;
-  const { gateway, socket, client, server } = step.command.connection;
-  if (fault === 'drop-reply') {
-    const link = `${client.id}>${server}`;
-    const end = trace.fault('hold', link);
-    trace.fault('sever', link)();
-    trace.completed(step, undefined);
+/** The command or its reply waits for the returned promise. */
+type Effect = (stage: AppStage, injected: Injected) => Promise<void> | undefined;
+
+const linkName = ({ client, server }: AppConnection): string => `${client.id}>${server}`;
+
+const effects: Readonly<Record<AppFaultKind, Effect>> = {
+  pause(stage, { fault, step }) {
+    stage.trace.completed(step, step.reply);
+    return stage.pause(step, fault.side);
+  },
+  async crash(stage, { step }) {
+    stage.trace.completed(step, step.reply);
+    const victim = stage.deployment.running.find(({ gateway }) => gateway === step.command.connection.gateway);
+    if (victim) await stage.apply(() => stage.crash(victim));
+  },
+  async 'skip-time'(stage, { fault, step }) {
+    const resumed = effects.pause(stage, { fault, step });
+    await stage.apply(async () => {
+      await stage.skipTime(fault.ms ?? 1);
+      if (await step.command.connection.gateway.expireSessions()) stage.isDamaged = true;
+    });
+    await resumed;
+  },
+  async 'drop-reply'(stage, { step }) {
+    const { connection } = step.command;
+    const end = stage.trace.fault('hold', linkName(connection));
+    stage.trace.fault('sever', linkName(connection))();
+    stage.trace.completed(step, undefined);
     end();
     stage.isDamaged = true;
-    socket.destroy();
-    return;
-  }
-  trace.completed(step, step.reply);
-  if (fault === 'crash') {
-    const victim = deployment.running.find((one) => one.gateway === gateway);
-    return victim && stage.apply(() => stage.crash(victim));
-  }
-  const resumed = stage.pause(step, side);
-  if (fault === 'skip-time') {
-    await stage.apply(async () => {
-      await stage.skipTime(ms);
-      if (await gateway.expireSessions()) stage.isDamaged = true;
+    connection.link.sever();
+  },
+  'server-error'(stage, { fault, step }) {
+    const { error } = fault;
+    const { connection } = step.command;
+    // The fault counts only if the link accepts it, because the error may be impossible in the connection's state.
+    stage.injected.pop();
+    if (!error || fault.side !== 'before') return;
+    connection.errorInjector?.start({ error }, () => {
+      stage.injected.push({ fault, step });
+      stage.trace.fault('reject', linkName(connection), { error })();
+      stage.isDamaged = true;
     });
-  }
-  await resumed;
-}
+  },
+};

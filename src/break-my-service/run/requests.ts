@@ -62,7 +62,7 @@ export class Requests {
     void exchange.response.then((response) => {
       trace.endAttempt(
         attempt,
-        withOutcome(response, deployment.sandbox.app.config.outcome, this.#stage.lostReply(attempt)),
+        withOutcome(response, deployment.sandbox.app.config.outcome, this.#stage.hasFailedCommand(attempt)),
       );
       this.#stage.wake();
     });
@@ -97,10 +97,10 @@ export class Requests {
     const { send, retry, mayRefuse } = this.#definitions[request - 1] as AppRequest;
     const { status } = response;
     this.#open.delete(attempt);
-    const lostReply = stage.lostReply(attempt);
-    if ((lostReply || status === undefined) && !instance.isStopped) await this.#untilRecovered(instance);
+    const hasFailedCommand = stage.hasFailedCommand(attempt);
+    if ((hasFailedCommand || status === undefined) && !instance.isStopped) await this.#untilRecovered(instance);
     await stage.supervise();
-    if (lostReply) await stage.expireLeases();
+    if (hasFailedCommand) await stage.expireLeases();
     if (status !== undefined && (status < 500 || mayRefuse?.includes(status))) return;
     if (!stage.isDisrupted && !this.stuck.has(instance)) {
       const failed = [...stage.trace.steps.values()].find(

@@ -20,6 +20,9 @@ export interface Injected {
   readonly step: Step;
 }
 
+/** Returns whether a fault makes the driver report an error for a command. */
+export const failsCommand = ({ fault }: AppFault): boolean => fault === 'drop-reply' || fault === 'server-error';
+
 /** Called at each injection point. The command or its reply waits for the returned promise. */
 export type PointListener = (point: AppPoint, step: Step) => Promise<void> | undefined;
 
@@ -64,9 +67,9 @@ export class AppStage implements Interceptor {
     return this.injected.some(({ fault }) => fault.fault !== 'pause');
   }
 
-  /** Returns whether the reply to one of an attempt's commands was dropped. */
-  lostReply(attempt: Attempt): boolean {
-    return this.injected.some(({ fault, step }) => fault.fault === 'drop-reply' && step.attempt === attempt);
+  /** Returns whether a fault made one of an attempt's commands fail. */
+  hasFailedCommand(attempt: Attempt): boolean {
+    return this.injected.some(({ fault, step }) => failsCommand(fault) && step.attempt === attempt);
   }
 
   async before(command: AppCommand): Promise<void> {
@@ -85,6 +88,9 @@ export class AppStage implements Interceptor {
       this.trace.replied(step, reply);
       this.warnings.replied(command, reply);
     }
+    // An uncached script fails before it can get the injected error, so the fault waits for the driver's second attempt.
+    if (reply?.error?.code === 'NOSCRIPT' && this.injected.some((one) => one.step === step && one.fault.error))
+      this.injected.pop();
     const held = step.after && this.onPoint?.(step.after, step);
     if (!held) this.trace.completed(step, reply);
     return held;
@@ -128,7 +134,7 @@ export class AppStage implements Interceptor {
       command: { connection, operation, args },
     } = step;
     const at = { side, operation, service: connection.server, words: commandText(args).slice(0, 200), parent };
-    const end = this.trace.fault('stop', connection.client.id, at);
+    const end = this.trace.fault('stop', connection.client.id, { at });
     const { promise, resolve } = Promise.withResolvers<void>();
     if (attempt) attempt.resumed = promise;
     this.pauses.push(() => {
@@ -160,7 +166,10 @@ export class AppStage implements Interceptor {
     for (const one of this.deployment.processes.filter(({ program, isStopped }) => program.ending && !isStopped)) {
       const ending = await one.program.ended;
       const error = one.program.output.split('\n').findLast((line) => /^[\w.]*(Error|Exception|panic)\b/.test(line));
-      const when = this.isDamaged ? text(' after losing a connection', '在连接中断后') : text('', '');
+      const damage = this.injected.some(({ fault }) => fault.error)
+        ? text(' after a server error', '在服务器报错后')
+        : text(' after losing a connection', '在连接中断后');
+      const when = this.isDamaged ? damage : text('', '');
       const detail = error ? ` ${error.slice(0, 200)}` : '';
       const message = text(
         `${one.name} ${ending.en}${when.en}.${detail}`,

@@ -88,9 +88,9 @@ export class Trace {
   }
 
   /** Records the start of a fault, and returns a function that records its end. */
-  fault(fault: Fault['fault'], target: string, at?: Fault['at']): (length?: number) => void {
+  fault(fault: Fault['fault'], target: string, details?: Pick<Fault, 'at' | 'error'>): (length?: number) => void {
     const fields = { type: 'fault', fault, target, id: this.events.length, by: 'scene' } as const;
-    this.record({ ...fields, phase: 'begin', time: this.now(), at });
+    this.record({ ...fields, phase: 'begin', time: this.now(), ...details });
     return (length) => void this.record({ ...fields, phase: 'end', time: this.now(), length });
   }
 

@@ -74,6 +74,8 @@ export class RunWarnings {
     this.#inspector.flush();
     this.#inspector.close();
     const found = [...Map.groupBy(this.#found, warningKey).values()].flatMap((group) => group.slice(0, 1));
-    return found.filter(({ name }) => injected.length === 0 || !restatements.includes(name));
+    const restated = injected.length > 0 ? [...restatements] : [];
+    if (injected.some(({ error }) => error === '40P01')) restated.push('deadlock');
+    return found.filter(({ name }) => !restated.includes(name));
   }
 }

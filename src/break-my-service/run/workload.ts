@@ -7,7 +7,7 @@ import type { Variables } from '../service-file/variables.ts';
 import type { Violation } from './checker.ts';
 import { evaluateInvariants } from './invariants.ts';
 import { Requests } from './requests.ts';
-import type { AppStage } from './stage.ts';
+import { type AppStage, failsCommand } from './stage.ts';
 
 /** Returns the longest time that background work may need, in milliseconds. */
 export const settleTime = ({ settle = '1s' }: AppConfig): number => parseDuration(settle);
@@ -83,7 +83,7 @@ export class Workload {
     const { behavior, injected, isDisrupted } = this.#stage;
     if (behavior.polls.size > 0 || this.#config.workers) return isDisrupted;
     const hasTimers = behavior.reaction > 0 || this.#config.settle !== undefined;
-    return hasTimers && injected.some(({ fault, step }) => fault.fault === 'drop-reply' && step.isDurable);
+    return hasTimers && injected.some(({ fault, step }) => fault.error || (failsCommand(fault) && step.isDurable));
   }
 
   /** Waits for at least `least` milliseconds, and until background work is quiet or the settle time has passed. */

@@ -5,12 +5,18 @@ import {
   type AppFault,
   type AppFaultKind,
   type AppPoint,
-  appFaultKinds,
+  defaultAppFaults,
 } from '../../common/protocol/app/cases.ts';
 import { backgroundOperation } from '../../common/protocol/app/evidence.ts';
-import type { FaultCaseId } from '../../common/protocol/fault-cases.ts';
+import {
+  type FaultCaseId,
+  faultCaseIds,
+  faultCases,
+  faultKindOf,
+  serviceFaults,
+} from '../../common/protocol/faults.ts';
 import type { PointResult } from '../../common/protocol/injection-results.ts';
-import { publishedNames } from '../../common/protocol/published-faults.ts';
+import type { PublishedCaseName } from '../../common/protocol/published-faults.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import { pointKey, type Step } from '../run/trace.ts';
@@ -18,12 +24,11 @@ import type { AppConfig } from '../service-file/schema.ts';
 import { parseDuration } from '../service-file/syntax.ts';
 import { type Baseline, firstEqual } from './baseline.ts';
 
-const caseIds: Readonly<Record<AppFaultKind, FaultCaseId>> = {
-  pause: 'stop',
-  crash: 'kill',
-  'drop-reply': 'hold:discard-once',
-  'skip-time': 'time-skip',
-};
+/** Returns the name that labs use for the same fault case. */
+function caseName({ fault, error }: AppFault): PublishedCaseName {
+  const [first] = faultCaseIds.filter((id) => faultKindOf(id) === serviceFaults[fault].kind);
+  return faultCases[error ? (`reject:${error}` as const) : (first as FaultCaseId)].name;
+}
 
 /** Background work repeats the same commands, so only their first executions are tested. */
 const maxBackgroundOccurrence = 2;
@@ -47,7 +52,7 @@ export class CaseMap {
     config: AppConfig,
     { runs, leases }: Baseline,
     hasBackground: boolean,
-    kinds = config.faults ?? appFaultKinds,
+    kinds = config.faults ?? defaultAppFaults,
   ) {
     this.#kinds = kinds;
     const steps = runs.flatMap(({ planned, stage }) =>
@@ -61,12 +66,12 @@ export class CaseMap {
         before,
         after,
         isDurable,
-        command: { statement },
+        command: { statement, possibleErrors },
       } = step;
       if (statement.role === 'write') for (const subject of statement.subjects) this.#written.add(subject);
       if (!after || (!after.request && after.occurrence > maxBackgroundOccurrence)) continue;
       const request = after.request && firstEqual(config.scenarios[planned.scenario]?.together ?? [], after.request);
-      const add = (point: AppPoint, faults: readonly Pick<AppFault, 'fault' | 'ms'>[]): void =>
+      const add = (point: AppPoint, faults: readonly Pick<AppFault, 'fault' | 'ms' | 'error'>[]): void =>
         this.#add(
           pointKey({ ...point, request }),
           planned,
@@ -78,11 +83,13 @@ export class CaseMap {
       const skips = config.skipTime?.map(parseDuration) ?? [leases.get(step) ?? []].flat();
       // Between two durable writes, every crash leaves the same data. The first and last moments differ only in what
       // the service has told its callers and outside services, so both are tested.
-      if (before) add(before, [...pause, ...(isDurable ? [{ fault: 'crash' } as const] : [])]);
+      const crash = isDurable ? [{ fault: 'crash' } as const] : [];
+      const errors = possibleErrors?.().map((error) => ({ fault: 'server-error', error }) as const) ?? [];
+      if (before) add(before, [...pause, ...crash, ...errors]);
       add(after, [
         ...pause,
         { fault: 'drop-reply' },
-        ...(isDurable ? [{ fault: 'crash' } as const] : []),
+        ...crash,
         ...skips.map((ms) => ({ fault: 'skip-time', ms }) as const),
       ]);
     }
@@ -155,7 +162,7 @@ export class CaseMap {
         line: invoke?.line,
         // Background commands depend on timing that the search cannot repeat.
         ...(!attempt && entries.every(({ result }) => result.outcome === 'unreached') && { incidental: true }),
-        trials: entries.map(({ fault, result }) => ({ name: publishedNames[caseIds[fault.fault]], ...result })),
+        trials: entries.map(({ fault, result }) => ({ name: caseName(fault), ...result })),
       };
     });
   }

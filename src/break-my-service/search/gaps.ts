@@ -38,15 +38,15 @@ export class Gaps {
   record({ stage }: CaseRun): void {
     for (const attempt of finalAttempts(stage)) {
       const { request, response, invoke } = attempt;
-      if (!response || !this.#scenario.together[request - 1]?.retry || !stage.lostReply(attempt)) continue;
+      if (!response || !this.#scenario.together[request - 1]?.retry || !stage.hasFailedCommand(attempt)) continue;
       const shown = apparentOutcome(response);
       if (!shown || this.#usual?.has(shown) !== false) continue;
       const result = describeResponse(response);
       this.#sentences.set(
         'retry',
         text(
-          `${invoke.operation} was not retried after a lost reply, because its status is 2xx (${result}). If the body reports a failure, describe it in "outcome".`,
-          `${invoke.operation} 在响应丢失后没有重试，因为它的状态码是 2xx（${result}）。如果响应体表示失败，请用 "outcome" 加以说明。`,
+          `${invoke.operation} was not retried after a failed command, because its status is 2xx (${result}). If the body reports a failure, describe it in "outcome".`,
+          `${invoke.operation} 在命令失败后没有重试，因为它的状态码是 2xx（${result}）。如果响应体表示失败，请用 "outcome" 加以说明。`,
         ),
       );
     }

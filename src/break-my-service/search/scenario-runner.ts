@@ -5,6 +5,7 @@ import { type Text, text } from '../../common/protocol/text.ts';
 import type { Behavior } from '../run/behavior.ts';
 import { type CaseRun, isReached, type RunMode, runCase } from '../run/run-case.ts';
 import { SetupError } from '../run/setup.ts';
+import { failsCommand } from '../run/stage.ts';
 import { warningKey } from '../run/warnings.ts';
 import { requireTraffic } from '../system/connection-check.ts';
 import type { Deployment } from '../system/deployment.ts';
@@ -83,7 +84,7 @@ export class ScenarioRunner implements SerialRunner {
     const condition = this.#condition;
     const kinds = planned.faults.map(({ fault }) => fault);
     // An interleaving needs two warm instances, because a slow request looks like a blocked one.
-    if (condition.health === 'suspect' || (!kinds.includes('crash') && !kinds.includes('drop-reply')))
+    if (condition.health === 'suspect' || (!kinds.includes('crash') && !planned.faults.some(failsCommand)))
       await this.recover();
     const mayUseSpare =
       this.wantsSpares && !condition.recoversAtStartup && deployment.sandbox.app.config.spare !== false;

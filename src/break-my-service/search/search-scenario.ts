@@ -82,6 +82,7 @@ export async function searchScenario(
         () => map.pauses('before'),
         () => map.singles('crash', 'drop-reply'),
         () => map.singles('skip-time'),
+        () => map.singles('server-error'),
         unreached,
         unreached,
         firstPairs,

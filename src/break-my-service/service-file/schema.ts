@@ -3,8 +3,7 @@ import * as v from 'valibot';
 import { appFaultKinds } from '../../common/protocol/app/cases.ts';
 import { appWarningNames } from '../../common/protocol/app/results.ts';
 import { inspectedKinds } from '../../common/protocol/inspector/records.ts';
-import { about, type JsonSchema, jsonSchemaDialect, toJsonSchema } from '../../common/protocol/json-schema.ts';
-import type { Language } from '../../common/protocol/text.ts';
+import { about } from '../../common/protocol/text-schema.ts';
 import { patterns } from './syntax.ts';
 
 /** The default path of the service file, relative to the workspace root. */
@@ -193,8 +192,8 @@ export const appFile = v.strictObject({
   ),
   faults: optional(
     v.pipe(v.array(v.picklist(appFaultKinds)), v.minLength(1)),
-    'The faults to inject, from "pause", "crash", "drop-reply" and "skip-time". Default: all.',
-    '要注入的故障，可选 "pause"、"crash"、"drop-reply" 和 "skip-time"。默认为全部。',
+    'The faults to inject, from "pause", "crash", "drop-reply", "skip-time" and "server-error". Default: all except "server-error".',
+    '要注入的故障，可选 "pause"、"crash"、"drop-reply"、"skip-time" 和 "server-error"。默认为除 "server-error" 之外的全部故障。',
   ),
   failOn: optional(
     v.array(v.picklist(['warnings', ...appWarningNames])),
@@ -224,8 +223,3 @@ export type AppRequest = v.InferOutput<typeof request>;
 export type OutcomeRule = v.InferOutput<typeof outcome>;
 export type SqlStep = v.InferOutput<typeof sqlStep>;
 export type CommandLine = v.InferOutput<typeof command>;
-
-/** Returns the JSON Schema for a service file, with descriptions in the given language. */
-export function appJsonSchema(language: Language): JsonSchema {
-  return { $schema: jsonSchemaDialect, ...toJsonSchema(appFile, language) };
-}

@@ -1,15 +1,20 @@
 /** One process's ports to the sandbox servers. Each process has its own, so a command's sender is known without hooks. */
 import { createServer, type Server, type Socket } from 'node:net';
+import type { RunHeader } from '../../common/protocol/history.ts';
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
 import type { SourceLines } from '../../inspector/origins/source-lines.ts';
 import { decoders } from '../../inspector/proxy/traffic-reporter.ts';
 import type { Command, Connection } from '../../inspector/traffic.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
+import type { ErrorInjector, PossibleErrors } from '../../servers/core/error-injector.ts';
+import { errorInjectorFor } from '../../servers/error-injectors.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import { RelayConnection } from '../../servers/instrumentation/wire/relay-connection.ts';
 import type { WireProtocol } from '../../servers/instrumentation/wire/wire-protocol.ts';
 import * as mariadb from '../../servers/mariadb/connector/wire.ts';
+import { Link } from '../../servers/network/link.ts';
 import { listenOnLoopback } from '../../servers/network/listen.ts';
+import { streamPair } from '../../servers/network/pipe.ts';
 import * as postgres from '../../servers/postgres/connector/wire.ts';
 import * as redis from '../../servers/redis/connector/wire.ts';
 import * as zookeeper from '../../servers/zookeeper/connector/wire.ts';
@@ -26,6 +31,9 @@ export type Endpoints = ReadonlyMap<InspectedKind, Endpoint>;
 export interface AppConnection extends Connection {
   readonly gateway: Gateway;
   readonly socket: Socket;
+  /** Carries only this connection, so that a fault at one command spares the process's other requests. */
+  readonly link: Link;
+  readonly errorInjector: ErrorInjector | undefined;
   /** The command whose reply the program has not received yet. */
   pending?: AppCommand | undefined;
   /** The open SQL transaction, with the roles of its statements. */
@@ -37,6 +45,8 @@ export interface AppCommand extends Omit<Command, 'time'> {
   readonly statement: Statement;
   /** The transaction that was open when the command was sent. */
   readonly transaction: AppConnection['transaction'];
+  /** Returns the errors that the server could have returned. Set when the reply arrives. */
+  possibleErrors?: PossibleErrors | undefined;
 }
 
 /** Traffic on a connection waits until the returned promises resolve. */
@@ -47,7 +57,7 @@ export interface Interceptor {
   closed(connection: AppConnection): void;
 }
 
-export interface GatewayOptions {
+export interface GatewayOptions extends Pick<RunHeader, 'services'> {
   readonly endpoints: Endpoints;
   readonly sourceLines: SourceLines;
   readonly credentials: Credentials;
@@ -114,7 +124,14 @@ export class Gateway {
 
   #accept(kind: InspectedKind, server: Endpoint, socket: Socket): void {
     const clientPort = socket.remotePort ?? 0;
-    const connection: AppConnection = { server: kind, kind, client: this.client, clientPort, gateway: this, socket };
+    const link = new Link(kind, () => server);
+    const version = this.#options.services.find(({ id }) => id === kind)?.version ?? '';
+    const errorInjector = errorInjectorFor({ kind, version });
+    const [relayEnd, linkEnd] = streamPair();
+    link.interceptor = errorInjector;
+    link.accept(linkEnd);
+    const identity: Connection = { server: kind, kind, client: this.client, clientPort };
+    const connection: AppConnection = { ...identity, gateway: this, socket, link, errorInjector };
     const origins = this.#options.sourceLines.readerFor(String(socket.localPort), clientPort);
     this.reached.add(kind);
     this.#connections.add(connection);
@@ -124,7 +141,7 @@ export class Gateway {
       this.#interceptor?.closed(connection);
     });
     new RelayConnection(socket, {
-      server,
+      server: relayEnd,
       wire: { ...wires[kind], decoder: (listener) => new decoders[kind](listener) },
       client: 'app',
       listener: {
@@ -159,6 +176,7 @@ export class Gateway {
           (sent): DecodedReply => sent ?? {},
           () => undefined,
         );
+    command.possibleErrors = connection.errorInjector?.finishCommand();
     // A reply in the middle of a pipeline has no transaction status.
     const staysOpen = command.transaction && statement.role !== 'commit' && statement.role !== 'rollback';
     const isOpen = reply?.transaction ? reply.transaction !== 'idle' : staysOpen || statement.role === 'begin';

@@ -28,9 +28,9 @@ export function hasOutcome({ success }: OutcomeRule, response: HttpResponse): bo
 
 /**
  * Gives a 2xx response whose body reports a failure the status that the failure stands for.
- * @param lostReply whether a command of the request lost its reply, which makes an unclassified failure a server error
+ * @param wasFaulted whether a fault made a command fail, which makes an unclassified failure a server error
  */
-export function withOutcome(response: HttpResponse, rule: OutcomeRule | undefined, lostReply = false): HttpResponse {
+export function withOutcome(response: HttpResponse, rule: OutcomeRule | undefined, wasFaulted = false): HttpResponse {
   if (!rule || !isOk(response)) return response;
   const body = parsedBody(response);
   const [path, value] =
@@ -39,7 +39,7 @@ export function withOutcome(response: HttpResponse, rule: OutcomeRule | undefine
       .find(([, found, expected]) => found !== undefined && !matches(found, expected)) ?? [];
   if (path === undefined) return response;
   const code = /^[45]\d\d$/.test(String(value)) ? Number(value) : undefined;
-  let status = code ?? (lostReply ? 500 : 400);
+  let status = code ?? (wasFaulted ? 500 : 400);
   if (rule.serverError) {
     const isListed = Object.entries(rule.serverError).some(([one, expected]) => matches(valueAt(body, one), expected));
     if (isListed !== status >= 500) status = isListed ? 500 : 400;

@@ -31,7 +31,7 @@ export interface AppOptions extends Omit<ServerOptions, 'progress'> {
   progress(message: Text, fraction?: number): void;
 }
 
-export interface AppSandbox extends AppOptions, GatewayOptions, Pick<RunHeader, 'runtime' | 'services'> {
+export interface AppSandbox extends AppOptions, GatewayOptions, Pick<RunHeader, 'runtime'> {
   readonly data: ReadonlyMap<InspectedKind, AppData>;
   readonly isolation: Isolation;
 }

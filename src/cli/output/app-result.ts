@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import { rowLines } from '../../common/protocol/app/evidence.ts';
 import type { AppReplayResult, AppSearchResult, AppWarning } from '../../common/protocol/app/results.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { headlineOf } from '../../common/protocol/headline.ts';
 import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
 import { countOutcomes } from '../../common/protocol/injection-results.ts';
 import type { Lesson } from '../../common/protocol/lesson.ts';
@@ -36,7 +37,7 @@ function verdictLines(subject: AppSubject, verdict: Verdict): Line[] {
   const { rows, output, lesson } = verdict.finding ?? {};
   const evidence = indented(...rowLines(rows), ...(output ? output.split('\n') : []));
   return indented(
-    verdict.sentence[language],
+    headlineOf(verdict)[language],
     ...evidence,
     ...explanationLines(verdict),
     sourceLine(verdict.line),
@@ -112,7 +113,7 @@ export function formatAppReplay(
     suite: app,
     name,
     status: verdict.outcome === 'holds' ? 'passed' : verdict.outcome === 'violated' ? 'failure' : 'error',
-    message: verdict.sentence[language],
+    message: headlineOf(verdict)[language],
     ms,
     json: {
       app,

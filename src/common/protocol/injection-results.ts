@@ -1,8 +1,8 @@
 /** The injection points that a search has tested, with the outcome of each fault case. */
 import * as v from 'valibot';
-import { faultCaseIds, faultCases } from './fault-cases.ts';
+import { faultCaseIds, faultCases } from './faults.ts';
 import { sourceLine } from './history.ts';
-import { publishedCaseNames, publishedNames } from './published-faults.ts';
+import { publishedCaseNames } from './published-faults.ts';
 import { type Text, text } from './text.ts';
 import { bilingual } from './text-schema.ts';
 
@@ -100,7 +100,7 @@ export function countPoints(places: readonly PointResult[]): number {
 
 /** Formats the fault categories as a list, such as 'crashes, pauses and clock skew'. */
 export function listFaultGroups(trials: PointResult['trials']): Text {
-  const ids = faultCaseIds.filter((id) => trials.some(({ name }) => name === publishedNames[id]));
+  const ids = faultCaseIds.filter((id) => trials.some(({ name }) => name === faultCases[id].name));
   const kinds = [...new Set(ids.map((id) => faultCases[id].group))];
   const en = new Intl.ListFormat('en-GB').format(kinds.map((kind) => kind.en));
   return text(en, kinds.map((kind) => kind['zh-cn']).join('、'));

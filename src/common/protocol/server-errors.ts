@@ -32,8 +32,8 @@ export const serverErrorCodes = Object.keys(entries) as ServerErrorCode[];
 /** The options of the `reject` fault. */
 export interface Rejection {
   readonly error: ServerErrorCode;
-  /** The name of the command to reject, such as 'SET' or 'COMMIT PREPARED'. */
-  readonly command: string;
+  /** The name of the command to reject, such as 'SET' or 'COMMIT PREPARED'. By default, any command matches. */
+  readonly command?: string;
   /** The number of commands to reject before the fault ends. The default is 1. */
   readonly times?: number | undefined;
 }

@@ -1,16 +1,11 @@
 /**
- * Injects and heals the faults defined in `src/common/protocol/faults.ts`. The type checker ensures that every fault has an
+ * Injects and heals the faults defined in `fault-table.ts`. The type checker ensures that every fault has an
  * implementation.
  */
 
-import {
-  appliesTo,
-  clockSkewMinutes,
-  type FaultKind,
-  type FaultOn,
-  linkDelay,
-  type TargetKind,
-} from '../../common/protocol/faults.ts';
+import type { TargetKind } from '../../common/protocol/fault-definition.ts';
+import { clockSkewMinutes, linkDelay } from '../../common/protocol/fault-table.ts';
+import { appliesTo, type FaultKind, type FaultOn } from '../../common/protocol/faults.ts';
 import type { Link } from '../../servers/network/link.ts';
 import type { ServerNode } from '../../servers/runtimes/runtime.ts';
 import type { ClientProcess } from '../processes/client-process.ts';

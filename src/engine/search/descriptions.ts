@@ -1,10 +1,10 @@
 /** Describes planned faults and interleavings in both languages. */
 
-import { isStatement, verbOf } from '../../common/protocol/command-classification.ts';
 import { faults } from '../../common/protocol/faults.ts';
 import { serverErrorName } from '../../common/protocol/server-errors.ts';
 import { serverName } from '../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { analyzeCommand } from '../../common/sql/analyze.ts';
 import { commandName, formatList } from '../checkers/core/message-formatting.ts';
 import type { PlannedFault, Schedule } from './fault-schedule.ts';
 import type { InjectionPoint } from './injection-points.ts';
@@ -59,7 +59,7 @@ export function describeFault(fault: PlannedFault): Text {
 /** Returns a sentence such as 'The commands run in this order: A GET, B GET, A SET, B SET.' */
 export function describeInterleaving({ contenders }: Race, steps: readonly Step[]): Text {
   const phrases = steps.map(({ contender, operation, words }) => {
-    const command = isStatement(operation) ? verbOf(words) : commandName(operation);
+    const command = analyzeCommand({ operation, value: [words] }).verb || commandName(operation);
     return `${contenders[contender][contenders[0].process === contenders[1].process ? 'during' : 'process']} ${command}`;
   });
   return text(`The commands run in this order: ${phrases.join(', ')}.`, `命令按这个顺序发出：${phrases.join('、')}。`);

@@ -1,5 +1,5 @@
 /** Uses coverage to choose the runs that are worth extending with another fault. */
-import { faultCases } from '../../common/protocol/fault-cases.ts';
+import { faultCases } from '../../common/protocol/faults.ts';
 import { serverErrors } from '../../common/protocol/server-errors.ts';
 import { type FaultCasePlan, type Injection, injectionsAt } from './fault-case-plan.ts';
 import { hasEffect, type InjectionPoint, isCall, pointKey } from './injection-points.ts';

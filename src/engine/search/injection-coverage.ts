@@ -1,7 +1,7 @@
 /** Plans the fault cases at every injection point, and tracks their outcomes. */
-import { faultCases } from '../../common/protocol/fault-cases.ts';
+import { faultCases } from '../../common/protocol/faults.ts';
 import type { PointResult } from '../../common/protocol/injection-results.ts';
-import { type PublishedCaseName, publishedNames } from '../../common/protocol/published-faults.ts';
+import type { PublishedCaseName } from '../../common/protocol/published-faults.ts';
 import type { SearchResult } from '../../common/protocol/search-result.ts';
 import { describeFault } from './descriptions.ts';
 import { type FaultCasePlan, type Injection, injectionsAt, laterVisits } from './fault-case-plan.ts';
@@ -251,7 +251,7 @@ export class InjectionCoverage {
 
   /** Returns the schedule for a fault case. `point` is the injection point's index in {@link result}. */
   scheduleOf(point: number, name: PublishedCaseName): Schedule | undefined {
-    const named = this.#rows()[point]?.filter(({ caseId }) => publishedNames[caseId] === name) ?? [];
+    const named = this.#rows()[point]?.filter(({ caseId }) => faultCases[caseId].name === name) ?? [];
     return (named.find(({ end }) => end?.outcome === 'broke') ?? named[0])?.schedule;
   }
 
@@ -268,7 +268,7 @@ export class InjectionCoverage {
       const behind = ways.includes(undefined) ? cacheFlushesFor([point])[0] : ways[0];
       const { process, during, side, command, line } = point;
       const trials = entries.map(({ caseId, end }): PointResult['trials'][number] => ({
-        name: publishedNames[caseId],
+        name: faultCases[caseId].name,
         outcome: 'untried',
         ...end,
       }));

@@ -11,7 +11,8 @@ import {
 } from '../../common/protocol/command-classification.ts';
 import type { HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../common/protocol/history.ts';
 import { possibleErrors, type ServerErrorCode } from '../../common/protocol/server-errors.ts';
-import { dialectOf, statementPhrase } from '../../common/protocol/sql-statements.ts';
+import { analyzeCommand } from '../../common/sql/analyze.ts';
+import { statementPhrase } from '../../common/sql/predicates.ts';
 import { commandName, commandPhrase } from '../checkers/core/message-formatting.ts';
 
 /** The prefix of commands that call another process. */
@@ -211,7 +212,7 @@ export function isCommandOf(point: InjectionPoint, command: Unrecorded<Invoke>):
 function nameOf({ operation, value, line }: Unrecorded<Invoke>): string {
   if ((line && isModule(line.file)) || !isStatement(operation) || !Array.isArray(value))
     return commandPhrase({ operation, value });
-  return statementPhrase(String(value[0]), dialectOf(operation));
+  return statementPhrase(analyzeCommand({ operation, value }));
 }
 
 function pointAfter(command: Unrecorded<Invoke>, during: string): InjectionPoint {

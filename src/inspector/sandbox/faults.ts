@@ -1,6 +1,8 @@
 /** Injects the user's faults into a sandbox and records them in its history. */
+
 import * as v from 'valibot';
 import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
+import { inspectorFaults } from '../../common/protocol/faults.ts';
 import { maxDelayMs, type SandboxFault, sandboxFault } from '../../common/protocol/inspector/controls.ts';
 import { text } from '../../common/protocol/text.ts';
 import type { Inspector } from '../inspector.ts';
@@ -73,11 +75,11 @@ export class SandboxFaults {
     const inspector = this.#inspector;
     const lock = inspector.snapshot().locks.find((each) => each.id === id);
     if (!lock?.holders.length) throw lockGone();
-    // The history format has no 'expire' fault, so record a 'kill' whose target is the lock.
+    const { kind } = inspectorFaults.expire;
     await expireLock(lock, this.#server(lock.server), this.#proxies.get(lock.server), () => {
-      inspector.recordFault('kill', id, 'begin');
+      inspector.recordFault(kind, id, 'begin');
       inspector.expiring(lock);
-    }).finally(() => inspector.recordFault('kill', id, 'end'));
+    }).finally(() => inspector.recordFault(kind, id, 'end'));
   }
 
   #restart({ node }: SandboxServer): Promise<void> {

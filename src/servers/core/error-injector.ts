@@ -6,15 +6,14 @@ import type { Direction, Interceptor } from '../network/link.ts';
 import type { MessageRewriter } from '../network/message-rewriter.ts';
 import type { PipeOptions } from '../network/pipe.ts';
 
+/** Returns the errors that a real server could return for a command, given the state of its connection. */
+export type PossibleErrors = () => readonly ServerErrorCode[];
+
 /**
  * Returns the error that a command must get, if any, and counts the command as rejected.
  * @param names The names that select the command, in uppercase.
- * @param possible Returns the errors that a real server could return for the command on this connection.
  */
-export type TakeError = (
-  names: readonly string[],
-  possible: () => readonly ServerErrorCode[],
-) => ServerErrorCode | undefined;
+export type TakeError = (names: readonly string[], possible: PossibleErrors) => ServerErrorCode | undefined;
 
 /** Rewrites one connection's traffic. */
 export type ErrorRewriter = Readonly<Record<Direction, MessageRewriter>>;
@@ -28,6 +27,7 @@ export class ErrorInjector implements Interceptor {
   readonly #server: ServerKind;
   readonly #createRewriter: (take: TakeError) => ErrorRewriter;
   readonly #connections = new Set<ErrorRewriter>();
+  #latest: PossibleErrors | undefined;
   #active: (Rejection & { left: number; readonly onDone: () => void }) | undefined;
 
   constructor(server: ServerKind, createRewriter: (take: TakeError) => ErrorRewriter) {
@@ -49,10 +49,18 @@ export class ErrorInjector implements Interceptor {
     this.#active = undefined;
   }
 
+  /** On a link that carries one command at a time, ends any fault and returns that command's possible errors. */
+  finishCommand(): PossibleErrors | undefined {
+    const latest = this.#latest;
+    this.#latest = this.#active = undefined;
+    return latest;
+  }
+
   connect(): ReturnType<Interceptor['connect']> {
     const connection: ErrorRewriter = this.#createRewriter((names, possible) => {
+      this.#latest = possible;
       const active = this.#active;
-      if (!active || !names.includes(active.command)) return undefined;
+      if (!active || (active.command !== undefined && !names.includes(active.command))) return undefined;
       if (!isDecoded(connection) || !possible().includes(active.error)) return undefined;
       if (--active.left < 1) {
         this.stop();

@@ -3,10 +3,10 @@
  * are not changed.
  */
 
-import { verbOf } from '../../common/protocol/command-classification.ts';
 import { serverErrors } from '../../common/protocol/server-errors.ts';
 import { mariaDbErrors } from '../../common/protocol/sql-error-rules.ts';
-import { statementPhrase } from '../../common/protocol/sql-statements.ts';
+import { analyze } from '../../common/sql/analyze.ts';
+import { statementPhrase } from '../../common/sql/predicates.ts';
 import type { ErrorRewriter, TakeError } from '../core/error-injector.ts';
 import { lengthPrefixed, MessageRewriter } from '../network/message-rewriter.ts';
 import { clientTagPattern } from './client-name.ts';
@@ -50,7 +50,8 @@ export class MariaDbErrorRewriter implements ErrorRewriter {
     // After a time skip, the connector also prefixes each statement with the current time.
     const sql = tagged.replace(clientTagPattern, '').replace(/^SET STATEMENT timestamp .*? FOR /, '');
     if (isConnectionSetup(sql)) return packet;
-    const error = this.#take([verbOf(sql, 'mariadb'), statementPhrase(sql, 'mariadb')], () => mariaDbErrors(sql));
+    const analysis = analyze(sql, 'mariadb');
+    const error = this.#take([analysis.verb, statementPhrase(analysis)], () => mariaDbErrors(sql));
     const isExecution = packet[headerLength] === commands.execute;
     const statement = isExecution ? this.#decoder.statement(packet.readUInt32LE(headerLength + 1)) : undefined;
     if (!error) return statement && this.#missingTypes.delete(statement) ? withTypes(packet, statement.types) : packet;

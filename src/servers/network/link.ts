@@ -3,6 +3,7 @@
  * which stays the same when the service restarts.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { listenOnLoopback } from './listen.ts';
 import { type Flow, Pipe, type PipeOptions, reset } from './pipe.ts';
 
@@ -12,7 +13,7 @@ export interface Address {
 }
 
 interface Connection {
-  readonly client: Socket;
+  readonly client: Duplex;
   readonly server: Socket;
   readonly requests: Pipe;
   readonly replies: Pipe;
@@ -38,7 +39,7 @@ export class Link {
     replies: { held: false, delay: 0 },
   };
 
-  /** Creates a link that does not listen on a port, for use with {@link carry}. */
+  /** Creates a link that does not listen on a port, for use with {@link accept} or {@link carry}. */
   constructor(name: string, target: () => Address, admits: () => boolean = () => true) {
     this.name = name;
     this.#target = target;
@@ -116,11 +117,11 @@ export class Link {
     const isAnswered = ({ requests, replies }: Connection): boolean =>
       requests.lastAt >= since && replies.lastAt >= since;
     return new Promise((resolve) => {
-      const look = (): void => {
+      const check = (): void => {
         if ([...this.#connections].some(isAnswered)) resolve();
       };
-      this.#flows.replies.onHeld = look;
-      look();
+      this.#flows.replies.onHeld = check;
+      check();
     });
   }
 
@@ -148,7 +149,7 @@ export class Link {
   }
 
   /** Connects a client socket to the link's target. The socket does not have to come from this link's listener. */
-  accept(client: Socket): void {
+  accept(client: Duplex): void {
     const { host, port } = this.#target();
     const intercepted = this.interceptor?.connect();
     if (intercepted) client.once('close', intercepted.close);
@@ -156,7 +157,7 @@ export class Link {
   }
 
   /** Routes an existing pair of sockets through the link. `server` must be connected to the link's target. */
-  carry(client: Socket, server: Socket, options?: Record<Direction, PipeOptions>): void {
+  carry(client: Duplex, server: Socket, options?: Record<Direction, PipeOptions>): void {
     const connection: Connection = {
       client,
       server,

@@ -1,4 +1,5 @@
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
+import { Duplex } from 'node:stream';
 
 /**
  * The faults that currently apply to one direction of a link. All of the link's connections share this object and check
@@ -36,15 +37,34 @@ type Item = { readonly due: number } & ({ readonly bytes: Buffer } | { readonly 
  * Closes a socket immediately, with a TCP reset if possible. Resetting a socket after `end()` makes Node leak the
  * handle and hang at exit.
  */
-export function reset(socket: Socket): void {
-  if (socket.writableEnded) socket.destroy();
+export function reset(socket: Duplex): void {
+  if (socket.writableEnded || !(socket instanceof Socket)) socket.destroy();
   else socket.resetAndDestroy();
+}
+
+/** Returns the two ends of an in-process connection. Destroying one end closes the other without an 'end' event. */
+export function streamPair(): readonly [Duplex, Duplex] {
+  const endFacing = (peer: 0 | 1): Duplex =>
+    new Duplex({
+      allowHalfOpen: false,
+      read() {},
+      write(bytes, _encoding, done) {
+        ends[peer].push(bytes);
+        done();
+      },
+      destroy(error, done) {
+        ends[peer].destroy();
+        done(error);
+      },
+    }).once('finish', () => ends[peer].push(null));
+  const ends = [endFacing(1), endFacing(0)] as const;
+  return ends;
 }
 
 /** Forwards data and the end of the stream from one socket to another, in order, subject to a {@link Flow}. */
 export class Pipe {
-  readonly #source: Socket;
-  readonly #sink: Socket;
+  readonly #source: Duplex;
+  readonly #sink: Duplex;
   readonly #flow: Flow;
   readonly #options: PipeOptions;
   readonly #queue: Item[] = [];
@@ -54,7 +74,7 @@ export class Pipe {
   #sinkGone = false;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(source: Socket, sink: Socket, flow: Flow, options: PipeOptions = {}) {
+  constructor(source: Duplex, sink: Duplex, flow: Flow, options: PipeOptions = {}) {
     this.#source = source;
     this.#sink = sink;
     this.#flow = flow;
@@ -132,7 +152,7 @@ export class Pipe {
       this.#options.onSent?.(item.bytes);
     } else if (item.ending === 'end') {
       this.#sink.end();
-    } else if (this.#options.lingers && this.#sink.writableLength > 0) {
+    } else if (this.#options.lingers && this.#sink instanceof Socket && this.#sink.writableLength > 0) {
       this.#sink.destroySoon();
     } else {
       reset(this.#sink);

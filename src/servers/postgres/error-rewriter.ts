@@ -4,9 +4,9 @@
  * For 57P01, the backend terminates itself. Source: https://www.postgresql.org/docs/current/protocol-flow.html
  */
 
-import { verbOf } from '../../common/protocol/command-classification.ts';
 import { isCommit, newSession, postgresErrors, sessionAfter } from '../../common/protocol/sql-error-rules.ts';
-import { statementPhrase } from '../../common/protocol/sql-statements.ts';
+import { analyze } from '../../common/sql/analyze.ts';
+import { statementPhrase } from '../../common/sql/predicates.ts';
 import { type ErrorRewriter, marker, type TakeError } from '../core/error-injector.ts';
 import { FieldReader } from '../instrumentation/wire/field-reader.ts';
 import { lengthPrefixed, MessageRewriter } from '../network/message-rewriter.ts';
@@ -92,9 +92,10 @@ export class PostgresErrorRewriter implements ErrorRewriter {
   }
 
   #onStatement(message: Buffer, sql: string): readonly Buffer[] {
-    const session = this.#session;
-    const error = this.#take([verbOf(sql), statementPhrase(sql)], () =>
-      postgresErrors(sql, session).filter((code) => !this.#hasFailed || code === '57P01'),
+    const [session, hasFailed] = [this.#session, this.#hasFailed];
+    const analysis = analyze(sql, 'postgres');
+    const error = this.#take([analysis.verb, statementPhrase(analysis)], () =>
+      postgresErrors(sql, session).filter((code) => !hasFailed || code === '57P01'),
     );
     if (!error) {
       this.#session = sessionAfter(session, sql);

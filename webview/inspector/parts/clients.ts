@@ -1,5 +1,7 @@
 /** The clients at the playhead and, in the sandbox, the controls that inject faults into their connections. */
+
 import { html, nothing, type TemplateResult } from 'lit';
+import { faultTable } from '../../../src/common/protocol/fault-table.ts';
 import { maxDelayMs } from '../../../src/common/protocol/inspector/controls.ts';
 import { labels } from '../../../src/common/protocol/inspector/labels.ts';
 import type { ClientRecord } from '../../../src/common/protocol/inspector/records.ts';
@@ -38,9 +40,9 @@ function clientRow(view: SessionView, { item, gone }: Row<ClientRecord>): Templa
 
 function faultTags(view: SessionView, { faults }: ClientRecord): TemplateResult[] {
   const active = [
-    faults.cut && strings.cut,
+    faults.cut && faultTable.cut.inspector.button,
     faults.delayMs > 0 && strings.delay(faults.delayMs),
-    faults.dropNextReply && strings.dropReply,
+    faults.dropNextReply && faultTable.sever.inspector.label,
   ];
   return active.flatMap((label) => (label ? tag(view, label, 'warn') : []));
 }
@@ -54,9 +56,9 @@ function faultControls(view: SessionView, { id: client, faults }: ClientRecord, 
     // The control shows a delay only after the sandbox has applied it.
     select.value = String(delayMs);
   };
-  return html`${faultButton(view, { kind: 'cut', client, on: !cut }, { label: strings.cut, hint: strings.cutHint, pressed: cut, disabled })}
-    <select class="control ${delayMs > 0 ? 'active' : ''}" data-action="delay" aria-label=${say(strings.delayLabel)} aria-disabled=${disabled || !isLive} ?disabled=${!isLive} @change=${setDelay}>
+  return html`${faultButton(view, { kind: 'cut', client, on: !cut }, { pressed: cut, disabled })}
+    <select class="control ${delayMs > 0 ? 'active' : ''}" data-action="delay" aria-label=${say(faultTable.delay.inspector.label)} aria-disabled=${disabled || !isLive} ?disabled=${!isLive} @change=${setDelay}>
       ${[...new Set([...delays, delayMs])].map((ms) => html`<option value=${ms} .selected=${ms === delayMs}>${say(ms === 0 ? strings.noDelay : strings.delay(ms))}</option>`)}
     </select>
-    ${faultButton(view, { kind: 'sever', client, on: !dropNextReply }, { label: strings.dropReply, hint: strings.dropReplyHint, pressed: dropNextReply, disabled })}`;
+    ${faultButton(view, { kind: 'sever', client, on: !dropNextReply }, { pressed: dropNextReply, disabled })}`;
 }

@@ -1,6 +1,8 @@
 /** Small UI elements shared by the Inspector's sections. */
+
 import { html, nothing, type TemplateResult } from 'lit';
 import { formatDuration } from '../../../src/common/protocol/duration.ts';
+import { inspectorFaults } from '../../../src/common/protocol/faults.ts';
 import type { SourceLine } from '../../../src/common/protocol/history.ts';
 import type { SandboxFault } from '../../../src/common/protocol/inspector/controls.ts';
 import { labels } from '../../../src/common/protocol/inspector/labels.ts';
@@ -46,9 +48,12 @@ export function offersFaults({ status }: View): boolean {
  * Renders a button that injects a fault. The button is disabled while the view is paused, because the fault would
  * affect the live state rather than the state on screen.
  */
-export function faultButton(view: SessionView, fault: SandboxFault, options: Omit<Button, 'run' | 'action'>): Content {
+export function faultButton(view: SessionView, fault: SandboxFault, options: Partial<Button>): Content {
   if (!offersFaults(view)) return nothing;
+  const control = inspectorFaults[fault.kind];
   return button(view, {
+    label: control.button ?? control.label,
+    hint: control.hint,
     ...options,
     ...(!view.isLive && { disabled: true, hint: strings.resumeForFaults }),
     action: fault.kind,

@@ -59,7 +59,7 @@ function lockRow(view: SessionView, { item: lock, gone }: Row<LockRecord>): Temp
   const facts = [serverName(server), say(lockKinds[kind]), database && say(strings.database(database))];
   const ignore = (): void => post?.({ type: 'not-a-lock', name });
   const controls = html`<p class="link-row">
-    ${faultButton(view, { kind: 'expire', lock: id }, { label: strings.expire, hint: strings.expireHint, isLink: true, disabled: gone || holders.length === 0 })}
+    ${faultButton(view, { kind: 'expire', lock: id }, { isLink: true, disabled: gone || holders.length === 0 })}
     ${kind === 'advisory' ? nothing : button(view, { action: 'not-a-lock', label: strings.notALock, hint: strings.notALockHint, isLink: true, run: ignore })}</p>`;
   return html`<div role="row" class=${gone ? 'gone' : ''} data-row=${id} data-lock=${gone ? nothing : name}>
     <div role="rowheader"><b class="mono clamped" title=${name}>${name}</b>

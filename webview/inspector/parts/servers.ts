@@ -1,5 +1,7 @@
 /** Renders the server list, server errors, and notices about data that the Inspector cannot observe. */
+
 import { html, nothing, type TemplateResult } from 'lit';
+import { faultTable } from '../../../src/common/protocol/fault-table.ts';
 import { serverStates } from '../../../src/common/protocol/inspector/labels.ts';
 import type { ServerRecord } from '../../../src/common/protocol/inspector/records.ts';
 import { serverName } from '../../../src/common/protocol/server-kinds.ts';
@@ -16,7 +18,7 @@ export function serverList(view: SessionView): TemplateResult {
     const restart = faultButton(
       view,
       { kind: 'restart', server: id },
-      { label: strings.restart(serverName(id)), icon: icons.restart },
+      { label: faultTable.restart.server.buttons(serverName(id))[0], icon: icons.restart },
     );
     return html`<li class=${dotStyles[state]} data-server=${id} data-state=${state} title=${address}>
       <i class="state-dot" role="img" aria-label=${say(serverStates[state])}></i><b>${serverName(id)}</b>

@@ -1,11 +1,13 @@
 /** Text descriptions of the timeline's lanes and spans. */
+
 import { formatDuration } from '../../../src/common/protocol/duration.ts';
+import { faults } from '../../../src/common/protocol/faults.ts';
 import { changeCauses, labels, lockKinds, warningTitles } from '../../../src/common/protocol/inspector/labels.ts';
 import type { ChangeCause } from '../../../src/common/protocol/inspector/state.ts';
 import { serverName } from '../../../src/common/protocol/server-kinds.ts';
 import type { SessionView } from '../context.ts';
 import type { Span } from '../model/spans.ts';
-import { faultNames, strings } from '../strings.ts';
+import { strings } from '../strings.ts';
 import type { Lane } from './lanes.ts';
 
 export function laneText({ say }: SessionView, { group, members, spans }: Lane): string {
@@ -25,7 +27,7 @@ export function barText({ say }: SessionView, { subject, client }: Span): string
   const { fault, target } = subject.record;
   // When a lock is forced to expire, the fault's target is the lock ID. Strip the ID's server and database prefix.
   const name = fault === 'kill' ? target.split('/').slice(2).join('/') : target;
-  return `${say(faultNames[fault] ?? strings.fault)} · ${name}`;
+  return `${say(faults[fault].inspector?.label ?? strings.fault)} · ${name}`;
 }
 
 export function spanText(view: SessionView, span: Span): string {

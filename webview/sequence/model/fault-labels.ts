@@ -1,7 +1,7 @@
 /** Describes the start and the end of a fault. */
 import { isStatement } from '../../../src/common/protocol/command-classification.ts';
 import { formatDuration } from '../../../src/common/protocol/duration.ts';
-import { faultBehavior } from '../../../src/common/protocol/faults.ts';
+import { faultBehavior, faults } from '../../../src/common/protocol/faults.ts';
 import type { CommandBoundary } from '../../../src/common/protocol/history.ts';
 import { type Text, text } from '../../../src/common/protocol/text.ts';
 import { commandName } from '../../model/format.ts';
@@ -48,55 +48,27 @@ export function faultLabelsOf(
 ): readonly [Text, Text?] {
   const { kind, target, from, to, error, length } = fault;
   const [source = '', receiver] = target.split('>');
-  const elapsed = to !== undefined && !lastsToEnd && formatDuration(to - from);
-  const duration = elapsed && text(`for ${elapsed}`, elapsed);
-  const request = requestId && text(`(${requestId})`, `（${requestId}）`);
-  const resumes = text('resumes', '恢复运行');
-  const link =
-    receiver !== undefined && columns.of(receiver, source) === source
-      ? text('database link', '数据库链路')
-      : text('link', '链路');
-  const onLink = (en: string, zh: string): Text => text(`${link.en} ${en}`, `${link['zh-cn']}${zh}`);
-  const restored = onLink('restored', '恢复');
-  switch (kind) {
-    case 'kill':
-      return [phrase(atCrashPoint(text('killed', '被杀掉'), point), request), text('restarts', '重启')];
-    case 'stop':
-    case 'pause': {
-      // Only one request pauses, so the labels name it. The process keeps serving other requests.
-      const what = lastsToEnd ? text('hangs', '卡住') : phrase(text('paused', '暂停'), duration);
-      const subject = requestId && text(`${requestId} request`, `${requestId} 的请求`);
-      const say = (event: Text): Text =>
-        subject ? text(`${subject.en} ${event.en}`, subject['zh-cn'] + event['zh-cn']) : event;
-      return [say(atCrashPoint(what, point)), say(resumes)];
-    }
-    case 'freeze':
-      return [phrase(atCrashPoint(phrase(text('frozen', '冻结'), duration), point), request), resumes];
-    case 'cut':
-      return receiver === undefined
-        ? [text('partitioned from its cluster', '与集群断开'), text('rejoins its cluster', '重新连上集群')]
-        : [onLink('cut', '断开'), restored];
-    case 'hold':
-      return [
-        group.some((one) => one.kind === 'sever')
-          ? onLink('drops responses', '丢弃响应')
-          : onLink('holds back responses', '拦截响应'),
-        restored,
-      ];
-    case 'sever':
-      return [onLink('reset', '被重置')];
-    case 'restart':
-      return [text('crashes and restarts', '崩溃并重启')];
-    case 'restart-empty':
-      return [text('restarts and loses its data', '重启，数据全部丢失')];
-    case 'time-skip':
-      return [faultBehavior(kind, 'client').describe({ who: '', to: '', many: false, length })];
-    default: {
-      const { label } = faultBehavior(
-        kind,
-        receiver !== undefined ? 'link' : model.client(target) ? 'client' : 'server',
-      );
-      return [phrase(label, error), text('back to normal', '恢复正常')];
-    }
+  const targetKind = receiver !== undefined ? 'link' : model.client(target) ? 'client' : 'server';
+  const known = kind === 'pause' ? 'stop' : kind;
+  const { label, diagram, describe } = faultBehavior(known, targetKind);
+  if (kind === 'time-skip') return [describe({ who: '', to: '', many: false, length })];
+  if (!diagram) return [phrase(label, error), text('back to normal', '恢复正常')];
+  const [start, end] = diagram;
+  const about = (subject: Text | false, what: Text): readonly [Text, Text?] =>
+    subject ? [withSubject(subject, what), end && withSubject(subject, end)] : [what, end];
+  if (receiver !== undefined) {
+    const severed = group.some((one) => one.kind === 'sever') && faults[known].severed?.diagram;
+    return about(columns.of(receiver, source) === source && text('database', '数据库'), severed || start);
   }
+  const elapsed =
+    (known === 'stop' || known === 'freeze') && Number.isFinite(to) && !lastsToEnd && formatDuration(Number(to) - from);
+  const lasting = phrase(start, elapsed && text(`for ${elapsed}`, elapsed));
+  if (known !== 'stop')
+    return [phrase(atCrashPoint(lasting, point), requestId && text(`(${requestId})`, `（${requestId}）`)), end];
+  // Only one request pauses, so the labels name it. The process keeps serving other requests.
+  const request = requestId !== '' && text(`${requestId} request`, `${requestId} 的请求`);
+  return about(request, atCrashPoint(lastsToEnd ? text('hangs', '卡住') : lasting, point));
 }
+
+const withSubject = (subject: Text, event: Text): Text =>
+  text(`${subject.en} ${event.en}`, subject['zh-cn'] + event['zh-cn']);

@@ -1,10 +1,14 @@
 /** A run of a scenario in the form of data, so that it can be saved as a regression test and replayed. */
+
 import * as v from 'valibot';
+import { serviceFaults } from '../faults.ts';
+import { serverErrorCodes } from '../server-errors.ts';
 import { bilingual } from '../text-schema.ts';
 
-/** The faults that Break My Service injects, by their names in the service file. */
-export const appFaultKinds = ['pause', 'crash', 'drop-reply', 'skip-time'] as const;
-export type AppFaultKind = (typeof appFaultKinds)[number];
+export type AppFaultKind = keyof typeof serviceFaults;
+export const appFaultKinds = Object.keys(serviceFaults) as AppFaultKind[];
+/** The faults that a search injects unless the service file lists its own. */
+export const defaultAppFaults = appFaultKinds.filter((kind) => !serviceFaults[kind].optIn);
 
 const ordinal = v.pipe(v.number(), v.integer(), v.minValue(1));
 
@@ -26,6 +30,8 @@ export const appFault = v.object({
   ...appPoint.entries,
   /** The time that a `skip-time` fault skips, in milliseconds. */
   ms: v.optional(ordinal),
+  /** The error that a `server-error` fault injects. */
+  error: v.optional(v.picklist(serverErrorCodes)),
 });
 export type AppFault = v.InferOutput<typeof appFault>;
 

@@ -3,10 +3,7 @@ import * as v from 'valibot';
 
 export const maxDelayMs = 60_000;
 
-/**
- * A fault to inject in the sandbox. `client`, `lock` and `server` are record IDs. Every `kind` except 'expire' is
- * recorded in the history under the same name.
- */
+/** A fault to inject in the sandbox, by its alias in the fault table. `client`, `lock` and `server` are record IDs. */
 export const sandboxFault = v.variant('kind', [
   v.object({ kind: v.literal('cut'), client: v.string(), on: v.boolean() }),
   /** Setting `ms` to 0 removes the delay. */

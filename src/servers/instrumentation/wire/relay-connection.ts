@@ -1,12 +1,13 @@
 /** Relays a connection one command at a time, so that a handler can pause the program at any command boundary. */
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import type { StatementPosition } from '../../../common/protocol/statement-position.ts';
-import type { Address } from '../../network/link.ts';
 import { type DecodedCommand, type DecodedReply, type Decoder, type DecoderListener, tlsHandshake } from './decoder.ts';
 import type { WireProtocol } from './wire-protocol.ts';
 
 export interface RelayHandler {
-  readonly server: Address;
+  /** A new connection to the server, through a link. */
+  readonly server: Duplex;
   readonly wire: WireProtocol;
   /** The name that identifies the program to the server. */
   readonly client: string;
@@ -46,7 +47,7 @@ interface Exchange {
  */
 export class RelayConnection {
   readonly #program: Socket;
-  readonly #server: Socket;
+  readonly #server: Duplex;
   readonly #decoder: Decoder;
   readonly #handler: RelayHandler;
   readonly #rewriter: ReturnType<NonNullable<WireProtocol['rewriter']>> | undefined;
@@ -83,9 +84,9 @@ export class RelayConnection {
     });
     this.#handler = handler;
     this.#rewriter = wire.rewriter?.(client);
-    this.#server = connect(server.port, server.host);
+    this.#server = server;
+    program.setNoDelay(true);
     for (const socket of [program, this.#server]) {
-      socket.setNoDelay(true);
       socket.on('error', () => {
         // Handled by the 'close' listener.
       });
@@ -159,7 +160,7 @@ export class RelayConnection {
       if (!this.#exchange.command && !this.#decoder.awaitsReply) this.#sendNext();
       // Ignore errors here. They are recorded in the history, and the program gets the server's reply unchanged.
       else await this.#pass(this.#exchange).catch(() => {});
-      this.#deliver();
+      if (!this.#server.destroyed) this.#deliver();
     }
     this.#isBusy = false;
   }

@@ -2,7 +2,7 @@
  * A proxy between a program and a lab server. It decodes the traffic, reports it to the tracer and pauses it at crash
  * points.
  */
-import { createServer, type Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import type { ClientLink } from '../../../common/protocol/client-messages.ts';
 import type { SourceLine } from '../../../common/protocol/history.ts';
 import { endsSession } from '../../../common/protocol/server-errors.ts';
@@ -47,7 +47,7 @@ function tracing(program: Socket, watches: Map<string, WatchListener>, relaying:
   const { link, wire, tracer, service, within, log } = relaying;
   const lineAt = relaying.linesOf?.(program);
   return {
-    server: link,
+    server: connect({ host: link.host, port: link.port, noDelay: true }),
     wire,
     client: tracer.name,
     listener: {

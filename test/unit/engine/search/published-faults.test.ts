@@ -1,7 +1,7 @@
 /** The fault names and object structures in this file are part of a released format and must not change. */
 import assert from 'node:assert/strict';
-import { faultCaseIds } from '../../../../src/common/protocol/fault-cases.ts';
-import { publishedNames, toPublishedFault } from '../../../../src/common/protocol/published-faults.ts';
+import { faultCaseIds, faultCases } from '../../../../src/common/protocol/faults.ts';
+import { toPublishedFault } from '../../../../src/common/protocol/published-faults.ts';
 import { injectionsAt } from '../../../../src/engine/search/fault-case-plan.ts';
 import type { InjectionPoint } from '../../../../src/engine/search/injection-points.ts';
 import type { Trigger } from '../../../../src/engine/search/triggers.ts';
@@ -21,10 +21,10 @@ describe('published fault names', () => {
     const each = faultCaseIds.map((id) => ({ id, until: { most: 100 } }));
     const rows = injectionsAt([point], { visited: [], each }).map(({ caseId, fault }) => {
       const { kind, target } = toPublishedFault(fault);
-      return [publishedNames[caseId], kind, target];
+      return [faultCases[caseId].name, kind, target];
     });
     assert.equal(new Set(rows.map(([name]) => name)).size, rows.length);
-    assert.partialDeepStrictEqual(rows, [
+    const released = [
       ['dies', 'kill', 'A'],
       ['stands-still', 'freeze', 'A'],
       ['pauses', 'freeze', 'A'],
@@ -38,7 +38,11 @@ describe('published fault names', () => {
       ['clock-ahead', 'clock-ahead', 'A'],
       ['clock-behind', 'clock-behind', 'A'],
       ['cut-off', 'cut', 'redis'],
-    ]);
+    ];
+    assert.deepEqual(
+      released.map(([wanted]) => rows.find(([name]) => name === wanted)),
+      released,
+    );
   });
 
   it('keep the name of every trigger', () => {

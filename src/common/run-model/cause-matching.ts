@@ -5,6 +5,7 @@ import type { Change, FaultInterval, RunOperation } from './model-types.ts';
 export interface MatchedRun {
   readonly start: number;
   readonly faults: readonly FaultInterval[];
+  parentOf(command: RunOperation): RunOperation | undefined;
 }
 
 export interface Cause {

@@ -38,7 +38,7 @@ export class ChangeCauses {
 
   constructor(run: MatchedRun) {
     this.#run = run;
-    this.#keys = new KeyWrites(run.faults);
+    this.#keys = new KeyWrites(run);
   }
 
   sent(command: RunOperation): void {

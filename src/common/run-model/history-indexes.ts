@@ -12,8 +12,10 @@ import {
   indexIntervals,
   memoized,
 } from './interval-index.ts';
-import { type Operation, type Operations, statesOf } from './operations.ts';
-import { runModelOf } from './run-model.ts';
+import type { RunOperation } from './model-types.ts';
+import { type Operations, statesOf } from './operations.ts';
+import { modelOf, runModelOf } from './run-model.ts';
+import { startTime } from './sorted-lists.ts';
 
 /** Caches one index per history. The index is rebuilt if events have been added to the history. */
 export function cachedByHistory<T>(
@@ -45,15 +47,11 @@ export function operationsByProcess(
   operations: Operations,
   name?: string,
   key?: string,
-): GroupedIndex<string, Operation> {
-  const selected = [...operations.values()].filter(
-    ({ invoke }) => (name === undefined || invoke.operation === name) && (key === undefined || invoke.key === key),
-  );
-  return indexByGroup(
-    selected,
-    ({ invoke }) => invoke.process,
-    ({ invoke }) => invoke.time,
-  );
+): GroupedIndex<string, RunOperation> {
+  const model = modelOf(operations);
+  const named = name === undefined ? [...model.operations.values()] : model.named(name);
+  const selected = named.filter((operation) => key === undefined || operation.key === key);
+  return indexByGroup(selected, ({ process }) => process, startTime);
 }
 
 export function faultsByProcess(events: readonly HistoryEvent[]): GroupedIndex<string, Interval> {

@@ -84,7 +84,10 @@ export function indexByGroup<K, T>(
   return memoized((key) => new IntervalIndex(groups.get(key) ?? [], startOf, endOf));
 }
 
-export function indexByTime<K, T extends { time: number }>(events: T[], keyOf: (event: T) => K): GroupedIndex<K, T> {
+export function indexByTime<K, T extends { time: number }>(
+  events: readonly T[],
+  keyOf: (event: T) => K,
+): GroupedIndex<K, T> {
   return indexByGroup(events, keyOf, ({ time }) => time);
 }
 

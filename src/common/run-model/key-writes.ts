@@ -1,11 +1,19 @@
-/** Finds the command that changed a message, a registration or a key in a run with services. */
-import { type Cause, cheapest, confirmedAt, type KnownChanges, maxCandidates, reportDelay } from './cause-matching.ts';
+/** Finds the command that changed a message, a registration, a lock or another key. */
+import {
+  type Cause,
+  cheapest,
+  confirmedAt,
+  type KnownChanges,
+  type MatchedRun,
+  maxCandidates,
+  reportDelay,
+} from './cause-matching.ts';
 import { argumentsOf, fieldOf, isStreamEntry, parseRow, rowIdOf, tableOf } from './json-rows.ts';
-import type { Change, FaultInterval, RunOperation } from './model-types.ts';
-import { insertSorted, recentAt, startTime } from './sorted-lists.ts';
+import type { Change, RunOperation } from './model-types.ts';
+import { insertSorted, lastIndex, startTime } from './sorted-lists.ts';
 
 const writeCommand =
-  /\.(set\w*|create|del\w*|unlink|eval\w*|fcall|xadd|xdel|hset\w*|hdel|incr\w*|put|register|cancel|prepare|commit|rollback|ack)$/;
+  /\.(p?set\w*|getset|getdel|create|del\w*|unlink|eval\w*|fcall|xadd|xdel|hset\w*|hdel|incr\w*|put|register|cancel|prepare|commit|rollback|ack)$/;
 const brokerCommands = new Map([
   ['prepared', /\.prepare$/],
   ['ended', /\.(commit|rollback)$/],
@@ -20,38 +28,58 @@ export class KeyWrites {
   readonly #commands: RunOperation[] = [];
   /** The content of each stream entry, by entry ID. */
   readonly #entries = new Map<unknown, string>();
-  readonly #faults: readonly FaultInterval[];
+  readonly #run: MatchedRun;
 
-  constructor(faults: readonly FaultInterval[]) {
-    this.#faults = faults;
+  constructor(run: MatchedRun) {
+    this.#run = run;
   }
 
   add(command: RunOperation): void {
-    if (writeCommand.test(command.name)) insertSorted(this.#commands, command, startTime);
+    if (writeCommand.test(command.name) && !wasRejected(command)) insertSorted(this.#commands, command, startTime);
   }
 
   find(change: Change, known: KnownChanges): Cause | undefined {
     const { service, key, value, time, cause } = change.state;
-    if (cause === 'expired' || key === 'standing' || tableOf(key) === 'overdue') return undefined;
+    if (cause === 'expired' || cause === 'closeSession' || key === 'standing' || tableOf(key) === 'overdue')
+      return undefined;
     if (value && isStreamEntry(key)) this.#entries.set(rowIdOf(key), value);
-    const erased = this.#faults.findLast(
+    const erased = this.#run.faults.findLast(
       ({ kind, target, from }) => value === null && kind === 'restart-empty' && target === service && from <= time,
     );
-    const commands = recentAt(this.#commands, time, maxCandidates).filter(({ from }) => from >= (erased?.from ?? 0));
+    const commands = this.#candidates(time).filter(({ from }) => from >= (erased?.from ?? 0));
     const isTaken = (command: RunOperation): boolean =>
       known(command).some(({ state }) => state.key === key || (brokerCommands.has(cause) && state.cause === cause));
     const costOf = (command: RunOperation): number => {
-      const mismatch = mismatchOf(command, change, this.#entries);
+      const mismatch = mismatchOf(command, change, this.#entries, this.#run);
       return Number.isFinite(mismatch) && isTaken(command) ? mismatch + takenCost : mismatch;
     };
     // A broker reports every message in order, whereas a poll of a key sees only the latest write.
     const command = cheapest(brokerCommands.has(cause) ? commands : commands.reverse(), costOf);
     return command && { command, isReliable: costOf(command) <= 1 };
   }
+
+  /** Returns the latest commands. Rejected ones are discarded, so that polling for a lock cannot displace the others. */
+  #candidates(time: number): RunOperation[] {
+    const found: RunOperation[] = [];
+    for (let i = lastIndex(this.#commands, time, startTime); i >= 0 && found.length < maxCandidates; i--) {
+      const command = this.#commands[i] as RunOperation;
+      if (wasRejected(command)) this.#commands.splice(i, 1);
+      else found.push(command);
+    }
+    return found.reverse();
+  }
 }
 
+const wasRejected = ({ name, outcome, reply }: RunOperation): boolean =>
+  outcome === 'fail' || reply === 0 || (reply === null && /\.(set|create)$/.test(name));
+
 /** Rates how badly a command fits a change: 0 for a perfect fit, or Infinity if it is not the cause. */
-function mismatchOf(command: RunOperation, { state, before }: Change, entries: ReadonlyMap<unknown, string>): number {
+function mismatchOf(
+  command: RunOperation,
+  { state, before }: Change,
+  entries: ReadonlyMap<unknown, string>,
+  run: MatchedRun,
+): number {
   const { name, reply, outcome } = command;
   const { key, value, cause, time } = state;
   const args = argumentsOf(command);
@@ -67,10 +95,16 @@ function mismatchOf(command: RunOperation, { state, before }: Change, entries: R
   if (!/^(redis|zookeeper)\./.test(name)) {
     return (value ?? '').length < (before ?? '').length === name.endsWith('.cancel') ? 0 : Infinity;
   }
-  if (!args.includes(isStreamEntry(key) ? tableOf(key) : key)) return Infinity;
+  // The value of a lock queue is the path of its first znode.
+  if (before?.startsWith(`${key}/`)) return name.endsWith('.delete') && command.key === before ? 0 : Infinity;
+  if (command.key !== key && !args.includes(isStreamEntry(key) ? tableOf(key) : key)) return Infinity;
   if (reply === rowIdOf(key)) return value === null ? Infinity : 0;
-  if (reply === 0 || (name === 'redis.xadd' && outcome === 'ok')) return Infinity;
-  if (/\.(set|create)$/.test(name)) return reply !== null && (value === '' || args.includes(value)) ? 0 : Infinity;
+  if (name === 'redis.xadd' && outcome === 'ok') return Infinity;
+  if (/\.(set|create)$/.test(name)) return value === '' || args.includes(value) ? 0 : Infinity;
+  if (/\.(del|delete|unlink|getdel)$/.test(name) && !isStreamEntry(key)) return value === null ? 0.5 : Infinity;
+  // A release script removes the key or hands it to the next client. Another script may only have renewed the lease.
+  if (before !== null && run.parentOf(command)?.name === 'release')
+    return args.includes(before) ? 0 : value === null ? 0.5 : 2;
   if (!isStreamEntry(key)) return args.includes(value ?? before) ? 1 : 2;
   if (value === null) return args.includes(rowIdOf(key)) ? 1 : Infinity;
   // A script either copies another entry or receives the new entry's content.

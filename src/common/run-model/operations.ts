@@ -1,6 +1,6 @@
 /** Queries on a run's operations. */
 import type { Completion, HistoryEvent, Invoke, Life, ServerState, SourceLine } from '../protocol/history.ts';
-import type { Operation, Operations } from './model-types.ts';
+import type { Operation, Operations, RunOperation } from './model-types.ts';
 import { modelOf, runModelOf } from './run-model.ts';
 
 export type { Operation, Operations };
@@ -12,7 +12,7 @@ export function operationsOf(events: readonly HistoryEvent[]): Operations {
 }
 
 export function operationsNamed(operations: Operations, name: string, key: string): Operation[] {
-  return [...operations.values()].filter(({ invoke }) => invoke.operation === name && invoke.key === key);
+  return [...modelOf(operations).named(name, key)];
 }
 
 /** Returns an operation's completion time, or Infinity if it is pending. */
@@ -22,9 +22,10 @@ export const endOf = ({ completion }: Operation): number => completion?.time ?? 
 export const isCall = ({ invoke }: Operation): boolean => invoke.operation.startsWith('call ');
 
 /** Returns the successful `acquire` calls for `key`, in order of completion. */
-export function successfulAcquires(operations: Operations, key: string): Completed[] {
-  return operationsNamed(operations, 'acquire', key)
-    .filter((operation): operation is Completed => operation.completion?.type === 'ok')
+export function successfulAcquires(operations: Operations, key: string): (RunOperation & Completed)[] {
+  return modelOf(operations)
+    .named('acquire', key)
+    .filter((operation): operation is RunOperation & Completed => operation.completion?.type === 'ok')
     .sort((a, b) => a.completion.time - b.completion.time);
 }
 

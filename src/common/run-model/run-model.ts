@@ -3,7 +3,7 @@
  * and transactions, and the cause of each change. It grows one event at a time, so it also serves live runs.
  * Transactions and causes are derived on first use.
  */
-import type { Completion, Fault, HistoryEvent, Invoke, ServerState } from '../protocol/history.ts';
+import type { Completion, Fault, HistoryEvent, Invoke, Life, ServerState } from '../protocol/history.ts';
 import type { Cause } from './cause-matching.ts';
 import { ChangeCauses } from './change-causes.ts';
 import { memoized } from './interval-index.ts';
@@ -16,10 +16,11 @@ const models = new WeakMap<readonly HistoryEvent[] | Operations, RunModel>();
 /** Returns a history's cached model. Avoid calling it in a loop, because it checks that the list is unchanged. */
 export function runModelOf(events: readonly HistoryEvent[]): RunModel {
   const known = models.get(events);
+  if (known?.received === events) return known;
   if (known?.received.length === events.length && known.received.every((event, i) => event === events[i])) return known;
   const model = new RunModel();
   for (const event of events) model.add(event);
-  models.set(events, model).set(model.operations, model);
+  models.set(events, model).set(model.received, model).set(model.operations, model);
   return model;
 }
 
@@ -44,8 +45,11 @@ export class RunModel {
   readonly commands: RunOperation[] = [];
   readonly states: ServerState[] = [];
   readonly faults: FaultInterval[] = [];
+  readonly exits: Life[] = [];
   /** Time of the first operation in nanoseconds. */
   start = Infinity;
+  /** Time of the last event in nanoseconds. */
+  end = 0;
   readonly #children = new Map<number | undefined, RunOperation[]>();
   readonly #byName = new Map<string, RunOperation[]>();
   readonly #statesByKey = new Map<string, ServerState[]>();
@@ -57,6 +61,8 @@ export class RunModel {
   /** Adds an event. Events may arrive slightly out of order. */
   add(event: HistoryEvent): void {
     this.received.push(event);
+    this.end = Math.max(this.end, event.time);
+    if (event.type === 'life' && event.phase === 'exit') this.exits.push(event);
     switch (event.type) {
       case 'invoke':
         return this.#invoke(event);
@@ -73,14 +79,21 @@ export class RunModel {
     }
   }
 
-  eventAt(index: number): HistoryEvent | undefined {
+  eventAt(index = -1): HistoryEvent | undefined {
     for (const event of this.received.slice(this.#indexed)) this.#byIndex.set(event.index, event);
     this.#indexed = this.received.length;
     return this.#byIndex.get(index);
   }
 
-  named(name: string): readonly RunOperation[] {
-    return this.#byName.get(name) ?? [];
+  /** Returns the operation that an event belongs to, or the command that caused a state. */
+  operationOf(event: HistoryEvent | undefined): RunOperation | undefined {
+    if (event?.type === 'state') return this.causeOf(event)?.command;
+    return event && 'op' in event ? this.operations.get(event.op) : undefined;
+  }
+
+  named(name: string, key?: string): readonly RunOperation[] {
+    const all = this.#byName.get(name) ?? [];
+    return key === undefined ? all : all.filter((operation) => operation.key === key);
   }
 
   parentOf(operation: Operation | undefined): RunOperation | undefined {
@@ -95,6 +108,10 @@ export class RunModel {
   /** Returns the states of a key on all servers. */
   statesOf(key: string): readonly ServerState[] {
     return this.#statesByKey.get(key) ?? [];
+  }
+
+  faultsOf(kind: FaultInterval['kind']): FaultInterval[] {
+    return this.faults.filter((fault) => fault.kind === kind);
   }
 
   /** Returns the faults that were active at any time in an inclusive range. It scans all faults. */
@@ -127,6 +144,12 @@ export class RunModel {
 
   causeOf(state: ServerState): Cause | undefined {
     return this.#causes(state.service).causeOf(state);
+  }
+
+  /** Returns the command that made a change visible, unless the match is only a guess. */
+  reliableCauseOf(state: ServerState): RunOperation | undefined {
+    const cause = this.causeOf(state);
+    return cause?.isReliable ? cause.command : undefined;
   }
 
   /** Returns the SQL statement that wrote a row, or undefined if none of the candidates names its table. */
@@ -187,7 +210,7 @@ export class RunModel {
     const { id, fault: kind, target, by, at, error, length, time } = event;
     const key = `${id} ${target}`;
     const active = this.#activeFaults.get(key);
-    if (active) Object.assign(active, { end: event, to: time, length });
+    if (active) Object.assign(active, { end: event, to: Math.min(active.to, time), length });
     this.#activeFaults.delete(key);
     if (event.phase === 'end') return;
     const fault = { begin: event, end: undefined, id, kind, target, by, at, error, from: time, to: Infinity };

@@ -1,17 +1,85 @@
-/** Adds a lab's summary to a verdict. A summary explains the verdict and never changes it. */
+/** Turns a lab's explanation of a run into the verdict's summary. A summary explains the verdict and never changes it. */
 import * as v from 'valibot';
 import type { HistoryEvent, Unrecorded, Verdict } from '../common/protocol/history.ts';
-import { type RunSummary, runSummary } from '../common/protocol/run-summary.ts';
+import { type ComparedValue, type MissingCall, type RunSummary, runSummary } from '../common/protocol/run-summary.ts';
+import type { Text } from '../common/protocol/text.ts';
+import type { Operation } from '../common/run-model/model-types.ts';
+import { type RunModel, runModelOf } from '../common/run-model/run-model.ts';
+import { joinSentences } from '../engine/checkers/core/message-formatting.ts';
 
 /** A run that passed or failed. The client's ID is omitted, so that a summary can rely only on what happened. */
 export interface CheckedRun {
   /** The events, sorted by time. */
   readonly events: readonly HistoryEvent[];
+  readonly model: RunModel;
   readonly verdict: Unrecorded<Verdict>;
 }
 
+/** An event that supports an explanation. An operation stands for its invocation. */
+export type Evidence = HistoryEvent | Operation | undefined;
+
+/** A sentence, with any events that support it. */
+export type Claim = Text & { readonly evidence?: readonly Evidence[] };
+
+export const claim = (sentence: Text, ...evidence: readonly Evidence[]): Claim => ({ ...sentence, evidence });
+
+/** Why a run ended as it did. {@link RunSummary} describes the fields. Undefined list entries are ignored. */
+export interface Explanation {
+  /** Defaults to the checker's sentence. */
+  readonly consequence?: Claim;
+  readonly reason: Claim | readonly (Claim | undefined)[];
+  readonly decisive: Evidence;
+  /** The evidence that the claims do not already carry. */
+  readonly evidence?: readonly Evidence[];
+  readonly missing?: readonly MissingCall[];
+  readonly values?: readonly (ComparedValue | undefined)[];
+  readonly lucky?: boolean;
+}
+
+/** Explains a run, or one subject in it, such as an order. Returns undefined if the history does not match the rule. */
+export type Rule<Run, Subject = void> = (run: Run, subject: Subject) => Explanation | undefined;
+
 /** Returns undefined if the history does not support a better explanation than the verdict's own. */
-export type Summarizer = (run: CheckedRun) => RunSummary | undefined;
+export type Summarizer = Rule<CheckedRun>;
+
+/** Applies the first rule that matches any of the subjects. */
+export function firstMatch<Run, Subject>(
+  run: Run,
+  rules: readonly Rule<Run, Subject>[],
+  subjects: readonly Subject[],
+): (Explanation & { readonly subject: Subject }) | undefined {
+  for (const rule of rules) {
+    for (const subject of subjects) {
+      const explanation = rule(run, subject);
+      if (explanation) return { ...explanation, subject };
+    }
+  }
+  return undefined;
+}
+
+/** The checker's own explanation, for results that no rule recognizes. */
+export const checkerCause = ({ verdict }: CheckedRun): Text => verdict.cause ?? verdict.sentence;
+
+const indexOf = (cited: Evidence): number | undefined => cited && ('invoke' in cited ? cited.invoke : cited).index;
+
+/** Returns undefined if the lab gives no reason. Throws if the lab cannot interpret the history. */
+export function buildSummary(summarize: Summarizer, run: Omit<CheckedRun, 'model'>): RunSummary | undefined {
+  const explanation = summarize({ ...run, model: runModelOf(run.events) });
+  const claims = [explanation?.reason].flat().filter((one) => one !== undefined);
+  if (!explanation || claims.length === 0) return undefined;
+  const { consequence, decisive, missing = [], values = [], lucky } = explanation;
+  const cited = new Set([explanation, consequence, ...claims].flatMap((one) => one?.evidence ?? []).map(indexOf));
+  cited.delete(indexOf(decisive));
+  return v.parse(runSummary, {
+    consequence: consequence ?? run.verdict.sentence,
+    explanation: joinSentences(claims),
+    ...(lucky && { lucky }),
+    ...(decisive && { decisive: indexOf(decisive) }),
+    evidence: [...cited].filter((index) => index !== undefined).sort((a, b) => a - b),
+    missing,
+    values: values.filter((value) => value !== undefined),
+  });
+}
 
 export function withSummary<V extends Unrecorded<Verdict>>(
   summarize: Summarizer | undefined,
@@ -21,8 +89,8 @@ export function withSummary<V extends Unrecorded<Verdict>>(
   const isDecided = verdict.outcome === 'violated' || (verdict.outcome === 'holds' && !verdict.incomplete);
   if (!summarize || !isDecided) return verdict;
   try {
-    const summary = summarize({ events, verdict });
-    return summary ? { ...verdict, summary: v.parse(runSummary, summary) } : verdict;
+    const summary = buildSummary(summarize, { events, verdict });
+    return summary ? { ...verdict, summary } : verdict;
   } catch {
     // The learner's code can store and return values of any shape. The verdict is still valid without a summary.
     return verdict;

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import type { HistoryEvent, ServerState } from '../../src/common/protocol/history.ts';
 import type { RunSummary } from '../../src/common/protocol/run-summary.ts';
+import { buildSummary } from '../../src/course/summarize-run.ts';
 import { labs } from '../../src/labs/index.ts';
 import { type SummarizedRun, summarizedRuns } from '../support/summarized-runs.ts';
 
@@ -47,7 +48,7 @@ describe('summaries of the service labs', () => {
   it('claim neither CP nor AP if the history has no partition', () => {
     for (const { name, run, events, verdict } of runsOf('cap', 'cap-compared')) {
       const lab = labs.find(({ id }) => id === run.header.lab);
-      const summary = lab?.summarize?.({ events: events.filter(({ type }) => type !== 'fault'), verdict });
+      const summary = buildSummary(lab?.summarize, { events: events.filter(({ type }) => type !== 'fault'), verdict });
       assert.doesNotMatch(JSON.stringify(summary), /chose [CA]P|\([CA]P\)/, name);
     }
   });

@@ -1,60 +1,49 @@
 /** States what a run meant for a customer's payment, order and shipment. */
 
-import type { ComparedValue, RunSummary } from '../../common/protocol/run-summary.ts';
+import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import type { Summarizer } from '../../course/summarize-run.ts';
+import { type CheckedRun, type Explanation, firstMatch, type Summarizer } from '../../course/summarize-run.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { orderName } from '../../course/workloads/summaries/customer-orders.ts';
-import { type Explanation, toSummary } from '../../course/workloads/summaries/explanation.ts';
 import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import { maxAttempts } from './retry-checker.ts';
 import { explainDisagreement, explainDuplicate, explainRetries, explainUnshipped } from './summaries/failures.ts';
-import { explainPass } from './summaries/passes.ts';
-import { type PaymentTrace, type TracedRun, tracePayments } from './summaries/payment-traces.ts';
+import { passRules, unguardedShipment } from './summaries/passes.ts';
+import { type PaymentTrace, paymentsOf } from './summaries/payment-traces.ts';
 import { orderIn, statusLabel } from './tables.ts';
 
-export const summarize: Summarizer = (checked) => {
-  const run = tracePayments(checked);
-  switch (run.verdict.name) {
-    case 'services-disagree': {
-      const payment = run.payments.find(({ status, recorded }) => status !== recorded);
-      return payment && summarizePayment(payment, explainDisagreement(run, payment));
-    }
-    case 'duplicate-effect': {
-      const payment = run.payments.find(
-        ({ shipments: [, second] }) => second && second.time === run.verdict.interval?.to,
-      );
-      return payment && summarizePayment(payment, explainDuplicate(run, payment));
-    }
-    case 'missing-effect': {
-      const payment = run.payments.find(({ status, shipments }) => status === 'paid' && shipments.length === 0);
-      return payment && summarizePayment(payment, explainUnshipped(run, payment));
-    }
-    case 'never-gives-up':
-    case 'no-backoff':
-      return summarizeRetries(run);
-    default: {
-      const found = run.verdict.outcome === 'holds' ? explainPass(run) : undefined;
-      return found && summarizePayment(...found);
-    }
-  }
+export const summarize: Summarizer = (run) => {
+  const { name, outcome } = run.verdict;
+  const payments = paymentsOf(run);
+  if (name === 'never-gives-up' || name === 'no-backoff') return firstMatch(run, [summarizeRetries], payments);
+  const found = firstMatch(run, outcome === 'holds' ? passRules : [explainFailure], payments);
+  if (!found) return undefined;
+  const risk = outcome === 'holds' && !found.lucky && unguardedShipment(run, found.subject);
+  return summarizePayment(found.subject, risk ? { ...found, lucky: true, reason: [found.reason, risk].flat() } : found);
 };
 
-function summarizePayment(payment: PaymentTrace, explanation: Explanation): RunSummary {
+/** Returns undefined unless the verdict is about this payment. */
+function explainFailure(run: CheckedRun, payment: PaymentTrace): Explanation | undefined {
+  const { name, interval } = run.verdict;
+  const { status, recorded, shipments } = payment;
+  if (name === 'services-disagree' && status !== recorded) return explainDisagreement(run, payment);
+  if (name === 'missing-effect' && status === 'paid' && shipments.length === 0) return explainUnshipped(run, payment);
+  if (name !== 'duplicate-effect' || !interval || shipments[1]?.time !== interval.to) return undefined;
+  return explainDuplicate(run, payment);
+}
+
+function summarizePayment(payment: PaymentTrace, explanation: Explanation): Explanation {
   const { id, status, recorded, shipments, updates } = payment;
   const refund = updates.find((state) => orderIn(state)?.status === 'refunded');
   // An order may ship once before the receiver learns of its refund.
   const isDue = status === 'paid' || shipments.some(({ index }) => !refund || index < refund.index);
-  return toSummary(consequenceOf(payment, explanation), explanation, [
+  const label = text(`Status of ${id}`, `${id} 的状态`);
+  const values = [
     paymentValue(payment),
-    compared(
-      text(`Status of ${id}`, `${id} 的状态`),
-      statusLabel('placed'),
-      statusLabel(recorded),
-      statusLabel(status),
-    ),
+    compared(label, statusLabel('placed'), statusLabel(recorded), statusLabel(status)),
     compared(text(`Shipments for ${id}`, `${id} 发货次数`), 0, shipments.length, isDue ? 1 : 0),
-  ]);
+  ];
+  return { ...explanation, consequence: consequenceOf(payment, explanation), values };
 }
 
 function paymentValue({ id, status }: PaymentTrace): ComparedValue {
@@ -83,12 +72,9 @@ function consequenceOf(payment: PaymentTrace, { lucky }: Explanation): Text {
     : text(`${en} was correctly marked as refunded${end.en}`, `${zh} 正确地记为已退款${end['zh-cn']}`);
 }
 
-function summarizeRetries(run: TracedRun): RunSummary | undefined {
-  const last = run.payments
-    .flatMap(({ calls }) => calls)
-    .find(({ invoke }) => invoke.time === run.verdict.interval?.to);
-  const payment = last && run.payments.find(({ calls }) => calls.includes(last));
-  if (!last || !payment) return undefined;
+function summarizeRetries(run: CheckedRun, payment: PaymentTrace): Explanation | undefined {
+  const last = payment.calls.find(({ invoke }) => invoke.time === run.verdict.interval?.to);
+  if (!last) return undefined;
   const attempts = payment.calls.filter(
     ({ invoke }) => JSON.stringify(invoke.value) === JSON.stringify(last.invoke.value),
   );
@@ -108,5 +94,5 @@ function summarizeRetries(run: TracedRun): RunSummary | undefined {
     `One notification for ${en} was sent ${count} times without ${isEndless ? 'giving up' : 'backoff'}.`,
     `${zh} 的同一条通知发了 ${count} 次，${isEndless ? '仍不放弃' : '没有退避'}。`,
   );
-  return toSummary(consequence, explainRetries(run, attempts), values);
+  return { consequence, ...explainRetries(run, attempts), values };
 }

@@ -1,7 +1,7 @@
 /** Compares the registries by how each lookup behaved during the partition, not by the product's reputation. */
 
 import { type Text, text } from '../../common/protocol/text.ts';
-import type { Summarizer } from '../../course/summarize-run.ts';
+import { type Claim, checkerCause, claim, type Summarizer } from '../../course/summarize-run.ts';
 import {
   addressRow,
   ap,
@@ -12,7 +12,6 @@ import {
   noTradeOff,
   readOf,
 } from '../../course/workloads/registry/lookup-context.ts';
-import { type Claim, checkerClaim, claim, summaryOf } from '../../course/workloads/services/run-explanation.ts';
 import { formatList, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { lookupsOn } from './checker.ts';
 import { eureka, type System, systems } from './registries.ts';
@@ -52,7 +51,7 @@ interface Result {
 export const summarize: Summarizer = (run) => {
   const { events, verdict } = run;
   const results = systems.flatMap((system): Result[] => {
-    const lookups = lookupContexts(events, system, lookupsOn(events, system));
+    const lookups = lookupContexts(run, system, lookupsOn(events, system));
     const neverAnswered = verdict.name === 'needless-refusal' && lookups.every(({ address }) => address === undefined);
     const wrong = neverAnswered ? lookups[0] : lookups.find(({ outdated }) => outdated !== undefined);
     const lookup = wrong ?? lookups.findLast(({ partition }) => partition) ?? lookups.at(-1);
@@ -73,12 +72,13 @@ export const summarize: Summarizer = (run) => {
     return lookupRow(label, lookup, wrong);
   });
   const isUnpartitioned = !decisive.wrong && results.every(({ lookup }) => !lookup.partition);
-  const fallback = isUnpartitioned ? claim(noTradeOff) : checkerClaim(run);
-  return summaryOf(
-    isExplained ? consequenceOf(results) : verdict.sentence,
-    { claims: isExplained ? explain(results) : [fallback], decisive: decisive.lookup.operation.completion },
-    [addressRow(decisive.lookup), ...rows],
-  );
+  const fallback = isUnpartitioned ? noTradeOff : checkerCause(run);
+  return {
+    consequence: isExplained ? consequenceOf(results) : verdict.sentence,
+    reason: isExplained ? explain(results) : [fallback],
+    decisive: decisive.lookup.operation.completion,
+    values: [addressRow(decisive.lookup), ...rows],
+  };
 };
 
 function behaviorOf(system: System, lookup: LookupContext): Behavior | undefined {
@@ -118,7 +118,7 @@ function explain(results: readonly Result[]): Claim[] {
       behavior === refused ? lookup.unanswered.slice(0, 1) : lookup.answered.slice(-2),
     );
     const responses = group.map(({ lookup }) => lookup.operation.completion);
-    return behavior ? claim(behavior.describe(namesOf(group)), ...reads.map(({ invoke }) => invoke), ...responses) : [];
+    return behavior ? claim(behavior.describe(namesOf(group)), ...reads, ...responses) : [];
   });
   return [trigger, ...behaviors];
 }

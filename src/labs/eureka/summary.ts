@@ -4,16 +4,17 @@ import type { HistoryEvent } from '../../common/protocol/history.ts';
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { activeFaults, statesByService } from '../../common/run-model/history-indexes.ts';
-import { childrenOf, type Operation, operationsOf, succeeded } from '../../common/run-model/operations.ts';
-import type { CheckedRun, Summarizer } from '../../course/summarize-run.ts';
-import { ap } from '../../course/workloads/registry/lookup-context.ts';
+import type { RunOperation } from '../../common/run-model/model-types.ts';
+import { endOf, succeeded } from '../../common/run-model/operations.ts';
 import {
+  type CheckedRun,
   type Claim,
-  checkerClaim,
+  checkerCause,
   claim,
   type Explanation,
-  summaryOf,
-} from '../../course/workloads/services/run-explanation.ts';
+  type Summarizer,
+} from '../../course/summarize-run.ts';
+import { ap } from '../../course/workloads/registry/lookup-context.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { type Failure, failureExplainer, isCall } from './checker.ts';
@@ -21,20 +22,19 @@ import { instances, servers } from './harness.ts';
 
 interface Payment {
   readonly id: string;
-  readonly request: Operation;
+  readonly request: RunOperation;
   /** The successful registry lookups. */
-  readonly lists: readonly Operation[];
-  readonly calls: readonly Operation[];
+  readonly lists: readonly RunOperation[];
+  readonly calls: readonly RunOperation[];
   /** The first command that failed. */
-  readonly failed: Operation | undefined;
+  readonly failed: RunOperation | undefined;
 }
 
 export const summarize: Summarizer = (run) => {
-  const { events, verdict } = run;
-  const operations = operationsOf(events);
-  const payments = childrenOf(operations, undefined).flatMap((request): Payment[] => {
-    if (request.invoke.operation !== 'pay' || !request.completion) return [];
-    const commands = childrenOf(operations, request.invoke.op);
+  const { events, model, verdict } = run;
+  const payments = model.named('pay').flatMap((request): Payment[] => {
+    if (!request.completion) return [];
+    const commands = model.childrenOf(request);
     const { id } = request.invoke.value as { id: string };
     const lists = commands.filter((one) => !isCall(one) && succeeded(one));
     return [{ id, request, lists, calls: commands.filter(isCall), failed: commands.find((one) => !succeeded(one)) }];
@@ -49,12 +49,15 @@ export const summarize: Summarizer = (run) => {
       `${payment.id} was paid through ${service}, a live instance.`,
       `${payment.id} 通过可用的实例 ${service} 付款成功。`,
     );
-    const claims = [...explainFailure(events, payment), explainRecovery(payment, charge)];
-    return summaryOf(consequence, { claims, decisive: charge.completion }, valuesOf(events, payment, 1));
+    const list = payment.lists.find(
+      (one) => Array.isArray(one.reply) && one.reply.includes(service) && endOf(one) <= charge.from,
+    );
+    const reason = [...explainFailure(events, payment), claim(explainRecovery(payment, charge, list), list)];
+    return { consequence, reason, decisive: charge.completion, values: valuesOf(events, payment, 1) };
   }
   const payment = payments.find(({ request }) => verdict.operations.includes(request.invoke.op));
   if (payment && verdict.name === 'needless-refusal')
-    return summaryOf(verdict.sentence, explainUnpaid(run, payment), valuesOf(events, payment, 0));
+    return { ...explainUnpaid(run, payment), values: valuesOf(events, payment, 0) };
   const charges = payment?.calls.filter(succeeded) ?? [];
   if (!payment || verdict.name !== 'duplicate-effect' || charges.length < 2) return undefined;
   const { en, 'zh-cn': zh } = formatList(charges.map(({ invoke }) => invoke.service ?? ''));
@@ -62,8 +65,8 @@ export const summarize: Summarizer = (run) => {
     `checkout sent the payment to ${en}, and each call charged it.`,
     `checkout 把这笔付款发给了 ${zh}，每次调用都扣了款。`,
   );
-  const explanation = { claims: [claim(sentence, charges[0]?.invoke)], decisive: charges[1]?.completion };
-  return summaryOf(verdict.sentence, explanation, valuesOf(events, payment, charges.length));
+  const values = valuesOf(events, payment, charges.length);
+  return { reason: claim(sentence, charges[0]), decisive: charges[1]?.completion, values };
 };
 
 const tradeOffs: Partial<Record<Failure['kind'], Text>> = {
@@ -80,41 +83,29 @@ function explainFailure(events: readonly HistoryEvent[], { failed, lists }: Paym
   const { process, service = '', time } = failed.invoke;
   const faultAt = activeFaults(events);
   const faults = [service, `${process}>${service}`, ...servers].map((target) => faultAt(target, time));
-  const tradeOff = tradeOffs[kind];
-  return [claim(cause, ...faults, state, lists[0]?.invoke, failed.invoke), tradeOff && claim(tradeOff)];
+  return [claim(cause, ...faults, state, lists[0], failed), tradeOffs[kind]];
 }
 
-function explainRecovery({ failed, lists }: Payment, { invoke }: Operation): Claim {
-  const { service } = invoke;
-  const list = lists.find(
-    ({ completion }) =>
-      Array.isArray(completion?.value) && completion.value.includes(service) && completion.time <= invoke.time,
-  )?.invoke;
+/** @param list the lookup that returned the instance, if any */
+function explainRecovery({ failed }: Payment, { service }: RunOperation, list: RunOperation | undefined): Text {
   const source = list
     ? text(`${list.service}'s list`, ` ${list.service} 的列表`)
     : text('its cached instance list', '本地缓存的实例列表');
   const { en, 'zh-cn': zh } = source;
   if (!failed)
-    return claim(
-      text(
-        `checkout chose ${service} from ${en}, and the first call succeeded.`,
-        `checkout 从${zh}中选了 ${service}，一次调用就成功了。`,
-      ),
-      list,
+    return text(
+      `checkout chose ${service} from ${en}, and the first call succeeded.`,
+      `checkout 从${zh}中选了 ${service}，一次调用就成功了。`,
     );
   if (isCall(failed))
-    return claim(
-      text(
-        `When the call failed, checkout retried on ${service} from ${en}.`,
-        `调用失败后，checkout 改用${zh}中的 ${service} 重试。`,
-      ),
-      list,
+    return text(
+      `When the call failed, checkout retried on ${service} from ${en}.`,
+      `调用失败后，checkout 改用${zh}中的 ${service} 重试。`,
     );
-  const sentence = text(
+  return text(
     `It fell back to ${en}. That is the AP choice: stay available with data that may be stale, where CP would fail.`,
     `它改用了${zh}。这是 AP 的取舍：数据可能过时，但服务仍然可用；换作 CP 则会直接失败。`,
   );
-  return claim(sentence, list);
 }
 
 function explainUnpaid(run: CheckedRun, payment: Payment): Explanation {
@@ -131,7 +122,7 @@ function explainUnpaid(run: CheckedRun, payment: Payment): Explanation {
       servers.some((server) => listed(server).findLast({ to: time })?.value?.includes(one)),
   );
   if (!untried || !failed || (calls.length === 0 && payment.lists.length > 0))
-    return { claims: [checkerClaim(run)], decisive };
+    return { reason: checkerCause(run), decisive };
   const reaction =
     calls.length > 0
       ? text(
@@ -144,7 +135,7 @@ function explainUnpaid(run: CheckedRun, payment: Payment): Explanation {
         );
   const after = (failed.completion ?? failed.invoke).index;
   const missing = [{ from: process, to: untried, label: text(`charge ${id}`, `为 ${id} 扣款`), after }];
-  return { claims: [...explainFailure(events, payment), claim(reaction)], decisive, missing };
+  return { reason: [...explainFailure(events, payment), reaction], decisive, missing };
 }
 
 function valuesOf(events: readonly HistoryEvent[], { id, request }: Payment, charges: number): ComparedValue[] {

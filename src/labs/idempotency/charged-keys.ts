@@ -1,17 +1,16 @@
 /** Relates each charge to the requests, commands and faults that involve its idempotency key. */
 
-import type { Fault, HistoryEvent } from '../../common/protocol/history.ts';
-import { childrenOf, type Operation, type Operations } from '../../common/run-model/operations.ts';
+import type { Fault } from '../../common/protocol/history.ts';
+import { type Operation, succeeded } from '../../common/run-model/operations.ts';
 import { operationOf } from '../../common/run-model/row-changes.ts';
+import type { CheckedRun } from '../../course/summarize-run.ts';
 import type { Answer } from './charge.ts';
 import { balancerName } from './instances.ts';
 import type { Charge } from './payment-history.ts';
 import { faultsOf, paymentKeyOf, wasInterrupted } from './violation-causes.ts';
 
 /** A charge, together with the other requests that had the same idempotency key. */
-export interface ChargedKey {
-  readonly events: readonly HistoryEvent[];
-  readonly operations: Operations;
+export interface ChargedKey extends CheckedRun {
   readonly key: string;
   readonly charge: Charge;
   /** The instance operation that made the charge. */
@@ -20,27 +19,15 @@ export interface ChargedKey {
   readonly duplicates: readonly Operation[];
 }
 
-export function chargedKeys(
-  events: readonly HistoryEvent[],
-  operations: Operations,
-  charges: readonly Charge[],
-): ChargedKey[] {
-  const handled = [...operations.values()].filter(
-    ({ invoke, completion }) => invoke.process !== balancerName && completion?.type === 'ok',
-  );
+export function chargedKeys(run: CheckedRun, charges: readonly Charge[]): ChargedKey[] {
+  const { operations } = run.model;
+  const handled = [...operations.values()].filter((one) => one.process !== balancerName && succeeded(one));
   const byKey = Map.groupBy(handled, paymentKeyOf);
   return charges.flatMap((charge) => {
     const original = operationOf(operations, charge.state);
     const key = original && paymentKeyOf(original);
     if (!original || !key) return [];
-    return {
-      events,
-      operations,
-      key,
-      charge,
-      original,
-      duplicates: byKey.get(key)?.filter((one) => one !== original) ?? [],
-    };
+    return { ...run, key, charge, original, duplicates: byKey.get(key)?.filter((one) => one !== original) ?? [] };
   });
 }
 
@@ -52,9 +39,7 @@ export function finalDuplicate({ duplicates }: ChargedKey): Operation | undefine
 }
 
 export function crashOf({ events, original }: ChargedKey): Fault | undefined {
-  return original.completion?.type === 'ok'
-    ? undefined
-    : faultsOf(events, 'kill').find((kill) => wasInterrupted(original, kill));
+  return succeeded(original) ? undefined : faultsOf(events, 'kill').find((kill) => wasInterrupted(original, kill));
 }
 
 export function dataLossBefore({ events, charge }: ChargedKey, { invoke }: Operation): Fault | undefined {
@@ -63,9 +48,8 @@ export function dataLossBefore({ events, charge }: ChargedKey, { invoke }: Opera
   );
 }
 
-export function keyCommands({ operations, key }: ChargedKey, { invoke }: Operation): Operation[] {
-  return childrenOf(operations, invoke.op).filter(
-    ({ invoke: { service, value } }) =>
-      service === 'redis' || [key, 'idempotency'].some((word) => JSON.stringify(value ?? '').includes(word)),
-  );
+export function keyCommands({ model, key }: ChargedKey, request: Operation): Operation[] {
+  const mentionsKey = (args: unknown): boolean =>
+    [key, 'idempotency'].some((word) => JSON.stringify(args ?? '').includes(word));
+  return model.childrenOf(request).filter(({ service, args }) => service === 'redis' || mentionsKey(args));
 }

@@ -2,25 +2,26 @@
 
 import { formatMoney } from '../../common/protocol/money.ts';
 import { text } from '../../common/protocol/text.ts';
-import { type Operation, parentOf, statesOf, succeeded } from '../../common/run-model/operations.ts';
+import { type Operation, statesOf, succeeded } from '../../common/run-model/operations.ts';
 import { writtenAt } from '../../common/run-model/row-changes.ts';
-import { type Claim, claim, type Explanation } from '../../course/workloads/services/run-explanation.ts';
+import { sqlOf } from '../../common/run-model/sql-commands.ts';
+import { type Claim, claim, type Explanation } from '../../course/summarize-run.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import type { Payment } from './charge.ts';
 import { answerOf, type ChargedKey, crashOf, dataLossBefore, keyCommands } from './charged-keys.ts';
 import { recordsOf } from './violation-causes.ts';
 
 function rowsOf({ completion }: Operation): number | undefined {
-  return (completion?.value as { readonly rows?: readonly unknown[] } | null | undefined)?.rows?.length;
+  return Object(completion?.value).rows?.length;
 }
 
 /** Explains why a second request arrived with the same key. */
 export function describeDuplicate(charged: ChargedKey, duplicate: Operation): Claim {
-  const { operations, key, charge, original } = charged;
+  const { model, key, charge, original } = charged;
   const a = original.invoke.process;
   const both = formatList([...new Set([a, duplicate.invoke.process])].sort());
-  const [call, second] = [parentOf(operations, original), parentOf(operations, duplicate)];
-  const evidence = [call?.invoke, charge.state, second?.invoke];
+  const [call, second] = [model.parentOf(original), model.parentOf(duplicate)];
+  const evidence = [call, charge.state, second];
   const { amount, order } = duplicate.invoke.value as Payment;
   const first = original.invoke.value as Payment;
   if (amount !== first.amount || order !== first.order) {
@@ -63,11 +64,9 @@ export function explainSecondCharge(first: ChargedKey, second: ChargedKey): Clai
   const { process, time } = second.original.invoke;
   const [earlier, later] = [keyCommands(first, first.original), keyCommands(first, second.original)];
   if (earlier.length + later.length === 0)
-    return claim(
-      text(
-        `No command stored or checked the idempotency key, so ${process} charged again.`,
-        `没有任何命令保存或检查幂等键，${process} 就又扣了一次款。`,
-      ),
+    return text(
+      `No command stored or checked the idempotency key, so ${process} charged again.`,
+      `没有任何命令保存或检查幂等键，${process} 就又扣了一次款。`,
     );
   const records = recordsOf(events, key);
   const stored = records.filter((state) => state.value !== null && writtenAt(state) < time);
@@ -94,27 +93,24 @@ export function explainSecondCharge(first: ChargedKey, second: ChargedKey): Clai
       `The idempotency key was not committed in the charge's transaction, so ${process} found no key and charged again.`,
       `幂等键没有和扣款在同一个事务里提交，${process} 查不到它，就又扣了一次款。`,
     );
-    return claim(sentence, later[0]?.invoke);
+    return claim(sentence, later[0]);
   }
   const isMiss = (one: Operation | undefined): boolean =>
-    one !== undefined &&
-    /^\s*select/i.test(String(one.invoke.value)) &&
-    rowsOf(one) === 0 &&
-    one.invoke.time < first.charge.made;
+    one !== undefined && sqlOf(one)?.kind === 'query' && rowsOf(one) === 0 && one.invoke.time < first.charge.made;
   const isSameLookup = String(earlier[0]?.invoke.value) === String(later[0]?.invoke.value);
   if (!isSameLookup || !isMiss(earlier[0]) || !isMiss(later[0])) return undefined;
   const sentence = text(
     'Both looked up the idempotency key before either had stored it (a check-then-act race), so both charged.',
     '两边都在幂等键写入之前查询（先查后写的竞态），于是都扣了款。',
   );
-  return claim(sentence, earlier[0]?.invoke, later[0]?.invoke);
+  return claim(sentence, earlier[0], later[0]);
 }
 
 /** Explains how a duplicate was answered without a second charge. */
 export function explainDeduplication(charged: ChargedKey, duplicate: Operation): Explanation {
-  const { events, operations, key, charge, duplicates } = charged;
+  const { events, model, key, charge, duplicates } = charged;
   const { process } = duplicate.invoke;
-  const call = parentOf(operations, duplicate);
+  const call = model.parentOf(duplicate);
   const decisive = call?.completion ?? duplicate.completion;
   const read = keyCommands(charged, duplicate).findLast(
     (one) => rowsOf(one) ?? String(one.completion?.value).startsWith('{'),
@@ -124,11 +120,11 @@ export function explainDeduplication(charged: ChargedKey, duplicate: Operation):
       `${process} saw that the idempotency key belonged to a different request, and returned 422 without charging.`,
       `${process} 发现这个幂等键属于另一个请求，返回 422，没有扣款。`,
     );
-    return { claims: [describeDuplicate(charged, duplicate), claim(sentence, read)], decisive };
+    return { reason: [describeDuplicate(charged, duplicate), claim(sentence, read)], decisive };
   }
   // The load balancer retries after a 409, so the duplicate may have first arrived at another instance.
   const arrival =
-    duplicates.find((one) => call && parentOf(operations, one)?.invoke.parent === call.invoke.parent) ?? duplicate;
+    duplicates.find((one) => call && model.parentOf(one)?.invoke.parent === call.invoke.parent) ?? duplicate;
   const record = recordsOf(events, key).findLast(
     ({ transaction }) => transaction && transaction === charge.state.transaction,
   );
@@ -145,7 +141,7 @@ export function explainDeduplication(charged: ChargedKey, duplicate: Operation):
         `${process} 返回了第一次的响应，没有重复扣款。`,
       );
   return {
-    claims: [describeDuplicate(charged, arrival), describeInterim(charged, arrival), claim(replay, read, call?.invoke)],
+    reason: [describeDuplicate(charged, arrival), describeInterim(charged, arrival), claim(replay, read, call)],
     decisive,
   };
 }
@@ -154,11 +150,9 @@ export function explainDeduplication(charged: ChargedKey, duplicate: Operation):
 function describeInterim(charged: ChargedKey, duplicate: Operation): Claim | undefined {
   const { process, time } = duplicate.invoke;
   if (answerOf(duplicate)?.status === 409)
-    return claim(
-      text(
-        `${process} returned 409 (in progress), and the request was retried.`,
-        `${process} 返回 409（处理中），请求随后被重试。`,
-      ),
+    return text(
+      `${process} returned 409 (in progress), and the request was retried.`,
+      `${process} 返回 409（处理中），请求随后被重试。`,
     );
   const wait = statesOf(charged.events, `waiting/${process}`).find(
     (state) =>

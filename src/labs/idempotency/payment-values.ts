@@ -5,7 +5,7 @@ import { formatMoney } from '../../common/protocol/money.ts';
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { text } from '../../common/protocol/text.ts';
 import { statesOf } from '../../common/run-model/operations.ts';
-import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
+import { type Cell, compared, moneyRow, none } from '../../course/workloads/summaries/compared-values.ts';
 import { totalOf } from '../../course/workloads/summaries/customer-orders.ts';
 import type { Answer } from './charge.ts';
 import { chargesOf, moneyIn } from './payment-history.ts';
@@ -20,25 +20,11 @@ export function moneyRows(events: readonly HistoryEvent[], order: string, due: n
   const [before, after] = [balances[0] ?? 0, balances.at(-1) ?? 0];
   const charged =
     own.length === 2 ? own.map(({ amount }) => formatMoney(amount)).join(' + ') : formatMoney(totalOf(own));
-  const zero = formatMoney(0);
+  const otherOrders = moneyRow(text('Charged for other orders', '其他订单的扣款'), 0, totalOf(others), othersDue);
   return [
-    compared(
-      text("Ann's balance", 'Ann 的余额'),
-      formatMoney(before),
-      formatMoney(after),
-      formatMoney(before - due - othersDue),
-    ),
-    compared(text(`Charged for ${order}`, `${order} 的扣款`), zero, charged, formatMoney(due)),
-    ...(others.length > 0
-      ? [
-          compared(
-            text('Charged for other orders', '其他订单的扣款'),
-            zero,
-            formatMoney(totalOf(others)),
-            formatMoney(othersDue),
-          ),
-        ]
-      : []),
+    moneyRow(text("Ann's balance", 'Ann 的余额'), before, after, before - due - othersDue),
+    compared(text(`Charged for ${order}`, `${order} 的扣款`), formatMoney(0), charged, formatMoney(due)),
+    ...(others.length > 0 ? [otherOrders] : []),
   ];
 }
 

@@ -1,12 +1,9 @@
 /** Summarizes what Ann was charged, and what the idempotency key did about each duplicate. */
 
 import { formatMoney } from '../../common/protocol/money.ts';
-import type { RunSummary } from '../../common/protocol/run-summary.ts';
 import { text } from '../../common/protocol/text.ts';
-import { type Operations, operationsOf, parentOf } from '../../common/run-model/operations.ts';
-import type { CheckedRun, Summarizer } from '../../course/summarize-run.ts';
+import { type CheckedRun, checkerCause, claim, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
 import { shop } from '../../course/workloads/orders/shop-databases.ts';
-import { checkerClaim, claim, summaryOf } from '../../course/workloads/services/run-explanation.ts';
 import { totalOf } from '../../course/workloads/summaries/customer-orders.ts';
 import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import { answerOf, type ChargedKey, chargedKeys, finalDuplicate } from './charged-keys.ts';
@@ -16,22 +13,21 @@ import { moneyRows, responseRow } from './payment-values.ts';
 import { findAbandonedKey } from './violation-causes.ts';
 
 export const summarize: Summarizer = (run) => {
-  const { events, verdict } = run;
-  const operations = operationsOf(events);
+  const { events, model, verdict } = run;
   const charges = chargesOf(events);
-  const keys = chargedKeys(events, operations, charges);
+  const keys = chargedKeys(run, charges);
   if (keys.length < charges.length) return undefined;
   if (verdict.outcome === 'holds') return chargedOnce(run, keys);
   if (verdict.name === 'duplicate-effect') return chargedAgain(run, keys);
-  const request = completedRequests(operations).find(({ op, served }) =>
+  const request = completedRequests(model.operations).find(({ op, served }) =>
     verdict.operations.includes(served?.invoke.op ?? op),
   );
   if (!request) return undefined;
   const charged = keys.find(({ key }) => key === request.payment.key);
-  return charged ? wrongResponse(run, charged, request) : notCharged(run, operations, request);
+  return charged ? wrongResponse(charged, request) : notCharged(run, request);
 };
 
-function chargedOnce({ events }: CheckedRun, keys: readonly ChargedKey[]): RunSummary | undefined {
+function chargedOnce({ events }: CheckedRun, keys: readonly ChargedKey[]): Explanation | undefined {
   const charged = keys.findLast(finalDuplicate) ?? keys.at(-1);
   if (!charged) return undefined;
   const { order, amount, state } = charged.charge;
@@ -45,19 +41,19 @@ function chargedOnce({ events }: CheckedRun, keys: readonly ChargedKey[]): RunSu
       '扣款之后没有再出现重复的请求，因此无须去重。',
     );
     const consequence = text(`Ann paid ${sum} once for ${order}.`, `Ann 的 ${order} 只扣了一次款（${sum}）。`);
-    return summaryOf(consequence, { claims: [claim(sentence)], decisive: state }, values);
+    return { consequence, reason: sentence, decisive: state, values };
   }
-  return summaryOf(
-    text(
+  return {
+    consequence: text(
       `Ann paid ${sum} once for ${order}, despite a repeated request.`,
       `请求虽有重复，Ann 的 ${order} 只扣了一次款（${sum}）。`,
     ),
-    explainDeduplication(charged, duplicate),
-    [...values, responseRow(answerOf(charged.original), answerOf(duplicate), answerOf(duplicate))],
-  );
+    ...explainDeduplication(charged, duplicate),
+    values: [...values, responseRow(answerOf(charged.original), answerOf(duplicate), answerOf(duplicate))],
+  };
 }
 
-function chargedAgain(run: CheckedRun, keys: readonly ChargedKey[]): RunSummary | undefined {
+function chargedAgain(run: CheckedRun, keys: readonly ChargedKey[]): Explanation | undefined {
   const byOrder = Map.groupBy(keys, ({ charge }) => charge.order);
   const second = keys.find((one) => byOrder.get(one.charge.order)?.[0] !== one);
   const all = (second && byOrder.get(second.charge.order)) ?? [];
@@ -67,27 +63,21 @@ function chargedAgain(run: CheckedRun, keys: readonly ChargedKey[]): RunSummary 
   const [paid, due] = [totalOf(all.map(({ charge }) => charge)), amount].map(formatMoney);
   const trigger = describeDuplicate(first, second.original);
   const reason = explainSecondCharge(first, second);
-  return summaryOf(
-    text(
+  return {
+    consequence: text(
       `Ann was charged ${formatTimes(all.length)} for ${order}: ${paid} instead of ${due}.`,
       `Ann 的 ${order} 被扣了 ${all.length} 次款：应付 ${due}，实扣 ${paid}。`,
     ),
-    {
-      claims: reason ? [trigger, reason] : [{ ...trigger, text: checkerClaim(run).text }],
-      decisive: second.charge.state,
-    },
-    moneyRows(run.events, order, amount),
-  );
+    reason: reason ? [trigger, reason] : { ...trigger, ...checkerCause(run) },
+    decisive: second.charge.state,
+    values: moneyRows(run.events, order, amount),
+  };
 }
 
-function wrongResponse(
-  run: CheckedRun,
-  charged: ChargedKey,
-  { payment, answer, served }: CompletedRequest,
-): RunSummary | undefined {
-  const { events, operations, charge, original } = charged;
-  const isMismatch = run.verdict.name === 'reused-key-accepted';
-  if (!served || served === original || !(isMismatch || run.verdict.name === 'answer-not-repeated')) return undefined;
+function wrongResponse(charged: ChargedKey, { payment, answer, served }: CompletedRequest): Explanation | undefined {
+  const { events, model, verdict, charge, original } = charged;
+  const isMismatch = verdict.name === 'reused-key-accepted';
+  if (!served || served === original || !(isMismatch || verdict.name === 'answer-not-repeated')) return undefined;
   const { order, amount } = payment;
   const due = order === charge.order ? charge.amount : 0;
   const { status } = answer;
@@ -114,26 +104,23 @@ function wrongResponse(
         `${process} 返回了新的 ${status} 响应，而不是第一次的响应。`,
       );
   const expected = isMismatch ? { status: 422, body: {} } : { status: 201, body: { charge: charge.id } };
-  const blamed = operations.get(run.verdict.guilty ?? -1)?.invoke;
-  return summaryOf(
+  const blamed = model.operations.get(verdict.guilty ?? -1)?.invoke;
+  return {
     consequence,
-    {
-      claims: [describeDuplicate(charged, served), claim(reason, blamed)],
-      decisive: parentOf(operations, served)?.completion,
-    },
-    [...moneyRows(events, order, due), responseRow(answerOf(original), answer, expected)],
-  );
+    reason: [describeDuplicate(charged, served), claim(reason, blamed)],
+    decisive: model.parentOf(served)?.completion,
+    values: [...moneyRows(events, order, due), responseRow(answerOf(original), answer, expected)],
+  };
 }
 
 function notCharged(
-  { events, verdict }: CheckedRun,
-  operations: Operations,
+  { events, model, verdict }: CheckedRun,
   { op, payment, answer }: CompletedRequest,
-): RunSummary | undefined {
+): Explanation | undefined {
   const { key, order, amount } = payment;
   const isConfirmed = verdict.name === 'false-success';
   if (!(isConfirmed || verdict.name === 'never-succeeded') || amount > shop.balances.ann) return undefined;
-  const abandoned = findAbandonedKey(events, operations, key);
+  const abandoned = findAbandonedKey(events, model.operations, key);
   const instance = abandoned?.killed.target;
   const reason = abandoned
     ? text(
@@ -141,17 +128,18 @@ function notCharged(
         `${instance} 占住幂等键后，还没扣款就宕机了。这个键一直没有释放，最后一次重试得到的是 ${answer.status}。`,
       )
     : verdict.sentence;
-  return summaryOf(
-    isConfirmed
+  return {
+    consequence: isConfirmed
       ? text(
           `Ann's payment for ${order} was confirmed but never charged.`,
           `Ann 的 ${order} 显示付款成功，其实没有扣款。`,
         )
       : text(`Ann could not pay for ${order}.`, `Ann 的 ${order} 付不了款。`),
-    { claims: [claim(reason, abandoned?.claim, abandoned?.killed)], decisive: operations.get(op)?.completion },
-    [
+    reason: claim(reason, abandoned?.claim, abandoned?.killed),
+    decisive: model.operations.get(op)?.completion,
+    values: [
       ...moneyRows(events, order, amount),
       isConfirmed ? undefined : responseRow(undefined, answer, { status: 201, body: {} }),
     ],
-  );
+  };
 }

@@ -1,10 +1,10 @@
 /** Summarizes runs with a poison message, and leaves other runs to the shared rules. */
 
-import type { Completion, ServerState } from '../../common/protocol/history.ts';
-import type { ComparedValue, RunSummary } from '../../common/protocol/run-summary.ts';
+import type { Completion } from '../../common/protocol/history.ts';
+import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
-import type { Summarizer } from '../../course/summarize-run.ts';
+import type { Explanation, Summarizer } from '../../course/summarize-run.ts';
 import { redisBroker } from '../../course/workloads/messaging/redis-broker.ts';
 import {
   consumer,
@@ -15,7 +15,6 @@ import {
 import { summarizeOrders } from '../../course/workloads/messaging/summaries/summarize-orders.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { orderName } from '../../course/workloads/summaries/customer-orders.ts';
-import { toSummary } from '../../course/workloads/summaries/explanation.ts';
 import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import { parked } from './harness.ts';
 
@@ -44,7 +43,7 @@ function rejectionsOf({ statements }: OrderTrace): Completion[] {
   );
 }
 
-function summarizePoison({ events, orders, verdict }: TracedRun, poison: OrderTrace): RunSummary | undefined {
+function summarizePoison({ events, orders, verdict }: TracedRun, poison: OrderTrace): Explanation | undefined {
   const rejections = rejectionsOf(poison);
   const deadLetter = lastStates(events).find((state) => parked(state)?.id === poison.id);
   const later = orders.filter(({ row }) => row && poison.row && row.index > poison.row.index);
@@ -61,73 +60,69 @@ function summarizePoison({ events, orders, verdict }: TracedRun, poison: OrderTr
       deadLetter ? deadLettered : text('not dead-lettered', '未转入死信'),
       deadLettered,
     ),
-    ...progressOf(behind, waiting),
-    ...progressOf(other, deducted),
+    progressOf(behind, waiting),
+    progressOf(other, deducted),
   ];
   const { en, 'zh-cn': zh } = orderName(poison);
   const failed = text(
     `${en} is for an unknown item (\`${poison.item}\`), so its message failed ${formatTimes(rejections.length)}.`,
     `${zh} 买的商品（\`${poison.item}\`）不存在，消息失败了 ${rejections.length} 次。`,
   );
-  const evidence = [poison.deliveries[0], rejections[0], deadLetter, other?.withdrawals[0] ?? other?.sends[0]?.invoke];
-  const summary = (consequence: Text, reaction: Text, decisive: Completion | ServerState | undefined): RunSummary =>
-    toSummary(consequence, { sentences: [failed, reaction], decisive, evidence }, values);
+  const evidence = [poison.deliveries[0], rejections[0], deadLetter, other?.withdrawals[0] ?? other?.sends[0]];
 
   if (verdict.name === 'poison-blocks-others' && blocked && !deadLetter) {
     const name = orderName(blocked);
-    return summary(
-      text(
-        `${name.en} is stuck behind a message that can never succeed.`,
-        `${name['zh-cn']} 被一条永远处理不了的消息堵住了。`,
-      ),
-      text(
-        `${consumer} never moved this poison message to a dead-letter table, so it blocks other customers' messages.`,
-        `${consumer} 没有把这条毒消息转入死信，其他顾客的消息也被堵在后面。`,
-      ),
-      rejections.at(-1),
+    const consequence = text(
+      `${name.en} is stuck behind a message that can never succeed.`,
+      `${name['zh-cn']} 被一条永远处理不了的消息堵住了。`,
     );
+    const reaction = text(
+      `${consumer} never moved this poison message to a dead-letter table, so it blocks other customers' messages.`,
+      `${consumer} 没有把这条毒消息转入死信，其他顾客的消息也被堵在后面。`,
+    );
+    return { consequence, reason: [failed, reaction], decisive: rejections.at(-1), evidence, values };
   }
   if (verdict.name === 'poison-overtaken' && overtaking) {
     const name = orderName(overtaking);
-    return summary(
-      text(
-        `${name.en} was processed ahead of the earlier ${poison.id}.`,
-        `${name['zh-cn']} 抢在更早的 ${poison.id} 之前生效了。`,
-      ),
-      text(
-        `${consumer} moved on to ${overtaking.id}, although one customer's messages must be processed in order.`,
-        `${consumer} 接着处理了 ${overtaking.id}，可同一位顾客的消息必须按顺序处理。`,
-      ),
-      overtaking.withdrawals[0],
+    const consequence = text(
+      `${name.en} was processed ahead of the earlier ${poison.id}.`,
+      `${name['zh-cn']} 抢在更早的 ${poison.id} 之前生效了。`,
     );
+    const reaction = text(
+      `${consumer} moved on to ${overtaking.id}, although one customer's messages must be processed in order.`,
+      `${consumer} 接着处理了 ${overtaking.id}，可同一位顾客的消息必须按顺序处理。`,
+    );
+    return { consequence, reason: [failed, reaction], decisive: overtaking.withdrawals[0], evidence, values };
   }
   if (verdict.name === 'poison-dropped') {
-    return summary(
-      text(`The message for ${en} was dropped without a record.`, `${zh} 的消息被丢掉了，没有留下记录。`),
-      text(
-        `${consumer} stored no dead letter, so an operator cannot find it.`,
-        `${consumer} 没有把它转入死信，运维人员无从发现。`,
-      ),
-      rejections.at(-1),
+    const consequence = text(
+      `The message for ${en} was dropped without a record.`,
+      `${zh} 的消息被丢掉了，没有留下记录。`,
     );
+    const reaction = text(
+      `${consumer} stored no dead letter, so an operator cannot find it.`,
+      `${consumer} 没有把它转入死信，运维人员无从发现。`,
+    );
+    return { consequence, reason: [failed, reaction], decisive: rejections.at(-1), evidence, values };
   }
-  if (verdict.outcome !== 'holds' || values.some(({ wrong }) => wrong)) return undefined;
+  if (verdict.outcome !== 'holds' || values.some((value) => value?.wrong)) return undefined;
   const held = behind
     ? text(
         `, and held back ${behind.id} to keep that customer's messages in sequence`,
         `，并让这位顾客后续的 ${behind.id} 等待，以保证顺序`,
       )
     : text('', '');
-  return summary(
-    text(`${en} was set aside without blocking other customers.`, `${zh} 被转入死信，没有堵住其他顾客。`),
-    text(
-      `${consumer} moved this poison message to a dead-letter table${held.en}.`,
-      `${consumer} 把这条毒消息转入了死信${held['zh-cn']}。`,
-    ),
-    deadLetter,
+  const consequence = text(
+    `${en} was set aside without blocking other customers.`,
+    `${zh} 被转入死信，没有堵住其他顾客。`,
   );
+  const reaction = text(
+    `${consumer} moved this poison message to a dead-letter table${held.en}.`,
+    `${consumer} 把这条毒消息转入了死信${held['zh-cn']}。`,
+  );
+  return { consequence, reason: [failed, reaction], decisive: deadLetter, evidence, values };
 }
 
-function progressOf(order: OrderTrace | undefined, expected: Text): ComparedValue[] {
-  return order ? [compared(orderName(order), none, order.withdrawals.length > 0 ? deducted : waiting, expected)] : [];
+function progressOf(order: OrderTrace | undefined, expected: Text): ComparedValue | undefined {
+  return order && compared(orderName(order), none, order.withdrawals.length > 0 ? deducted : waiting, expected);
 }

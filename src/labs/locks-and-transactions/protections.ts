@@ -1,10 +1,10 @@
 /** Explains what kept the stock correct in a run that passed. */
 
 import { text } from '../../common/protocol/text.ts';
-import { type Operation, wasRefused } from '../../common/run-model/operations.ts';
-import { claim, type Explanation } from '../../course/workloads/services/run-explanation.ts';
+import { type Operation, statesOf, wasRefused } from '../../common/run-model/operations.ts';
+import { claim, type Explanation, firstMatch } from '../../course/summarize-run.ts';
 import { waitsOf } from '../../engine/checkers/transactions/row-lock-waits.ts';
-import { changedNoRows, readsStock, type Sales, writesStock } from './sales-history.ts';
+import { changedNoRows, type Request, readsStock, type Sales, writesStock } from './sales-history.ts';
 import { earlyUnlock } from './violation-causes.ts';
 
 export function explainPass(sales: Sales): Explanation {
@@ -13,49 +13,42 @@ export function explainPass(sales: Sales): Explanation {
     '库存的扣减量与下单数量完全一致，没有任何更新被覆盖。',
   );
   return (
-    conditionalUpdate(sales) ??
-    failedStatement(sales) ??
+    firstMatch(sales, [conditionalUpdate, failedStatement], sales.requests) ??
     databaseLock(sales) ??
-    redisLock(sales) ?? { claims: [claim(uneventful)], decisive: undefined }
+    redisLock(sales) ?? { reason: uneventful, decisive: undefined }
   );
 }
 
-function conditionalUpdate({ requests }: Sales): Explanation | undefined {
-  for (const { invoke, commands } of requests) {
-    const update = commands.find((one) => writesStock(one) && changedNoRows(one));
-    if (!update) continue;
-    const { process } = invoke;
-    const reread = commands.slice(commands.indexOf(update)).find(readsStock);
-    const rejected = text(
-      `${process}'s conditional UPDATE matched no rows, so it overwrote nothing.`,
-      `${process} 的条件 UPDATE 没有匹配到任何行，因此没有覆盖其他更新。`,
-    );
-    const retried = text(`${process} then read the current stock.`, `${process} 随后重新读取了最新的库存。`);
-    return { claims: [claim(rejected), reread && claim(retried, reread.invoke)], decisive: update.invoke };
-  }
-  return undefined;
+function conditionalUpdate(_: Sales, { invoke, commands }: Request): Explanation | undefined {
+  const update = commands.find((one) => writesStock(one) && changedNoRows(one));
+  if (!update) return undefined;
+  const { process } = invoke;
+  const reread = commands.slice(commands.indexOf(update)).find(readsStock);
+  const rejected = text(
+    `${process}'s conditional UPDATE matched no rows, so it overwrote nothing.`,
+    `${process} 的条件 UPDATE 没有匹配到任何行，因此没有覆盖其他更新。`,
+  );
+  const retried = text(`${process} then read the current stock.`, `${process} 随后重新读取了最新的库存。`);
+  return { reason: [rejected, reread && claim(retried, reread)], decisive: update };
 }
 
-function failedStatement({ requests, orders }: Sales): Explanation | undefined {
-  for (const { commands, purchase } of requests) {
-    const failed = commands.find(
-      ({ invoke, completion }) => invoke.service === 'postgres' && completion?.type === 'fail',
-    );
-    if (!failed) continue;
-    const [{ process }, { order }] = [failed.invoke, purchase];
-    const result = orders.has(order)
-      ? text('The order was still counted exactly once.', '这笔订单最终只扣减了一次库存。')
-      : text(
-          'That purchase changed no stock and left no request blocked.',
-          '这次购买没有改变库存，也没有让其他请求一直阻塞。',
-        );
-    const sentence = text(
-      `A statement for ${order} failed on ${process}.`,
-      `${process} 处理 ${order} 时有一条语句失败。`,
-    );
-    return { claims: [claim(sentence), claim(result)], decisive: failed.invoke };
-  }
-  return undefined;
+function failedStatement({ orders }: Sales, { commands, purchase }: Request): Explanation | undefined {
+  const failed = commands.find(
+    ({ invoke, completion }) => invoke.service === 'postgres' && completion?.type === 'fail',
+  );
+  if (!failed) return undefined;
+  const [{ process }, { order }] = [failed.invoke, purchase];
+  const result = orders.has(order)
+    ? text('The order was still counted exactly once.', '这笔订单最终只扣减了一次库存。')
+    : text(
+        'That purchase changed no stock and left no request blocked.',
+        '这次购买没有改变库存，也没有让其他请求一直阻塞。',
+      );
+  const sentence = text(
+    `A statement for ${order} failed on ${process}.`,
+    `${process} 处理 ${order} 时有一条语句失败。`,
+  );
+  return { reason: [sentence, result], decisive: failed };
 }
 
 function databaseLock({ events, requests }: Sales): Explanation | undefined {
@@ -67,11 +60,11 @@ function databaseLock({ events, requests }: Sales): Explanation | undefined {
     `${process} waited for ${behind[0]}'s ${lock.en}, and then used the committed stock.`,
     `${process} 等到 ${behind[0]} 释放${lock['zh-cn']}后才继续，用的是已提交的最新库存。`,
   );
-  const report = events.find((event) => event.type === 'state' && event.key === `waiting/${process}`);
+  const [report] = statesOf(events, `waiting/${process}`);
   const blocked = requests
     .flatMap(({ commands }) => commands)
     .findLast(({ invoke }) => invoke.process === process && invoke.time <= (report?.time ?? 0));
-  return { claims: [claim(sentence, report)], decisive: blocked?.invoke };
+  return { reason: claim(sentence, report), decisive: blocked };
 }
 
 function redisLock({ requests }: Sales): Explanation | undefined {
@@ -83,10 +76,10 @@ function redisLock({ requests }: Sales): Explanation | undefined {
     `${denied.process} 等到 Redis 锁释放后才继续，用的是已提交的最新库存。`,
   );
   const [unlock] = requests.flatMap((request) => earlyUnlock(request)?.invoke ?? []);
-  if (!unlock) return { claims: [claim(waited)], decisive: denied };
+  if (!unlock) return { reason: waited, decisive: denied };
   const flaw = text(
     `However, ${unlock.process} released the lock before committing, so the lock did not cover the commit.`,
     `不过，${unlock.process} 还没提交就释放了锁，提交并不在锁的保护范围内。`,
   );
-  return { claims: [claim(waited), claim(flaw, unlock)], decisive: denied, lucky: true };
+  return { reason: [waited, claim(flaw, unlock)], decisive: denied, lucky: true };
 }

@@ -2,8 +2,7 @@
 
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import type { Summarizer } from '../../course/summarize-run.ts';
-import { claim, summaryOf } from '../../course/workloads/services/run-explanation.ts';
+import { claim, type Summarizer } from '../../course/summarize-run.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { formatCount, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { findViolation } from './checker.ts';
@@ -15,15 +14,16 @@ export const summarize: Summarizer = ({ events, verdict }) => {
   const products = sales.products.filter(({ id }) => sales.requests.some(({ purchase }) => purchase.product === id));
   const values = products.flatMap(stockRows);
   if (verdict.outcome === 'holds')
-    return summaryOf(joinSentences(products.map(describeSales)), explainPass(sales), values);
+    return { consequence: joinSentences(products.map(describeSales)), ...explainPass(sales), values };
   const violation = findViolation(sales);
   if (!violation?.cause || violation.name !== verdict.name) return undefined;
   const { sentence, cause, request } = violation;
-  return summaryOf(
-    sentence,
-    { claims: [claim(cause.text, ...cause.evidence)], decisive: cause.command?.invoke ?? cause.evidence.at(-1) },
-    [...values, request && responseRow(request)],
-  );
+  return {
+    consequence: sentence,
+    reason: claim(cause.text, ...cause.evidence),
+    decisive: cause.command?.invoke ?? cause.evidence.at(-1),
+    values: [...values, request && responseRow(request)],
+  };
 };
 
 function describeSales({ id, initial, sold, stock }: Product): Text {

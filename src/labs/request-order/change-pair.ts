@@ -1,11 +1,11 @@
 /** Collects what the history shows about an older and a newer change to the same cart item. */
 
-import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
+import type { ServerState } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { activeFaults } from '../../common/run-model/history-indexes.ts';
-import { childrenOf, type Operation, type Operations } from '../../common/run-model/operations.ts';
-import { changesOf, writtenAt } from '../../common/run-model/row-changes.ts';
-import { type Claim, claim } from '../../course/workloads/services/run-explanation.ts';
+import { endOf, type Operation } from '../../common/run-model/operations.ts';
+import { writtenAt } from '../../common/run-model/row-changes.ts';
+import { type CheckedRun, type Claim, claim } from '../../course/summarize-run.ts';
 import { changeIn, lineIn, sender } from './cart.ts';
 import type { Change } from './naive.ts';
 
@@ -21,9 +21,7 @@ export interface TracedChange extends Change {
   readonly write: ServerState | undefined;
 }
 
-export interface ChangePair {
-  readonly events: readonly HistoryEvent[];
-  readonly operations: Operations;
+export interface ChangePair extends CheckedRun {
   readonly older: TracedChange;
   readonly newer: TracedChange;
 }
@@ -32,17 +30,12 @@ export const sentAt = ({ sends }: Pick<TracedChange, 'sends'>): number => sends[
 export const isQueued = ({ invoke }: Operation): boolean => invoke.operation === 'redis.xadd';
 export const versionIn = (state: ServerState | undefined): number => JSON.parse(state?.value ?? '{}').version ?? 0;
 
-export function pairOf(
-  events: readonly HistoryEvent[],
-  operations: Operations,
-  older: Change,
-  newer: Change,
-): ChangePair {
-  const writes = changesOf(events).flatMap(({ state }) => (state.key === `entry/${newer.key}` ? state : []));
-  const children = ({ invoke }: Operation): readonly Operation[] => childrenOf(operations, invoke.op);
+export function pairOf(run: CheckedRun, older: Change, newer: Change): ChangePair {
+  const writes = run.model.statesOf(`entry/${newer.key}`).filter((state) => run.model.changeOf(state));
+  const children = (one: Operation): readonly Operation[] => run.model.childrenOf(one);
   const trace = (change: Change): TracedChange => {
     const { key, version, quantity } = change;
-    const sends = childrenOf(operations, undefined).filter(
+    const sends = run.model.requests.filter(
       ({ invoke }) => changeIn(invoke)?.key === key && changeIn(invoke)?.version === version,
     );
     const deliveries = sends.flatMap(children).filter((one) => isQueued(one) || one.invoke.operation === 'call write');
@@ -61,7 +54,7 @@ export function pairOf(
       write: writes.findLast((state) => lineIn(state)?.quantity === quantity && writtenAt(state) >= sentAt({ sends })),
     };
   };
-  return { events, operations, older: trace(older), newer: trace(newer) };
+  return { ...run, older: trace(older), newer: trace(newer) };
 }
 
 /** Finds a delivery of the older change from a request that was repeated after the newer change. */
@@ -75,11 +68,9 @@ export function describeDelay(pair: ChangePair): Claim | undefined {
   const { events, older, newer } = pair;
   const { en, 'zh-cn': zh } = older.name;
   const resend = resendOf(pair);
-  if (resend) return claim(text(`The shop resent the old ${en}.`, `shop 重发了旧的${zh}。`), resend.invoke);
+  if (resend) return claim(text(`The shop resent the old ${en}.`, `shop 重发了旧的${zh}。`), resend);
   const at = sentAt(newer);
-  const call = older.deliveries.find(
-    (one) => !isQueued(one) && one.invoke.time <= at && (one.completion?.time ?? at) >= at,
-  );
+  const call = older.deliveries.find((one) => !isQueued(one) && one.invoke.time <= at && endOf(one) >= at);
   const pause = events
     .filter((event) => event.type === 'fault')
     .findLast((fault) => fault.time > sentAt(older) && fault.time <= at && fault.at?.words.includes(older.key));

@@ -2,14 +2,18 @@
 
 import type { Invoke, ServerState } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
+import { argumentsOf } from '../../common/run-model/json-rows.ts';
 import { type Operation, statesOf, wasRefused } from '../../common/run-model/operations.ts';
 import { writtenAt } from '../../common/run-model/row-changes.ts';
-import { type Claim, claim, type Explanation } from '../../course/workloads/services/run-explanation.ts';
+import { rowCountOf, sqlOf } from '../../common/run-model/sql-commands.ts';
+import { analyzeCommand } from '../../common/sql/analyze.ts';
+import { mentionsTable } from '../../common/sql/predicates.ts';
+import { type Claim, claim, type Explanation } from '../../course/summarize-run.ts';
 import { commandPhrase } from '../../engine/checkers/core/message-formatting.ts';
 import { type ChangePair, describeDelay, isQueued, resendOf, sentAt, versionIn } from './change-pair.ts';
 
 const isLockCommand = ({ invoke }: Operation): boolean => invoke.key?.startsWith('lock:') === true;
-const usesCart = ({ invoke }: Operation): boolean => /\bentry\b/.test(String(invoke.value));
+const usesCart = ({ invoke }: Operation): boolean => mentionsTable(analyzeCommand(invoke), 'entry');
 const deliveriesOf = ({ older, newer }: ChangePair): (Invoke | undefined)[] =>
   [older, newer].map(({ deliveries }) => deliveries[0]?.invoke);
 
@@ -24,22 +28,20 @@ export function explainOverwrite(pair: ChangePair): Explanation | undefined {
     `${late.by} 在${newer.name['zh-cn']}之后写入了第 ${older.version} 次变更，没有版本检查拦下这次过时的写入。`,
   );
   return {
-    claims: [describeDelay(pair), claim(overwrite, ...deliveriesOf(pair), handled), explainFailedGuard(pair, late)],
+    reason: [describeDelay(pair), claim(overwrite, ...deliveriesOf(pair), handled), explainFailedGuard(pair, late)],
     decisive: late,
   };
 }
 
 function explainFailedGuard({ events, older, newer }: ChangePair, late: ServerState): Claim | undefined {
   const attempt = newer.commands.findLast(usesCart);
-  const { rowCount } = (attempt?.completion?.value ?? {}) as { readonly rowCount?: number };
+  const rowCount = attempt && rowCountOf(attempt);
   // An empty placeholder row looks like a removal, but does not have the removal's version.
   const isStored = newer.write && (rowCount !== 0 || versionIn(newer.write) === newer.version);
   if (!isStored && attempt && commandPhrase(attempt.invoke) !== 'DELETE')
-    return claim(
-      text(
-        `Change ${newer.version} had been acknowledged without being stored.`,
-        `第 ${newer.version} 次变更返回了成功，却没有被保存。`,
-      ),
+    return text(
+      `Change ${newer.version} had been acknowledged without being stored.`,
+      `第 ${newer.version} 次变更返回了成功，却没有被保存。`,
     );
   const commands = older.commands.filter(({ invoke }) => invoke.process === late.by && invoke.time < writtenAt(late));
   const lock = commands.findLast(isLockCommand)?.invoke;
@@ -56,10 +58,10 @@ function explainFailedGuard({ events, older, newer }: ChangePair, late: ServerSt
   }
   if (versionIn(late) !== older.version) return undefined;
   if (!newer.write?.value && statesOf(events, late.key).some((state) => versionIn(state) === newer.version))
-    return claim(text('The row with the newer version had been deleted.', '带有新版本号的记录已被删除。'));
+    return text('The row with the newer version had been deleted.', '带有新版本号的记录已被删除。');
   if (!newer.write?.value)
     return newer.quantity === null
-      ? claim(text('The removal left no tombstone with its version.', '删除时没有留下带版本号的墓碑。'))
+      ? text('The removal left no tombstone with its version.', '删除时没有留下带版本号的墓碑。')
       : undefined;
   const read = commands.findLast((one) => usesCart(one) && commandPhrase(one.invoke) === 'SELECT')?.invoke;
   if (!read || read.time > writtenAt(newer.write)) return undefined;
@@ -77,7 +79,7 @@ export function explainProtection(pair: ChangePair): Explanation | undefined {
   const explanation = pair.newer.deliveries.some(isQueued)
     ? explainQueue(pair)
     : (explainVersionCheck(pair) ?? explainInOrder(pair));
-  return explanation && { ...explanation, claims: [describeDelay(pair), ...explanation.claims] };
+  return explanation && { ...explanation, reason: [describeDelay(pair), explanation.reason].flat() };
 }
 
 function explainVersionCheck(pair: ChangePair): Explanation | undefined {
@@ -90,28 +92,21 @@ function explainVersionCheck(pair: ChangePair): Explanation | undefined {
     `The newer ${newer.name.en} had left ${row.en} with version ${newer.version}, so ${check.process}'s version check skipped the stale write.`,
     `${newer.name['zh-cn']}已经留下版本号为 ${newer.version} 的${row['zh-cn']}，${check.process} 的版本检查因此跳过了过时的写入。`,
   );
-  return { claims: [claim(sentence, ...deliveriesOf(pair), newer.write)], decisive: check };
+  return { reason: claim(sentence, ...deliveriesOf(pair), newer.write), decisive: check };
 }
 
 function explainQueue(pair: ChangePair): Explanation | undefined {
-  const { operations, older, newer } = pair;
+  const { model, older, newer } = pair;
   const [first, second] = deliveriesOf(pair);
   const { write } = newer;
   if (!older.write || !write || first?.key !== second?.key) return undefined;
-  const ordered = claim(
-    text(
-      `Changes to one item share a queue, so ${write.by} applied ${newer.name.en} only after change ${older.version}.`,
-      `同一商品的变更走同一个队列，所以第 ${older.version} 次变更写入之后，${write.by} 才执行${newer.name['zh-cn']}。`,
-    ),
-    first,
-    second,
-    older.write,
-    write,
+  const queued = text(
+    `Changes to one item share a queue, so ${write.by} applied ${newer.name.en} only after change ${older.version}.`,
+    `同一商品的变更走同一个队列，所以第 ${older.version} 次变更写入之后，${write.by} 才执行${newer.name['zh-cn']}。`,
   );
-  const later = [...operations.values()].filter(
-    ({ invoke }) => invoke.service === 'carts' && invoke.time > writtenAt(write),
-  );
-  const forItem = later.filter(({ invoke }) => Array.isArray(invoke.value) && invoke.value.includes(older.key));
+  const ordered = claim(queued, first, second, older.write, write);
+  const later = model.commands.filter(({ service, from }) => service === 'carts' && from > writtenAt(write));
+  const forItem = later.filter((one) => argumentsOf(one).includes(older.key));
   const resend = resendOf(pair)?.invoke;
   const check = resend && forItem.find(({ invoke }) => invoke.time > resend.time)?.completion;
   if (check) {
@@ -119,21 +114,17 @@ function explainQueue(pair: ChangePair): Explanation | undefined {
       'The consumer checked the stored sequence number and skipped the duplicate.',
       '消费者检查了已保存的序号，跳过了重复的变更。',
     );
-    return { claims: [ordered, claim(sentence)], decisive: check };
+    return { reason: [ordered, sentence], decisive: check };
   }
-  const stale = forItem.find((one) => usesCart(one) && one.invoke.process !== write.by)?.invoke;
-  const rollback =
-    stale &&
-    later.find(
-      ({ invoke }) =>
-        invoke.process === stale.process && invoke.time > stale.time && commandPhrase(invoke) === 'ROLLBACK',
-    )?.completion;
-  if (!rollback) return { claims: [ordered], decisive: write };
+  const stale = forItem.find((one) => usesCart(one) && one.process !== write.by);
+  const following = later.filter(({ process, from }) => process === stale?.process && from > stale.from);
+  const rollback = following.find((one) => sqlOf(one)?.ends === 'rollback')?.completion;
+  if (!rollback) return { reason: ordered, decisive: write };
   const fenced = text(
     `${write.by} had taken over the queue, so ${rollback.process}'s late write was rolled back (fencing).`,
     `队列已由 ${write.by} 接管，${rollback.process} 迟到的写入被回滚（fencing）。`,
   );
-  return { claims: [ordered, claim(fenced)], decisive: rollback };
+  return { reason: [ordered, fenced], decisive: rollback };
 }
 
 function explainInOrder(pair: ChangePair): Explanation | undefined {
@@ -153,7 +144,7 @@ function explainInOrder(pair: ChangePair): Explanation | undefined {
       `A lock made ${en} wait until change ${older.version} was written, so they were applied in order.`,
       `锁让${zh}等到第 ${older.version} 次变更写完，顺序因此没有乱。`,
     );
-    return { claims: [claim(sentence, ...evidence, wait)], decisive };
+    return { reason: claim(sentence, ...evidence, wait), decisive };
   }
   const overlapped = sentAt(newer) < writtenAt(older.write);
   if (overlapped && newer.deliveries.length > 1) {
@@ -161,7 +152,7 @@ function explainInOrder(pair: ChangePair): Explanation | undefined {
       `The shop retried ${en}, which took effect only after change ${older.version}.`,
       `shop 重试了${zh}，它在第 ${older.version} 次变更之后才生效。`,
     );
-    return { claims: [claim(sentence, ...evidence, newer.deliveries.at(-1)?.invoke)], decisive };
+    return { reason: claim(sentence, ...evidence, newer.deliveries.at(-1)), decisive };
   }
   const [first, second] = [older.deliveries[0], newer.deliveries[0]];
   const raced = (second?.invoke.time ?? 0) < (first?.completion?.time ?? 0);
@@ -176,5 +167,5 @@ function explainInOrder(pair: ChangePair): Explanation | undefined {
         `Change ${older.version} was written before ${en}, in the order that they were sent.`,
         `第 ${older.version} 次变更先于${zh}写入，与发送顺序一致。`,
       );
-  return { claims: [claim(sentence, ...evidence)], decisive, lucky };
+  return { reason: claim(sentence, ...evidence), decisive, lucky };
 }

@@ -1,16 +1,14 @@
 /** Summarizes a report that failed, was wrong or made too many calls. */
 
-import type { RunSummary } from '../../common/protocol/run-summary.ts';
 import { text } from '../../common/protocol/text.ts';
 import { statesOf } from '../../common/run-model/operations.ts';
-import type { CheckedRun } from '../../course/summarize-run.ts';
-import { checkerClaim, claim, summaryOf } from '../../course/workloads/services/run-explanation.ts';
+import { type CheckedRun, checkerCause, claim, type Explanation } from '../../course/summarize-run.ts';
 import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { findWrongCell } from './report-content-checker.ts';
 import { type ComparedReport, callsOf, callsRow, describeOutage, linesRow, splitBefore } from './report-facts.ts';
 import { deniedTable, ownerOf } from './report-history.ts';
 
-export function summarizeFailure(run: CheckedRun, report: ComparedReport): RunSummary | undefined {
+export function summarizeFailure(run: CheckedRun, report: ComparedReport): Explanation | undefined {
   switch (run.verdict.name) {
     case 'permission-denied':
       return deniedQuery(run, report);
@@ -25,7 +23,7 @@ export function summarizeFailure(run: CheckedRun, report: ComparedReport): RunSu
   }
 }
 
-function deniedQuery({ events }: CheckedRun, report: ComparedReport): RunSummary | undefined {
+function deniedQuery({ events }: CheckedRun, report: ComparedReport): Explanation | undefined {
   const query = report.commands.findLast(deniedTable);
   const table = query && deniedTable(query);
   const owner = query && table && ownerOf(events, table, query.invoke.time);
@@ -46,20 +44,22 @@ function deniedQuery({ events }: CheckedRun, report: ComparedReport): RunSummary
     after: query.completion.index,
   };
   const missing = callsOf(report).some(({ service }) => service === owner) ? [] : [call];
-  return summaryOf(
-    text(
+  return {
+    consequence: text(
       `The order report failed: it can no longer read the ${table} table.`,
       `订单报表生成失败：它已经无权读取 ${table} 表。`,
     ),
-    { claims: [claim(sentence, split, transfer, report.operation.invoke)], decisive: query.completion, missing },
-    [
+    reason: claim(sentence, split, transfer, report.operation),
+    decisive: query.completion,
+    missing,
+    values: [
       linesRow(report),
       compared(text(`Owner of ${table}`, `${table} 表的归属`), previous ?? text('shared', '共用'), owner, owner),
     ],
-  );
+  };
 }
 
-function tooManyCalls({ verdict }: CheckedRun, report: ComparedReport): RunSummary {
+function tooManyCalls({ verdict }: CheckedRun, report: ComparedReport): Explanation {
   const calls = callsOf(report);
   const blamed = new Set(verdict.operations);
   const repeated = calls.filter(({ op }) => blamed.has(op));
@@ -70,30 +70,29 @@ function tooManyCalls({ verdict }: CheckedRun, report: ComparedReport): RunSumma
     `The orders service called ${owner} ${repeated.length} times instead of sending all IDs in one batch (the N+1 problem). One call to each of the ${services} services would have been enough.`,
     `orders 调用了 ${owner} ${repeated.length} 次，而不是把所有 ID 一次批量发出（N+1 问题）。其实 ${services} 个服务各调用一次就够了。`,
   );
-  return summaryOf(
-    text(
+  return {
+    consequence: text(
       `A ${lines}-line order report took ${calls.length} service calls.`,
       `一份 ${lines} 行的订单报表用了 ${calls.length} 次服务调用。`,
     ),
-    { claims: [claim(sentence, report.operation.invoke, ...repeated.slice(0, 4))], decisive: repeated[1] },
-    [callsRow(report, true), linesRow(report)],
-  );
+    reason: claim(sentence, report.operation, ...repeated.slice(0, 4)),
+    decisive: repeated[1],
+    values: [callsRow(report, true), linesRow(report)],
+  };
 }
 
-function cascadingFailure({ events, verdict }: CheckedRun, report: ComparedReport): RunSummary | undefined {
+function cascadingFailure({ model, verdict }: CheckedRun, report: ComparedReport): Explanation | undefined {
   const service = callsOf(report).find(({ op }) => verdict.operations.includes(op))?.service;
   if (!service) return undefined;
   const sentence = text(
     `The orders service did not fall back, so the failure cascaded. It could have returned the report with the ${service} values marked unknown.`,
     `orders 没有降级，故障因此级联扩散。它本可以照常返回报表，只把 ${service} 的数据标为未知。`,
   );
-  const claims = [describeOutage(events, report, service), claim(sentence)];
-  return summaryOf(verdict.sentence, { claims, decisive: report.operation.completion ?? report.operation.invoke }, [
-    linesRow(report),
-  ]);
+  const reason = [describeOutage(model, report, service), sentence];
+  return { reason, decisive: report.operation.completion ?? report.operation, values: [linesRow(report)] };
 }
 
-function wrongValue(run: CheckedRun, report: ComparedReport): RunSummary | undefined {
+function wrongValue(run: CheckedRun, report: ComparedReport): Explanation | undefined {
   const cell = findWrongCell(report);
   if (!cell) return undefined;
   const { line, name, owner, actual, isSilent } = cell;
@@ -105,18 +104,16 @@ function wrongValue(run: CheckedRun, report: ComparedReport): RunSummary | undef
         `The value changed in the ${owner} service, but the report reused an old copy instead of calling it.`,
         `${owner} 服务里的值已经变了，报表却没有调用它，而是沿用了旧的副本。`,
       )
-    : checkerClaim(run).text;
+    : checkerCause(run);
   const show = (value: unknown): Cell => JSON.stringify(value) ?? none;
   const label = text(`${name} (order ${line.order}, ${line.title})`, `${name}（订单 ${line.order}，${line.title}）`);
-  return summaryOf(
-    text(
+  return {
+    consequence: text(
       `The order report shows the wrong ${name} value for order ${line.order}.`,
       `订单报表里，订单 ${line.order} 的 ${name} 是错的。`,
     ),
-    {
-      claims: [isSilent ? describeOutage(run.events, report, owner) : undefined, claim(reason, call)],
-      decisive: report.operation.completion,
-    },
-    [compared(label, show(before), show(actual), show(isSilent ? null : line[name])), linesRow(report)],
-  );
+    reason: [isSilent ? describeOutage(run.model, report, owner) : undefined, claim(reason, call)],
+    decisive: report.operation.completion,
+    values: [compared(label, show(before), show(actual), show(isSilent ? null : line[name])), linesRow(report)],
+  };
 }

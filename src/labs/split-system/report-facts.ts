@@ -3,8 +3,8 @@
 import type { Completion, HistoryEvent, Invoke } from '../../common/protocol/history.ts';
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import { activeFaults } from '../../common/run-model/history-indexes.ts';
-import { type Claim, claim } from '../../course/workloads/services/run-explanation.ts';
+import type { RunModel } from '../../common/run-model/run-model.ts';
+import { type Claim, claim } from '../../course/summarize-run.ts';
 import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { maxCalls } from './checker.ts';
 import { linesOf } from './report-content-checker.ts';
@@ -46,15 +46,15 @@ export function splitBefore(events: readonly HistoryEvent[], { operation }: Repo
 }
 
 /** Describes a report's failed call to a service. */
-export function describeOutage(events: readonly HistoryEvent[], report: Report, service: string): Claim {
+export function describeOutage(model: RunModel, report: Report, service: string): Claim {
   const { invoke, completion } = report.operation;
   const call = report.commands.find((one) => one.invoke.service === service && one.completion?.type !== 'ok');
-  const fault = activeFaults(events.filter((event) => event.type === 'fault' && event.fault === 'kill'))(
-    service,
-    (completion ?? invoke).time,
-  );
+  const { time } = completion ?? invoke;
+  const fault = model
+    .faultsDuring({ from: time, to: time })
+    .findLast(({ kind, target }) => kind === 'kill' && target === service);
   const sentence = fault
     ? text(`The ${service} service crashed, so the call to it failed.`, `${service} 服务宕机，对它的调用失败了。`)
     : text(`The request for ${service} data failed or timed out.`, `获取 ${service} 数据的请求失败或超时了。`);
-  return claim(sentence, invoke, call?.invoke, fault, call?.completion);
+  return claim(sentence, invoke, call, fault?.begin, call?.completion);
 }

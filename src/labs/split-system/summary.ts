@@ -1,9 +1,7 @@
 /** Summarizes how the order report fared through splits, schema changes and outages. */
 
-import type { RunSummary } from '../../common/protocol/run-summary.ts';
 import { text } from '../../common/protocol/text.ts';
-import type { CheckedRun, Summarizer } from '../../course/summarize-run.ts';
-import { type Claim, claim, summaryOf } from '../../course/workloads/services/run-explanation.ts';
+import { type CheckedRun, type Claim, claim, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { formatCount, formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { maxCalls } from './checker.ts';
@@ -41,7 +39,7 @@ function incompleteLines(report: Report): number {
   return linesOf(report).filter((line) => Object.values(line).includes(null)).length;
 }
 
-function partialReport({ events }: CheckedRun, report: ComparedReport): RunSummary {
+function partialReport({ model }: CheckedRun, report: ComparedReport): Explanation {
   const { silent, earlier, truth, operation } = report;
   const { en, 'zh-cn': zh } = formatList(silent);
   const sentence = text(
@@ -49,16 +47,14 @@ function partialReport({ events }: CheckedRun, report: ComparedReport): RunSumma
     'orders 把缺失的值降级为 `null`，其余内容照常返回（服务降级）。',
   );
   const label = text('Lines with unknown values', '含未知值的行数');
-  return summaryOf(
-    text(
+  return {
+    consequence: text(
       `The order report kept all ${truth.length} lines, with ${en} values marked unknown.`,
       `订单报表的 ${truth.length} 行都在，只是 ${zh} 的数据标为未知。`,
     ),
-    {
-      claims: [describeOutage(events, report, silent[0] ?? ''), claim(sentence, ...callsOf(report).slice(0, 4))],
-      decisive: operation.completion,
-    },
-    [
+    reason: [describeOutage(model, report, silent[0] ?? ''), claim(sentence, ...callsOf(report).slice(0, 4))],
+    decisive: operation.completion,
+    values: [
       linesRow(report),
       compared(
         label,
@@ -68,10 +64,10 @@ function partialReport({ events }: CheckedRun, report: ComparedReport): RunSumma
         false,
       ),
     ],
-  );
+  };
 }
 
-function containedChange({ events, verdict }: CheckedRun, report: ComparedReport): RunSummary | undefined {
+function containedChange({ events, verdict }: CheckedRun, report: ComparedReport): Explanation | undefined {
   const before = verdict.figures?.touchedBefore === undefined ? undefined : impactOf(events, 0, monolithOperations);
   const after = impactOf(events, before ? 1 : 0, operations);
   // Until the second split, the price and cart processes belong to the orders service.
@@ -89,22 +85,18 @@ function containedChange({ events, verdict }: CheckedRun, report: ComparedReport
     `After the split, only ${owner}${including.en} reads that table, and other services use its API. ${formatCount(length, 'dependent operation')} will work again once ${owner} is fixed, with no code changes.`,
     `拆分后只有 ${owner}${including['zh-cn']}读这张表，其他服务都走它的接口。依赖它的 ${length} 个操作不用改代码，等 ${owner} 修好就能恢复。`,
   );
-  const claims = [
-    before && claim(baseline, before.change.invoke, before.errors[0]?.invoke),
-    claim(
-      contained,
-      splitBefore(events, report),
-      after.change.invoke,
-      ...after.errors.slice(0, 3).map(({ invoke }) => invoke),
-    ),
+  const reason = [
+    before && claim(baseline, before.change, before.errors[0]),
+    claim(contained, splitBefore(events, report), after.change, ...after.errors.slice(0, 3)),
   ];
-  return summaryOf(
-    text(
+  return {
+    consequence: text(
       `Changing the price table broke queries only in its owner, the ${owner} service.`,
       `修改价格表后，只有拥有这张表的 ${owner} 服务需要改查询。`,
     ),
-    { claims, decisive: report.operation.completion },
-    [
+    reason,
+    decisive: report.operation.completion,
+    values: [
       compared(text('Modules to fix', '需要修改的模块数'), modules, 1, 1),
       compared(
         text('Operations to fix', '需要修改的操作数'),
@@ -114,20 +106,24 @@ function containedChange({ events, verdict }: CheckedRun, report: ComparedReport
         false,
       ),
     ],
-  );
+  };
 }
 
-function correctReport({ events }: CheckedRun, report: ComparedReport): RunSummary {
+function correctReport({ events }: CheckedRun, report: ComparedReport): Explanation {
   const { truth, operation, earlier } = report;
   const split = splitBefore(events, report);
   const setting = split
     ? text('After the split, each service can read only its own tables.', '拆分后，每个服务只能读自己的表。')
     : text('All tables are still in one shared schema.', '所有的表还在同一个共用的 schema 里。');
   const statements = (one: Report): number => one.commands.length - callsOf(one).length;
-  return summaryOf(
-    text(`All ${truth.length} lines of the order report are correct.`, `订单报表的 ${truth.length} 行全部正确。`),
-    { claims: [claim(setting, split, operation.invoke), describeFetching(report)], decisive: operation.completion },
-    [
+  return {
+    consequence: text(
+      `All ${truth.length} lines of the order report are correct.`,
+      `订单报表的 ${truth.length} 行全部正确。`,
+    ),
+    reason: [claim(setting, split, operation), describeFetching(report)],
+    decisive: operation.completion,
+    values: [
       linesRow(report),
       callsRow(report, split !== undefined && callsOf(report).length <= maxCalls),
       compared(
@@ -138,7 +134,7 @@ function correctReport({ events }: CheckedRun, report: ComparedReport): RunSumma
         false,
       ),
     ],
-  );
+  };
 }
 
 function describeFetching(report: Report): Claim {
@@ -150,7 +146,7 @@ function describeFetching(report: Report): Claim {
         'The orders service built the report from SQL alone, without calling another service.',
         'orders 只靠 SQL 就生成了报表，没有调用其他服务。',
       ),
-      report.commands[0]?.invoke,
+      report.commands[0],
     );
   const sentence =
     length > maxCalls

@@ -1,11 +1,12 @@
 /** Relates each lookup to the partition and the address change that preceded it, for use in summaries. */
 
-import type { Fault, HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import type { Fault, ServerState } from '../../../common/protocol/history.ts';
 import type { ComparedValue } from '../../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
 import { activeFaults } from '../../../common/run-model/history-indexes.ts';
 import { IntervalIndex } from '../../../common/run-model/interval-index.ts';
-import { childrenOf, type Operation, operationsOf, statesOf } from '../../../common/run-model/operations.ts';
+import { type Operation, statesOf } from '../../../common/run-model/operations.ts';
+import type { CheckedRun } from '../../summarize-run.ts';
 import { compared, none } from '../summaries/compared-values.ts';
 import { type Lookup, lookupsOf } from './lookup-history.ts';
 import type { Registry } from './registry.ts';
@@ -38,11 +39,10 @@ export interface LookupContext extends Lookup {
 
 /** @param lookups needed only if the clients are not named after their servers */
 export function lookupContexts(
-  events: readonly HistoryEvent[],
+  { events, model }: CheckedRun,
   registry: Omit<Registry, 'hasSessions'>,
   lookups: readonly Lookup[] = lookupsOf(events, registry),
 ): LookupContext[] {
-  const operations = operationsOf(events);
   const partitionAt = activeFaults(events.filter((event) => event.type === 'fault' && event.fault === 'cut'));
   const reports = statesOf(events, registry.registered).filter(
     ({ service, value }) => value && registry.servers.includes(service),
@@ -52,7 +52,7 @@ export function lookupContexts(
   const returned = new Map<string, string | undefined>();
   return lookups.map((lookup) => {
     const { op, client, server, address, from, to } = lookup;
-    const commands = childrenOf(operations, op).filter(({ invoke }) => invoke.time <= to);
+    const commands = model.childrenOf(op).filter(({ invoke }) => invoke.time <= to);
     const isAnswered = ({ completion }: Operation): boolean => completion?.type === 'ok' && completion.time <= to;
     const current = addresses.findLast({ to: from });
     const previous = returned.get(client);

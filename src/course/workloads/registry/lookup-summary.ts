@@ -1,12 +1,11 @@
 /** Summarizes a run against a quorum-based registry, and classifies the decisive lookup as CP or AP. */
 
-import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import type { ServerState } from '../../../common/protocol/history.ts';
 import type { ComparedValue } from '../../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
-import { type Operation, statesOf } from '../../../common/run-model/operations.ts';
+import type { Operation } from '../../../common/run-model/operations.ts';
 import type { Lab } from '../../lab.ts';
-import type { CheckedRun, Summarizer } from '../../summarize-run.ts';
-import { type Claim, checkerClaim, claim, summaryOf } from '../services/run-explanation.ts';
+import { type CheckedRun, type Claim, checkerCause, claim, type Summarizer } from '../../summarize-run.ts';
 import {
   addressRow,
   ap,
@@ -24,7 +23,7 @@ import { roleKey } from './registry.ts';
 export function lookupSummarizer({ services, scenes }: Lab): Summarizer {
   const registered = scenes[0]?.watch.find((key) => key !== roleKey) ?? '';
   return (run) => {
-    const lookups = lookupContexts(run.events, { servers: services.map(({ id }) => id), registered });
+    const lookups = lookupContexts(run, { servers: services.map(({ id }) => id), registered });
     const failed = run.verdict.outcome === 'violated';
     const refusals = lookups.filter(({ address }) => address === undefined);
     const lookup = failed
@@ -35,12 +34,13 @@ export function lookupSummarizer({ services, scenes }: Lab): Summarizer {
       ({ client, current, partition, address, outdated }) =>
         !outdated && client !== lookup.client && current === lookup.current && !partition && address,
     );
-    const claims = (failed ? explainStaleRead(run, lookup) : explainPass(run, lookup, lookups)) ?? [checkerClaim(run)];
-    return summaryOf(consequenceOf(run, lookup), { claims, decisive: lookup.operation.completion }, [
-      addressRow(lookup),
-      clientRow(lookup, failed),
-      other && clientRow(other, false),
-    ]);
+    const reason = (failed ? explainStaleRead(run, lookup) : explainPass(run, lookup, lookups)) ?? [checkerCause(run)];
+    return {
+      consequence: consequenceOf(run, lookup),
+      reason,
+      decisive: lookup.operation.completion,
+      values: [addressRow(lookup), clientRow(lookup, failed), other && clientRow(other, false)],
+    };
   };
 }
 
@@ -68,20 +68,19 @@ function consequenceOf({ verdict }: CheckedRun, { client, address, outdated }: L
 }
 
 /** Finds the event in which another server succeeded the lookup's partitioned server as leader. */
-function successorOf(
-  events: readonly HistoryEvent[],
-  { server, partition, to }: LookupContext,
-): ServerState | undefined {
-  if (!partition || clusterOf(events).roleAt(server, partition.time) !== 'leader') return undefined;
-  return statesOf(events, roleKey).find(
-    ({ service, value, time }) => service !== server && value === 'leader' && time > partition.time && time <= to,
-  );
+function successorOf(run: CheckedRun, { server, partition, to }: LookupContext): ServerState | undefined {
+  if (!partition || clusterOf(run.events).roleAt(server, partition.time) !== 'leader') return undefined;
+  return run.model
+    .statesOf(roleKey)
+    .find(
+      ({ service, value, time }) => service !== server && value === 'leader' && time > partition.time && time <= to,
+    );
 }
 
-function describePartition(events: readonly HistoryEvent[], lookup: LookupContext): Claim {
+function describePartition(run: CheckedRun, lookup: LookupContext): Claim {
   const { server, partition, current } = lookup;
   const move = partition && current && current.time > partition.time ? current : undefined;
-  const successor = successorOf(events, lookup);
+  const successor = successorOf(run, lookup);
   const role = successor ? text('The old leader, ', '旧 Leader ') : text('', '');
   const missed = move ? text(' and missed the address change', '，错过了地址变更') : text('', '');
   const sentence = text(
@@ -91,30 +90,30 @@ function describePartition(events: readonly HistoryEvent[], lookup: LookupContex
   return claim(sentence, partition, successor, move);
 }
 
-function explainStaleRead({ events }: CheckedRun, lookup: LookupContext): Claim[] | undefined {
+function explainStaleRead(run: CheckedRun, lookup: LookupContext): Claim[] | undefined {
   if (!lookup.outdated || !lookup.partition) return undefined;
   const tradeOff = text(
     `This lookup chose ${ap.en} over ${cp.en}.`,
     `这次查询选择了 ${ap['zh-cn']}，而不是 ${cp['zh-cn']}。`,
   );
-  return [describePartition(events, lookup), staleSource(events, lookup), claim(tradeOff)];
+  return [describePartition(run, lookup), staleSource(run, lookup), tradeOff];
 }
 
-function staleSource(events: readonly HistoryEvent[], lookup: LookupContext): Claim {
+function staleSource(run: CheckedRun, lookup: LookupContext): Claim {
   const { client, server, from, answered, unanswered } = lookup;
   const read = readOf(lookup, lookup.address)?.invoke;
   if (!read) {
     const sentence = unanswered[0]
       ? text(`It did not serve the request, so ${client} used its cache.`, `它没有处理请求，${client} 就用了本地缓存。`)
       : text(`${client} used its cache without reading the address.`, `${client} 没有读取地址，直接用了本地缓存。`);
-    return claim(sentence, unanswered[0]?.invoke);
+    return claim(sentence, unanswered[0]);
   }
   if (/[?&]stale/.test(JSON.stringify(read.value)))
     return claim(
       text('The `?stale` mode let it answer from its local copy.', '`?stale` 模式允许它直接用本地副本响应。'),
       read,
     );
-  if (!successorOf(events, lookup) || clusterOf(events).roleAt(server, from) !== 'leader')
+  if (!successorOf(run, lookup) || clusterOf(run.events).roleAt(server, from) !== 'leader')
     return claim(text('It still served the read from its local copy.', '它仍然用本地副本响应了读请求。'), read);
   const sync = answered.find(isSync)?.invoke;
   const served = sync ? text('`sync` and the read', ' `sync` 和读请求') : text('the read', '读请求');
@@ -125,11 +124,7 @@ function staleSource(events: readonly HistoryEvent[], lookup: LookupContext): Cl
   return claim(sentence, sync, read);
 }
 
-function explainPass(
-  { events }: CheckedRun,
-  lookup: LookupContext,
-  all: readonly LookupContext[],
-): Claim[] | undefined {
+function explainPass(run: CheckedRun, lookup: LookupContext, all: readonly LookupContext[]): Claim[] | undefined {
   if (lookup.address !== undefined && all.every(({ partition }) => !partition))
     return [claim(noTradeOff, lookup.current)];
   const [blocked] = lookup.unanswered;
@@ -138,7 +133,7 @@ function explainPass(
     `This lookup chose ${cp.en} over ${ap.en}.`,
     `这次查询选择了 ${cp['zh-cn']}，而不是 ${ap['zh-cn']}。`,
   );
-  return [describePartition(events, lookup), claim(describeBlocked(blocked), blocked.invoke), claim(tradeOff)];
+  return [describePartition(run, lookup), claim(describeBlocked(blocked), blocked), tradeOff];
 }
 
 function describeBlocked(command: Operation): Text {

@@ -1,4 +1,6 @@
 /** Builds the rows of a summary's table of values. */
+
+import { formatMoney } from '../../../common/protocol/money.ts';
 import type { ComparedValue } from '../../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
 
@@ -8,7 +10,7 @@ export type Cell = Text | string | number;
 /** The value of something that does not exist. */
 export const none: Text = text('none', '无');
 
-export function cellText(cell: Cell): Text {
+function cellText(cell: Cell): Text {
   return typeof cell === 'object' ? cell : text(String(cell), String(cell));
 }
 
@@ -21,4 +23,9 @@ export function compared(label: Cell, before: Cell, after: Cell, expected: Cell,
     expected: cellText(expected),
     wrong: wrong ?? cellText(after).en !== cellText(expected).en,
   };
+}
+
+/** Compares amounts in cents. */
+export function moneyRow(label: Text, before: number, after: number, expected: number): ComparedValue {
+  return compared(label, formatMoney(before), formatMoney(after), formatMoney(expected));
 }

@@ -1,15 +1,15 @@
 /** Explains why an order disagrees with its payment, did not ship exactly once, or was notified too often. */
 
 import { text } from '../../../common/protocol/text.ts';
-import { type Operation, parentOf, succeeded } from '../../../common/run-model/operations.ts';
+import { type Operation, succeeded } from '../../../common/run-model/operations.ts';
 import { inSameTransaction, operationOf, writtenAt } from '../../../common/run-model/row-changes.ts';
+import { type CheckedRun, checkerCause, type Explanation } from '../../../course/summarize-run.ts';
 import { faultOn, faultSentence } from '../../../course/workloads/messaging/summaries/faults.ts';
-import { checkerCause, type Explanation } from '../../../course/workloads/summaries/explanation.ts';
 import { receiver, sender } from '../harness.ts';
 import { orderIn } from '../tables.ts';
-import { failureOf, type PaymentTrace, type TracedRun } from './payment-traces.ts';
+import { failureOf, type PaymentTrace } from './payment-traces.ts';
 
-export function explainDisagreement(run: TracedRun, payment: PaymentTrace): Explanation {
+export function explainDisagreement(run: CheckedRun, payment: PaymentTrace): Explanation {
   const { id, row, status, updates, attempts, queries } = payment;
   if (updates.some((state) => orderIn(state)?.status === status)) return explainOverwrite(run, payment);
   const [first, last] = [attempts[0], attempts.at(-1)];
@@ -17,51 +17,52 @@ export function explainDisagreement(run: TracedRun, payment: PaymentTrace): Expl
   const failure = succeeded(first) ? undefined : failureOf(run, first);
   const acknowledged = attempts.find(succeeded);
   const decisive = (acknowledged ?? last).completion ?? last.invoke;
-  const events = { decisive, evidence: [row, first.invoke, failure?.fault] };
+  const events = { decisive, evidence: [row, first, ...(failure?.evidence ?? [])] };
   if (acknowledged) {
     const ignored = text(
       `${receiver} acknowledged ${failure ? 'a retry' : 'the notification'} without updating the order, so ${sender} stopped sending it.`,
       `${receiver} 没有更新订单就确认了${failure ? '重发的' : ''}通知，${sender} 便不再发送。`,
     );
-    return { ...events, sentences: [failure?.sentence, ignored] };
+    return { ...events, reason: [failure, ignored] };
   }
   if (!last.completion || queries.some(({ invoke }) => invoke.time > writtenAt(row)))
-    return { ...events, sentences: [checkerCause(run)] };
+    return { ...events, reason: checkerCause(run) };
   const stopped = text(
     `${sender} ${attempts.length === 1 ? 'never retried' : `stopped after ${attempts.length} attempts`}, and ${receiver} never queried the payment's state to catch up.`,
     `${sender} 发了 ${attempts.length} 次就不再重试，${receiver} 也没有主动查询付款状态。`,
   );
-  const reconcile = [...run.operations.values()].find(
-    ({ invoke }) => invoke.operation === 'reconcile' && invoke.time > decisive.time,
-  );
+  const reconcile = run.model.named('reconcile').find(({ from }) => from > decisive.time);
   const missing = reconcile
     ? { from: receiver, to: sender, label: text(`query ${id}`, `查询 ${id}`), after: reconcile.invoke.index }
     : { from: sender, to: receiver, label: text('retry', '重试'), after: decisive.index };
-  return { ...events, sentences: [failure?.sentence, stopped], missing: [missing] };
+  return { ...events, reason: [failure, stopped], missing: [missing] };
 }
 
-function explainOverwrite(
-  run: TracedRun,
-  { updates, appliedBy, attempts, shipments, status, recorded }: PaymentTrace,
-): Explanation {
+function explainOverwrite(run: CheckedRun, payment: PaymentTrace): Explanation {
+  const { updates, appliedBy, attempts, shipments, status, recorded } = payment;
   const [correct, decisive] = updates.slice(-2);
   if (appliedBy?.invoke.operation !== 'notify' || status !== 'refunded' || recorded !== 'paid')
-    return { sentences: [checkerCause(run)], decisive, evidence: [correct] };
-  const fault = faultOn(run.faults, receiver, appliedBy.invoke.time, appliedBy.completion?.time);
+    return { reason: checkerCause(run), decisive, evidence: [correct] };
+  const fault = faultOn(run.model.faults, receiver, appliedBy.invoke.time, appliedBy.completion?.time);
   const late = text(
     `A delayed \`paid\` notification was processed after the newer \`refunded\` one. ${receiver} did not reject the older version, so it overwrote the refund.`,
     `迟到的 \`paid\` 通知在更新的 \`refunded\` 通知之后才处理。${receiver} 没有拒绝旧版本，把退款状态覆盖了。`,
   );
-  const evidence = [parentOf(run.operations, appliedBy)?.invoke, fault, attempts[0]?.invoke, correct, shipments.at(-1)];
-  return { sentences: [late], decisive, evidence };
+  const evidence = [run.model.parentOf(appliedBy), fault, attempts[0], correct, shipments.at(-1)];
+  return { reason: late, decisive, evidence };
 }
 
-function explainUnsent(run: TracedRun, { row, stored, status, calls }: PaymentTrace): Explanation {
-  const fault = faultOn(run.faults, sender, writtenAt(row), operationOf(run.operations, row)?.completion?.time);
+function explainUnsent(run: CheckedRun, { row, stored, status, calls }: PaymentTrace): Explanation {
+  const fault = faultOn(
+    run.model.faults,
+    sender,
+    writtenAt(row),
+    operationOf(run.model.operations, row)?.completion?.time,
+  );
   const decisive = fault ?? row;
   // The exercise does not prescribe the notification's format, so a call may carry the state in another form.
   if (calls.some(({ invoke }) => invoke.time > writtenAt(row)))
-    return { sentences: [run.verdict.sentence], decisive, evidence: [row] };
+    return { reason: run.verdict.sentence, decisive, evidence: [row] };
   const cause = stored.some((state) => inSameTransaction(state, row))
     ? text('The notification was stored, but never sent.', '通知已经保存，却一直没有发出。')
     : text(
@@ -69,44 +70,43 @@ function explainUnsent(run: TracedRun, { row, stored, status, calls }: PaymentTr
         `通知没有和付款在同一个事务里保存，之后也一直没有发给 ${receiver}。`,
       );
   return {
-    sentences: [faultSentence(fault, text('after saving the payment', '写入付款之后')), cause],
+    reason: [faultSentence(fault, text('after saving the payment', '写入付款之后')), cause],
     decisive,
     evidence: [row],
     missing: [{ from: sender, to: receiver, label: text(`notify ${status}`, `通知 ${status}`), after: decisive.index }],
   };
 }
 
-export function explainDuplicate(run: TracedRun, { shipments: [first, second], calls }: PaymentTrace): Explanation {
+export function explainDuplicate(run: CheckedRun, { shipments: [first, second], calls }: PaymentTrace): Explanation {
   const [original, repeat] = [first, second].map((state) => {
-    const handler = state && operationOf(run.operations, state);
+    const handler = state && operationOf(run.model.operations, state);
     return handler && calls.find(({ invoke }) => invoke.op === handler.invoke.parent);
   });
-  const evidence = [original?.invoke, first, repeat?.invoke];
+  const evidence = [original, first, repeat];
   if (!original || !repeat || original.invoke.time >= repeat.invoke.time || succeeded(original))
-    return { sentences: [checkerCause(run)], decisive: second, evidence };
-  const { sentence, fault } = failureOf(run, original);
+    return { reason: checkerCause(run), decisive: second, evidence };
   const retried = text(
     `${sender} retried, and ${receiver}, which is not idempotent, treated the duplicate as a new payment.`,
     `${sender} 重试了，而 ${receiver} 不幂等，把重复通知当成了新的付款。`,
   );
-  return { sentences: [sentence, retried], decisive: second, evidence: [...evidence, fault, original.completion] };
+  return {
+    reason: [failureOf(run, original), retried],
+    decisive: second,
+    evidence: [...evidence, original.completion],
+  };
 }
 
-export function explainUnshipped(run: TracedRun, { row, updates, appliedBy, attempts }: PaymentTrace): Explanation {
-  const fault = appliedBy && faultOn(run.faults, receiver, appliedBy.invoke.time, appliedBy.completion?.time);
+export function explainUnshipped(run: CheckedRun, { row, updates, appliedBy, attempts }: PaymentTrace): Explanation {
+  const fault = appliedBy && faultOn(run.model.faults, receiver, appliedBy.invoke.time, appliedBy.completion?.time);
   const cause = text(
     'The order was marked as paid in a transaction that did not include the shipment, and nothing added the shipment later.',
     '把订单记为已付款的那个事务里没有发货记录，之后也没有补上。',
   );
-  return {
-    sentences: [faultSentence(fault), cause],
-    decisive: updates.at(-1),
-    evidence: [row, fault, attempts.at(-1)?.invoke],
-  };
+  return { reason: [faultSentence(fault), cause], decisive: updates.at(-1), evidence: [row, attempts.at(-1)] };
 }
 
 /** @param attempts the calls that carried one notification */
-export function explainRetries(run: TracedRun, attempts: readonly Operation[]): Explanation {
+export function explainRetries(run: CheckedRun, attempts: readonly Operation[]): Explanation {
   const [first] = attempts;
   const failure = first && !succeeded(first) ? failureOf(run, first) : undefined;
   const policy =
@@ -119,9 +119,5 @@ export function explainRetries(run: TracedRun, attempts: readonly Operation[]): 
           `${sender} kept retrying past the limit. It should give up and let ${receiver} query the payment later.`,
           `${sender} 超过次数上限仍在重试。它应该放弃，让 ${receiver} 之后主动查询。`,
         );
-  return {
-    sentences: [failure?.sentence, policy],
-    decisive: attempts.at(-1)?.invoke,
-    evidence: [failure?.fault, first?.invoke],
-  };
+  return { reason: [failure, policy], decisive: attempts.at(-1), evidence: [first] };
 }

@@ -1,17 +1,11 @@
 /** Follows each payment through its notifications to the order and its shipments. */
 
-import type { Fault, ServerState } from '../../../common/protocol/history.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
-import { type Operation, type Operations, operationsOf, succeeded } from '../../../common/run-model/operations.ts';
+import type { ServerState } from '../../../common/protocol/history.ts';
+import { text } from '../../../common/protocol/text.ts';
+import { type Operation, succeeded } from '../../../common/run-model/operations.ts';
 import { changesOf, operationOf } from '../../../common/run-model/row-changes.ts';
-import type { CheckedRun } from '../../../course/summarize-run.ts';
-import {
-  type FaultPeriod,
-  faultClause,
-  faultOn,
-  faultPeriods,
-} from '../../../course/workloads/messaging/summaries/faults.ts';
-import { handlerOf } from '../../../course/workloads/summaries/history-queries.ts';
+import { type CheckedRun, type Claim, claim } from '../../../course/summarize-run.ts';
+import { faultClause, faultOn } from '../../../course/workloads/messaging/summaries/faults.ts';
 import { link, notifyCall, receiver, sender } from '../harness.ts';
 import type { Payment } from '../naive.ts';
 import { attemptsOf } from '../retry-checker.ts';
@@ -38,78 +32,60 @@ export interface PaymentTrace {
   readonly appliedBy: Operation | undefined;
 }
 
-export interface TracedRun extends CheckedRun {
-  readonly operations: Operations;
-  readonly faults: readonly FaultPeriod[];
-  /** Ordered by last change, as in the checker. */
-  readonly payments: readonly PaymentTrace[];
-}
-
-export function tracePayments(run: CheckedRun): TracedRun {
-  const operations = operationsOf(run.events);
+/** Returns the payments in order of their last change, as in the checker. */
+export function paymentsOf({ events, model }: CheckedRun): PaymentTrace[] {
   const idIn = (value: unknown): string | undefined => /order-\d+/.exec(JSON.stringify(value ?? ''))?.[0];
-  const commands = Map.groupBy(operations.values(), ({ invoke }) => idIn(invoke.value));
-  const changes = Map.groupBy(changesOf(run.events), ({ state }) => idIn(state.value));
-  const payments = [...changes.values()].flatMap((some): PaymentTrace[] => {
+  const commands = Map.groupBy(model.commands, ({ args }) => idIn(args));
+  const changes = Map.groupBy(changesOf(events), ({ state }) => idIn(state.value));
+  const payments = [...changes.values()].flatMap((some) => {
     const rows = (table: string): ServerState[] =>
       some.flatMap(({ state }) => (state.key.startsWith(`${table}/`) ? state : []));
     const row = rows('payment').at(-1);
     const payment = row && paymentIn(row);
     if (!row || !payment) return [];
-    const named = (name: string): Operation[] =>
-      (commands.get(payment.id) ?? []).filter(({ invoke }) => invoke.operation === name);
+    const named = (name: string): Operation[] => commands.get(payment.id)?.filter((one) => one.name === name) ?? [];
     const [updates, calls] = [rows('orders').filter(({ cause }) => cause !== 'insert'), named(notifyCall)];
     const last = updates.at(-1);
-    return [
-      {
-        ...payment,
-        customer: (JSON.parse(String(row.value)) as Payment).customer,
-        row,
-        updates,
-        recorded: (last && orderIn(last)?.status) ?? 'placed',
-        shipments: rows('shipment'),
-        stored: rows('notification'),
-        calls,
-        attempts: attemptsOf(calls, payment.id, payment.status),
-        queries: named('call payment'),
-        appliedBy: last && operationOf(operations, last),
-      },
-    ];
+    return {
+      ...payment,
+      customer: (JSON.parse(String(row.value)) as Payment).customer,
+      row,
+      updates,
+      recorded: (last && orderIn(last)?.status) ?? 'placed',
+      shipments: rows('shipment'),
+      stored: rows('notification'),
+      calls,
+      attempts: attemptsOf(calls, payment.id, payment.status),
+      queries: named('call payment'),
+      appliedBy: last && operationOf(model.operations, last),
+    };
   });
-  return {
-    ...run,
-    operations,
-    faults: faultPeriods(run.events),
-    payments: payments.sort((a, b) => a.row.index - b.row.index),
-  };
+  return payments.sort((a, b) => a.row.index - b.row.index);
 }
 
 /** Describes why a call was not acknowledged. */
-export function failureOf(
-  run: TracedRun,
-  call: Operation,
-): { readonly sentence: Text; readonly fault: Fault | undefined } {
+export function failureOf(run: CheckedRun, call: Operation): Claim {
   const { invoke, completion } = call;
   const during = [invoke.time, completion?.time] as const;
-  const outgoing = run.faults.filter(({ begin }) => begin.target === link || begin.fault === 'kill');
-  const fault = faultOn(run.faults, receiver, ...during) ?? faultOn(outgoing, sender, ...during);
-  const handler = handlerOf(run, call);
+  const outgoing = run.model.faults.filter(({ target, kind }) => target === link || kind === 'kill');
+  const fault = faultOn(run.model.faults, receiver, ...during) ?? faultOn(outgoing, sender, ...during);
+  const handler = run.model.childrenOf(call)[0];
   if (handler && succeeded(handler) && fault?.target === link)
-    return {
-      fault,
-      sentence: text(
+    return claim(
+      text(
         `${receiver} processed the notification, but its response was lost.`,
         `${receiver} 处理了通知，响应却丢了。`,
       ),
-    };
+      fault,
+    );
   const result =
     completion?.type === 'fail' ? text('failed', '通知失败了') : text('got no response', '通知没有得到响应');
   // A pause can delay a response, but does not explain an error.
   if (!fault || (completion?.type === 'fail' && ['stop', 'freeze'].includes(fault.fault)))
-    return { fault, sentence: text(`The notification ${result.en}.`, `${result['zh-cn']}。`) };
+    return claim(text(`The notification ${result.en}.`, `${result['zh-cn']}。`), fault);
   const clause = faultClause(fault);
-  return {
+  return claim(
+    text(`${clause.en}, so the notification ${result.en}.`, `${clause['zh-cn']}，${result['zh-cn']}。`),
     fault,
-    sentence: text(`${clause.en}, so the notification ${result.en}.`, `${clause['zh-cn']}，${result['zh-cn']}。`),
-  };
+  );
 }

@@ -1,14 +1,15 @@
 /** Reads the steps and compensations of each saga from a history. */
 
-import type { ServerState } from '../../../common/protocol/history.ts';
+import type { Completion, ServerState } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
-import type { Operation } from '../../../common/run-model/operations.ts';
-import type { CheckedRun } from '../../../course/summarize-run.ts';
-import { type Order, type OrderRun, readOrderRun } from '../../../course/workloads/orders/summary/order-run.ts';
+import { fieldOf } from '../../../common/run-model/json-rows.ts';
+import { isCall, type Operation } from '../../../common/run-model/operations.ts';
+import { type CheckedRun, type Claim, claim, type Rule } from '../../../course/summarize-run.ts';
+import { type Order, type OrderRun, ordersOf } from '../../../course/workloads/orders/summary/order-run.ts';
 import { resultField } from '../../../engine/checkers/core/contract.ts';
 import { transactions } from '../checker.ts';
 
-export interface Step {
+export interface SagaStep {
   readonly name: string;
   readonly database: string;
   /** The calls that block the step if it has not run yet. The first one also undoes a completed step. */
@@ -17,83 +18,78 @@ export interface Step {
   row(order: Order): string;
 }
 
-export const charge: Step = {
+export const charge: SagaStep = {
   name: 'charge',
   database: 'accounts',
   compensations: ['refund', 'prevent'],
   row: ({ customer }) => `account/${customer}`,
 };
-export const reserve: Step = {
+export const reserve: SagaStep = {
   name: 'reserve',
   database: 'inventory',
   compensations: ['unreserve'],
   row: ({ item }) => `stock/${item}`,
 };
-export const open: Step = {
+export const open: SagaStep = {
   name: 'open',
   database: 'orders',
   compensations: ['reject'],
   row: ({ id }) => `orders/${id}`,
 };
-export const steps: readonly Step[] = [charge, reserve, open];
+export const steps: readonly SagaStep[] = [charge, reserve, open];
 
-export interface SagaRun extends OrderRun {
-  /** The calls to the services, by order ID. */
-  readonly calls: ReadonlyMap<unknown, readonly Operation[]>;
+export interface SagaOrder extends Order {
+  /** The calls to the services. */
+  readonly calls: readonly Operation[];
+  /** The step that a service refused, described in a sentence. */
+  readonly refusal: (Claim & { readonly response: Completion }) | undefined;
 }
 
-export function readSagaRun(checked: CheckedRun): SagaRun {
-  const run = readOrderRun(checked, transactions);
-  const calls = [...run.operations.values()].filter(({ invoke }) => invoke.operation.startsWith('call '));
-  return { ...run, calls: Map.groupBy(calls, ({ invoke }) => (invoke.value as { id?: unknown } | undefined)?.id) };
+export type SagaRun = OrderRun<SagaOrder>;
+export type SagaRule = Rule<SagaRun, SagaOrder>;
+
+export function sagaOrders(run: CheckedRun): SagaOrder[] {
+  const byOrder = Map.groupBy(run.model.commands.filter(isCall), ({ args }) => fieldOf(args, 'id'));
+  return ordersOf(run, transactions).map((order) => {
+    const calls = byOrder.get(order.id) ?? [];
+    return { ...order, calls, refusal: refusalOf(order, calls) };
+  });
 }
 
 export const nameOf = ({ invoke }: Operation): string => invoke.operation.replace('call ', '');
 
-/** Returns an order's calls, optionally only those with the given names. */
-export function callsOf({ calls }: SagaRun, { id }: Order, ...names: readonly string[]): Operation[] {
-  return (calls.get(id) ?? []).filter((call) => names.length === 0 || names.includes(nameOf(call)));
+/** Returns an order's calls that have one of the given names. */
+export function callsOf({ calls }: SagaOrder, ...names: readonly string[]): Operation[] {
+  return calls.filter((call) => names.includes(nameOf(call)));
 }
 
+type StepState = 'done' | 'compensated';
+
 /** Returns the record that a service wrote when a step reached `state`. */
-export function recordOf(
-  run: SagaRun,
-  order: Order,
-  step: Step,
-  state: 'done' | 'compensated',
-): ServerState | undefined {
-  return run.states
-    .get(`saga_step/${order.id},0`)
-    ?.find(({ service, value }) => service === step.database && JSON.parse(value ?? '{}').state === state);
+export function recordOf(run: SagaRun, order: Order, step: SagaStep, state: StepState): ServerState | undefined {
+  return run.model
+    .statesOf(`saga_step/${order.id},0`)
+    .find(({ service, value }) => service === step.database && JSON.parse(value ?? '{}').state === state);
 }
 
 /** Returns the row change that a step or its compensation committed. */
-export function effectOf(
-  run: SagaRun,
-  order: Order,
-  step: Step,
-  state: 'done' | 'compensated',
-): ServerState | undefined {
+export function effectOf(run: SagaRun, order: Order, step: SagaStep, state: StepState): ServerState | undefined {
   const id = recordOf(run, order, step, state)?.transaction;
-  return id === undefined ? undefined : run.states.get(step.row(order))?.find(({ transaction }) => transaction === id);
+  return run.model.statesOf(step.row(order)).find(({ transaction }) => id !== undefined && transaction === id);
 }
 
-/** Finds the step that a service refused, and describes it in a sentence. */
-export function refusalOf(
-  run: SagaRun,
-  order: Order,
-): { readonly call: Operation; readonly sentence: Text } | undefined {
-  const call = callsOf(run, order, charge.name, reserve.name).find((one) => resultField(one, 'state') === 'refused');
-  if (!call) return undefined;
+function refusalOf(order: Order, calls: readonly Operation[]): SagaOrder['refusal'] {
+  const call = calls.find(
+    (one) => [charge.name, reserve.name].includes(nameOf(one)) && resultField(one, 'state') === 'refused',
+  );
+  if (!call?.completion) return undefined;
   const name = nameOf(call);
   const reason = name === charge.name ? text('insufficient funds', '余额不足') : text('sold out', '库存不足');
-  return {
-    call,
-    sentence: text(
-      `The \`${name}\` step of ${order.id} was refused (${reason.en}).`,
-      `${order.id} 的 \`${name}\` 因${reason['zh-cn']}被拒绝。`,
-    ),
-  };
+  const sentence = text(
+    `The \`${name}\` step of ${order.id} was refused (${reason.en}).`,
+    `${order.id} 的 \`${name}\` 因${reason['zh-cn']}被拒绝。`,
+  );
+  return { ...claim(sentence, call.completion), response: call.completion };
 }
 
 /** Describes how an unsuccessful call ended. */

@@ -8,13 +8,12 @@ import { commandName, formatTimes } from '../../../../engine/checkers/core/messa
 import { findRecovery } from '../../../../engine/checkers/locks/leases/crash-recovery.ts';
 import { queueOf } from '../../../../engine/checkers/locks/model/znode-queue.ts';
 import { findUnknownGrants, isSelfWait } from '../../../../engine/checkers/locks/waiting/waiting-for-own-lock.ts';
-import { acquiredEvent, callsOf, commandsOf, type Finding, type LockRun } from './lock-run.ts';
+import type { Explanation } from '../../../summarize-run.ts';
+import { acquiredEvent, holderOf, type LockRun } from './lock-run.ts';
 
-export function crashedHolder(run: LockRun): Finding | undefined {
+export function crashedHolder(run: LockRun): Explanation | undefined {
   const recovery = findRecovery(run.unified, run.key);
-  const [dead, next] = [recovery?.op, recovery?.next?.op].map((op) =>
-    run.holders.find(({ invoke }) => invoke.op === op),
-  );
+  const [dead, next] = [holderOf(run, recovery?.op), holderOf(run, recovery?.next?.op)];
   if (!recovery?.next || !dead?.grant || !next) return undefined;
   const ending = dead.grant.gone?.cause;
   if (ending?.startsWith('del')) return undefined;
@@ -25,28 +24,26 @@ export function crashedHolder(run: LockRun): Finding | undefined {
       `${a} crashed while holding the lock, and ${b} acquired it ${waited} later.`,
       `${a} 持锁时宕机，${b} 在 ${waited} 后拿到了锁。`,
     ),
-    explanation: [
-      dead.grant.state.session
-        ? text(
-            `${a}'s lock was an ephemeral znode, so ZooKeeper deleted it when ${a}'s session expired.`,
-            `${a} 的锁是临时节点，会话过期后 ZooKeeper 自动删除了它。`,
-          )
-        : text(
-            `${a} never released the lock, but the lock had a lease (TTL) and expired on its own.`,
-            `${a} 没能释放锁，但锁带有租约（TTL），到期后自动失效。`,
-          ),
-    ],
+    reason: dead.grant.state.session
+      ? text(
+          `${a}'s lock was an ephemeral znode, so ZooKeeper deleted it when ${a}'s session expired.`,
+          `${a} 的锁是临时节点，会话过期后 ZooKeeper 自动删除了它。`,
+        )
+      : text(
+          `${a} never released the lock, but the lock had a lease (TTL) and expired on its own.`,
+          `${a} 没能释放锁，但锁带有租约（TTL），到期后自动失效。`,
+        ),
     decisive: acquiredEvent(next),
-    evidence: [run.faults.findLast(({ target }) => target === a)],
+    evidence: [run.model.faults.findLast(({ target }) => target === a)?.begin],
   };
 }
 
-export function lostResponse(run: LockRun): Finding | undefined {
+export function lostResponse(run: LockRun): Explanation | undefined {
   if (run.masters.length > 0) return undefined;
   const unknown = findUnknownGrants(run.unified, run.key).find((one) => one.completion?.type === 'ok');
   const op = run.verdict.name === 'lost-reply-survived' ? run.verdict.operations[0] : unknown?.op;
-  const holder = run.holders.find(({ invoke }) => invoke.op === op);
-  const lost = commandsOf(run, holder).find(isUnanswered);
+  const holder = holderOf(run, op);
+  const lost = run.model.childrenOf(holder).find(isUnanswered);
   if (!holder || !lost || (unknown && !holder.grant?.state.session && isSelfWait(unknown))) return undefined;
   const [a, command] = [holder.name, commandName(lost.invoke.operation)];
   const nodes = queueOf(run.events, run.key).filter(
@@ -67,7 +64,7 @@ export function lostResponse(run: LockRun): Finding | undefined {
   );
   return {
     consequence: text(`${a} acquired the lock despite a lost response.`, `响应丢了，${a} 仍然拿到了锁。`),
-    explanation: [
+    reason: [
       text(
         `${a}'s ${command} took effect, but the response never arrived.`,
         `${a} 的 ${command} 已经生效，但响应没有送达。`,
@@ -80,7 +77,7 @@ export function lostResponse(run: LockRun): Finding | undefined {
 }
 
 /** A holder kept the lock beyond its first lease. */
-export function renewedLease(run: LockRun): Finding | undefined {
+export function renewedLease(run: LockRun): Explanation | undefined {
   if (run.takeovers.length > 0) return undefined;
   const states = indexStates(run.unified, run.key);
   for (const { name: a, grant, completion, until } of run.holders) {
@@ -97,12 +94,10 @@ export function renewedLease(run: LockRun): Finding | undefined {
         `${a} kept the lock for all ${held} of its slow work.`,
         `${a} 的工作耗时 ${held}，其间一直持有锁。`,
       ),
-      explanation: [
-        text(
-          `The work outlasted the original lease, but ${a}'s watchdog renewed the lease ${formatTimes(renewals.length)}, so no other client could acquire the lock.`,
-          `工作时间超过了最初的租约，但 ${a} 的看门狗续期了 ${renewals.length} 次，别的客户端拿不到锁。`,
-        ),
-      ],
+      reason: text(
+        `The work outlasted the original lease, but ${a}'s watchdog renewed the lease ${formatTimes(renewals.length)}, so no other client could acquire the lock.`,
+        `工作时间超过了最初的租约，但 ${a} 的看门狗续期了 ${renewals.length} 次，别的客户端拿不到锁。`,
+      ),
       decisive: last,
       evidence: [completion],
     };
@@ -110,8 +105,8 @@ export function renewedLease(run: LockRun): Finding | undefined {
   return undefined;
 }
 
-export function stoppedInTime(run: LockRun): Finding | undefined {
-  const stopped = callsOf(run, 'work').find(({ completion }) => completion?.value === false)?.completion;
+export function stoppedInTime(run: LockRun): Explanation | undefined {
+  const stopped = run.model.named('work').find(({ completion }) => completion?.value === false)?.completion;
   const next = stopped && run.holders.find(({ completion }) => completion.time > stopped.time);
   if (run.verdict.name !== 'stopped-in-time' || !stopped || !next) return undefined;
   const [a, b, margin] = [stopped.process, next.name, formatDuration(next.completion.time - stopped.time)];
@@ -120,38 +115,36 @@ export function stoppedInTime(run: LockRun): Finding | undefined {
       `${a} stopped working ${margin} before ${b} acquired the lock.`,
       `${a} 在 ${b} 拿到锁之前 ${margin} 就停止了工作。`,
     ),
-    explanation: [
-      text(
-        `${a} lost contact with ZooKeeper and treated its lock as lost, without waiting to be told that its session had expired.`,
-        `${a} 与 ZooKeeper 失联后就当作锁已丢失，没有等到收到会话过期的通知。`,
-      ),
-    ],
+    reason: text(
+      `${a} lost contact with ZooKeeper and treated its lock as lost, without waiting to be told that its session had expired.`,
+      `${a} 与 ZooKeeper 失联后就当作锁已丢失，没有等到收到会话过期的通知。`,
+    ),
     decisive: stopped,
     evidence: [next.completion],
   };
 }
 
-export function survivingSession(run: LockRun): Finding | undefined {
-  const written = callsOf(run, 'write')[0]?.completion;
-  const drop = run.faults.find(({ fault, target }) => fault === 'sever' && target.startsWith(`${written?.process}>`));
+export function survivingSession(run: LockRun): Explanation | undefined {
+  const written = run.model.named('write')[0]?.completion;
+  const drop = run.model.faults.find(
+    ({ kind, target }) => kind === 'sever' && target.startsWith(`${written?.process}>`),
+  );
   if (run.verdict.name !== 'kept-its-lock' || !written || !drop) return undefined;
   const a = written.process;
   // An update before the drop can only have recorded the fencing token.
-  const stored = run.events.find(
-    (event) => event.type === 'state' && event.owner === a && event.cause === 'update' && event.time > drop.time,
+  const stored = run.model.states.find(
+    ({ owner, cause, time }) => owner === a && cause === 'update' && time > drop.from,
   );
   return {
     consequence: text(
       `${a} kept the lock through a dropped connection and finished its write.`,
       `连接中断过，但 ${a} 保住了锁并完成了写入。`,
     ),
-    explanation: [
-      text(
-        `A ZooKeeper lock belongs to the session, not the connection. ${a} reconnected before the session timed out, so its znode stayed in place.`,
-        `ZooKeeper 的锁属于会话，而不是连接。${a} 在会话超时之前重连成功，所以它的节点一直都在。`,
-      ),
-    ],
+    reason: text(
+      `A ZooKeeper lock belongs to the session, not the connection. ${a} reconnected before the session timed out, so its znode stayed in place.`,
+      `ZooKeeper 的锁属于会话，而不是连接。${a} 在会话超时之前重连成功，所以它的节点一直都在。`,
+    ),
     decisive: stored ?? written,
-    evidence: [drop],
+    evidence: [drop.begin],
   };
 }

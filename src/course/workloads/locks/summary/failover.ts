@@ -1,44 +1,45 @@
 /** Explains how a lock on a replicated Redis survived a failover. */
 import { text } from '../../../../common/protocol/text.ts';
-import { callsOf, commandsOf, type Finding, type LockRun } from './lock-run.ts';
+import type { Explanation } from '../../../summarize-run.ts';
+import type { LockRun } from './lock-run.ts';
 import { registeredWithStore } from './takeovers.ts';
 
 /** A client gave up a lock that no replica had acknowledged. */
-export function unacknowledgedLock(run: LockRun): Finding | undefined {
-  const wait = callsOf(run, 'acquire')
-    .filter(({ completion }) => completion && completion.type !== 'ok')
-    .flatMap((acquire) => commandsOf(run, acquire))
-    .find(({ invoke, completion }) => invoke.operation === 'redis.wait' && completion?.value === 0);
+export function unacknowledgedLock({ model }: LockRun): Explanation | undefined {
+  const failed = model.named('acquire').filter(({ outcome }) => outcome === 'fail' || outcome === 'info');
+  const wait = model
+    .named('redis.wait')
+    .find(({ parent, reply }) => reply === 0 && failed.some(({ op }) => op === parent));
   if (!wait) return undefined;
-  const a = wait.invoke.process;
+  const a = wait.process;
   return {
     consequence: text(
       `${a} gave up an unreplicated lock, so the lock never had two holders.`,
       `${a} 放弃了没有复制成功的锁，因此没有出现两个持有者。`,
     ),
-    explanation: [
-      text(
-        `\`WAIT\` reported that no replica had received ${a}'s lock. ${a} failed the acquisition instead of relying on a lock that a failover would lose.`,
-        `\`WAIT\` 表明没有从库收到 ${a} 的锁。这样的锁在主从切换时会丢失，所以 ${a} 按加锁失败处理。`,
-      ),
-    ],
+    reason: text(
+      `\`WAIT\` reported that no replica had received ${a}'s lock. ${a} failed the acquisition instead of relying on a lock that a failover would lose.`,
+      `\`WAIT\` 表明没有从库收到 ${a} 的锁。这样的锁在主从切换时会丢失，所以 ${a} 按加锁失败处理。`,
+    ),
     decisive: wait.completion,
   };
 }
 
 /** The promoted replica already had the holder's lock. */
-export function replicatedLock(run: LockRun): Finding | undefined {
-  const promotion = run.faults.find(({ fault }) => fault === 'promote');
+export function replicatedLock(run: LockRun): Explanation | undefined {
+  const promotion = run.model.faults.find(({ kind }) => kind === 'promote')?.begin;
   if (!promotion || run.takeovers.length > 0) return undefined;
   const holder = run.holders.find(
     ({ completion, until }) => completion.time < promotion.time && promotion.time < until,
   );
-  const copy = run.states.findLast(({ service, time }) => service === promotion.target && time < promotion.time);
+  const copy = run.model
+    .statesOf(run.key)
+    .findLast(({ service, time }) => service === promotion.target && time < promotion.time);
   if (!holder || copy?.owner !== holder.name) return undefined;
   const a = holder.name;
-  const isConfirmed = commandsOf(run, holder).some(
-    ({ invoke, completion }) => invoke.operation === 'redis.wait' && Number(completion?.value) > 0,
-  );
+  const isConfirmed = run.model
+    .childrenOf(holder)
+    .some(({ name, reply }) => name === 'redis.wait' && Number(reply) > 0);
   const lucky = !isConfirmed && !registeredWithStore(run, holder);
   const flaw = text(
     `Replication is asynchronous and ${a} did not wait for it, so an earlier crash would have lost the lock.`,
@@ -46,7 +47,7 @@ export function replicatedLock(run: LockRun): Finding | undefined {
   );
   return {
     consequence: text(`${a}'s lock survived the failover.`, `主从切换之后，${a} 的锁还在。`),
-    explanation: [
+    reason: [
       text(
         `The lock reached the replica before the replica was promoted, so other clients still had to wait.`,
         `从库在被提升之前已经收到了这把锁，所以别的客户端仍要等待。`,

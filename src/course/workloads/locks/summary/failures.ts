@@ -2,38 +2,36 @@
 
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { type Operation, observerLag } from '../../../../common/run-model/operations.ts';
+import type { RunOperation } from '../../../../common/run-model/model-types.ts';
+import { observerLag, succeeded } from '../../../../common/run-model/operations.ts';
 import { explainResponse } from '../../../../engine/checkers/core/explain-response.ts';
 import { commandName } from '../../../../engine/checkers/core/message-formatting.ts';
-import { acquiredEvent, callsOf, commandsOf, type Finding, type LockRun } from './lock-run.ts';
+import type { Explanation } from '../../../summarize-run.ts';
+import { acquiredEvent, holderOf, type LockRun } from './lock-run.ts';
 import { explainTakeover, isUnfenced, sentWrite } from './takeovers.ts';
 
 /** The first and last operation that the verdict cites. They can be the same. */
-interface Cited {
-  readonly first: Operation;
-  readonly last: Operation;
-}
+type Cited = Readonly<Record<'first' | 'last', RunOperation>>;
 
-export function failure(run: LockRun): Finding | undefined {
-  const { verdict, operations } = run;
-  const all = verdict.operations.flatMap((op) => operations.get(op) ?? []);
+export function failure(run: LockRun): Explanation | undefined {
+  const { verdict, model } = run;
+  const all = verdict.operations.flatMap((op) => model.operations.get(op) ?? []);
   const [first, last] = [all[0], all.at(-1)];
   if (!first || !last) return undefined;
   const cited = { first, last };
   return {
-    consequence: verdict.sentence,
-    explanation: [verdict.cause ?? causeOf(run, cited)],
+    reason: [verdict.cause ?? causeOf(run, cited)],
     decisive: damageOf(run, cited) ?? last.completion ?? last.invoke,
-    evidence: [...all, operations.get(verdict.guilty ?? -1)].map((one) => one?.completion),
-    ...(verdict.name === 'overtaken' ? { evidence: [first.invoke, last.invoke] } : {}),
+    evidence: [...all, model.operations.get(verdict.guilty ?? -1)].map((one) => one?.completion),
+    ...(verdict.name === 'overtaken' ? { evidence: [first, last] } : {}),
     ...(verdict.name === 'stale-write' ? staleWrite(run, cited) : {}),
   };
 }
 
 function damageOf(run: LockRun, { first, last }: Cited): HistoryEvent | undefined {
-  const { events, verdict } = run;
+  const { events, model, verdict } = run;
   const { from, to } = verdict.interval ?? {};
-  const holder = run.holders.find(({ invoke }) => invoke.op === last.invoke.op);
+  const holder = holderOf(run, last.op);
   switch (verdict.name) {
     case 'held-by-two':
       return holder && acquiredEvent(holder, Math.min(to ?? 0, holder.completion.time + observerLag));
@@ -42,17 +40,15 @@ function damageOf(run: LockRun, { first, last }: Cited): HistoryEvent | undefine
     case 'orphan-node':
       return events.find(({ type, time }) => type === 'state' && time === from);
     case 'waited-for-itself':
-      return commandsOf(run, first).find(
-        ({ invoke, completion }) =>
-          invoke.time > last.invoke.time && invoke.key === run.key && completion?.type === 'ok',
-      )?.completion;
+      return model.childrenOf(first).find((one) => one.from > last.from && one.key === run.key && succeeded(one))
+        ?.completion;
     case 'thundering-herd': {
       const start = first.invoke.time;
-      const end = callsOf(run, 'release').find(({ invoke }) => invoke.time > start)?.invoke.time ?? verdict.time;
+      const end = run.model.named('release').find((one) => one.from > start)?.from ?? verdict.time;
       return events.findLast(({ type, time }) => type === 'watch' && time > start && time < end) ?? first.completion;
     }
     case 'lock-without-lease':
-      return run.faults.findLast(({ target }) => target === first.invoke.process);
+      return run.model.faults.findLast(({ target }) => target === first.process)?.begin;
     case 'without-majority':
       return last.completion;
     default:
@@ -61,7 +57,7 @@ function damageOf(run: LockRun, { first, last }: Cited): HistoryEvent | undefine
 }
 
 function causeOf(run: LockRun, { first, last }: Cited): Text | undefined {
-  const [a, b] = [first.invoke.process, last.invoke.process];
+  const [a, b] = [first.process, last.process];
   switch (run.verdict.name) {
     case 'waited-for-itself':
     case 'refused-its-own': {
@@ -82,17 +78,17 @@ function causeOf(run: LockRun, { first, last }: Cited): Text | undefined {
         `${a} 的锁一直没有被删除，而没有租约的锁永远不会过期。`,
       );
     case 'gave-up-its-lock':
-      if (sentWrite(run, first)) return explainResponse(run.operations, first.invoke.op).cause;
+      if (sentWrite(run, first)) return explainResponse(run.model.operations, first.op).cause;
       return text(
         `${a} treated a dropped connection as a lost lock. A ZooKeeper lock lasts until the session expires.`,
         `${a} 把连接中断当成了丢锁。ZooKeeper 的锁在会话过期之前一直有效。`,
       );
     case 'held-by-two':
     case 'never-granted': {
-      const isUngranted = run.holders.some(({ invoke, grant }) => invoke.op === last.invoke.op && !grant);
+      const isUngranted = run.holders.some(({ invoke, grant }) => invoke.op === last.op && !grant);
       if (!isUngranted && run.verdict.name === 'held-by-two') return undefined;
       return (
-        explainResponse(run.operations, last.invoke.op).cause ??
+        explainResponse(run.model.operations, last.op).cause ??
         text(
           `${b}'s acquire returned although no server showed ${b} as the owner.`,
           `没有服务器显示 ${b} 是持有者，${b} 的 acquire 却返回了成功。`,
@@ -105,18 +101,18 @@ function causeOf(run: LockRun, { first, last }: Cited): Text | undefined {
 }
 
 /** Adds how the stale writer lost the lock. The verdict explains only why the store accepted the write. */
-function staleWrite(run: LockRun, { first: newer, last: late }: Cited): Partial<Finding> {
-  const [a, b] = [late.invoke.process, newer.invoke.process];
+function staleWrite(run: LockRun, { first: newer, last: late }: Cited): Partial<Explanation> {
+  const [a, b] = [late.process, newer.process];
   const consequence = text(`${a}'s stale write overwrote ${b}'s write.`, `${a} 的过期写入覆盖了 ${b} 的写入。`);
   const { time } = late.invoke;
   const takeover = run.takeovers.find(
     ({ previous }) => previous.name === a && previous.completion.time <= time && time <= previous.until,
   );
   if (!takeover) return { consequence };
-  const wasInFlight = commandsOf(run, late).every(({ invoke }) => invoke.time < takeover.next.completion.time);
+  const wasInFlight = run.model.childrenOf(late).every(({ invoke }) => invoke.time < takeover.next.completion.time);
   const unfenced = text(
     `${a}'s write ${wasInFlight ? 'was already in flight and ' : ''}carried no fencing token, so the store could not reject it.`,
     `${a} 的写入${wasInFlight ? '已经发出，又' : ''}没有带隔离令牌，存储无从拒绝。`,
   );
-  return { consequence, explanation: [explainTakeover(run, takeover), isUnfenced(run) ? unfenced : run.verdict.cause] };
+  return { consequence, reason: [explainTakeover(run, takeover), isUnfenced(run) ? unfenced : run.verdict.cause] };
 }

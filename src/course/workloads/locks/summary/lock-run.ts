@@ -1,22 +1,14 @@
-/** The facts about a lock run that the summary rules share. */
+/** Derives a lock's holders and takeovers for the summary rules. */
 
-import type { Fault, HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
-import type { Text } from '../../../../common/protocol/text.ts';
+import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
-import {
-  childrenOf,
-  type Operation,
-  type Operations,
-  operationsOf,
-  statesOf,
-} from '../../../../common/run-model/operations.ts';
+import type { Operation } from '../../../../common/run-model/operations.ts';
 import { byLeader } from '../../../../engine/checkers/core/leader-view.ts';
 import { analyzeBelievedHolds } from '../../../../engine/checkers/locks/model/hold-intervals.ts';
 import { withInferredOwners } from '../../../../engine/checkers/locks/model/infer-owners.ts';
 import { type Acquisition, acquisitionsOf } from '../../../../engine/checkers/locks/model/server-grants.ts';
 import { asOneServer } from '../../../../engine/checkers/locks/quorum/majority-view.ts';
 import type { CheckedRun } from '../../../summarize-run.ts';
-import { injectedFaults } from '../../summaries/history-queries.ts';
 
 /** The servers that store the lock, if there are several. */
 export interface LockServers {
@@ -43,39 +35,22 @@ export interface Takeover {
 export interface LockRun extends CheckedRun {
   readonly key: string;
   readonly masters: readonly string[];
-  readonly operations: Operations;
   /** The history as if one server stored the lock. */
   readonly unified: readonly HistoryEvent[];
-  /** The states of the lock's key on all servers. */
-  readonly states: readonly ServerState[];
-  /** The `begin` event of each fault. */
-  readonly faults: readonly Fault[];
   /** In order of acquisition. */
   readonly holders: readonly Holder[];
   readonly takeovers: readonly Takeover[];
 }
 
-/** A rule's account of a run. */
-export interface Finding {
-  readonly consequence: Text;
-  readonly explanation: readonly (Text | undefined)[];
-  readonly decisive: HistoryEvent | undefined;
-  readonly evidence?: readonly (HistoryEvent | undefined)[];
-  readonly lucky?: boolean;
-  /** The takeover that the explanation already covers. */
-  readonly covers?: Takeover;
-}
-
 /** Returns undefined if no client requested a lock. */
-export function readLockRun(run: CheckedRun, { masters = [], replicated = [] }: LockServers): LockRun | undefined {
-  const { events } = run;
-  const operations = operationsOf(events);
-  const key = childrenOf(operations, undefined).find(({ invoke }) => invoke.operation === 'acquire')?.invoke.key;
+export function withHolders(run: CheckedRun, { masters = [], replicated = [] }: LockServers): LockRun | undefined {
+  const { events, model } = run;
+  const key = model.named('acquire')[0]?.key;
   if (key === undefined) return undefined;
   const merged = masters.length > 0 ? asOneServer(events, key, masters) : byLeader(events, replicated);
   const unified = withInferredOwners(merged, key);
   const ends = new Map(analyzeBelievedHolds(events, key).holds.map(({ op, to }) => [op, to]));
-  const releasesOf = operationsByProcess(operations, 'release', key);
+  const releasesOf = operationsByProcess(model.operations, 'release', key);
   const holders = acquisitionsOf(unified, key).map((acquisition): Holder => {
     const { process, op, time } = acquisition.completion;
     return {
@@ -89,17 +64,7 @@ export function readLockRun(run: CheckedRun, { masters = [], replicated = [] }: 
     const next = holders[i + 1];
     return next && next.name !== previous.name && next.completion.time < previous.until ? { previous, next } : [];
   });
-  const faults = injectedFaults(events);
-  return { ...run, key, masters, operations, unified, states: statesOf(events, key), faults, holders, takeovers };
-}
-
-/** Returns the operations with this name that the workload invoked, such as every `write`. */
-export function callsOf({ operations }: LockRun, name: string): Operation[] {
-  return childrenOf(operations, undefined).filter(({ invoke }) => invoke.operation === name);
-}
-
-export function commandsOf({ operations }: LockRun, call: Operation | undefined): readonly Operation[] {
-  return call ? childrenOf(operations, call.invoke.op) : [];
+  return { ...run, key, masters, unified, holders, takeovers };
 }
 
 /**
@@ -109,3 +74,6 @@ export function commandsOf({ operations }: LockRun, call: Operation | undefined)
 export function acquiredEvent({ completion, grant, until }: Holder, before = until): HistoryEvent {
   return grant && grant.state.time > completion.time && grant.state.time < before ? grant.state : completion;
 }
+
+export const holderOf = ({ holders }: LockRun, op: number | undefined): Holder | undefined =>
+  holders.find(({ invoke }) => invoke.op === op);

@@ -4,12 +4,13 @@ import { serverName } from '../../../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
 import { activeFaults, operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
 import { type Operation, observerLag, wasRefused } from '../../../../common/run-model/operations.ts';
+import { sqlOf } from '../../../../common/run-model/sql-commands.ts';
 import { fenceBefore } from '../../../../engine/checkers/locks/fencing/describe-ordered-writes.ts';
 import { fenceOfTurn } from '../../../../engine/checkers/locks/fencing/explain-stale-write.ts';
 import { turnsAtOneServer } from '../../../../engine/checkers/locks/fencing/lock-turns.ts';
-import { sqlOf } from '../../summaries/history-queries.ts';
+import { claim, type Explanation } from '../../../summarize-run.ts';
 import { orderServer, orderStore } from '../protected-store.ts';
-import { commandsOf, type Finding, type Holder, type LockRun, type Takeover } from './lock-run.ts';
+import type { Holder, LockRun, Takeover } from './lock-run.ts';
 
 /** Explains why two clients' bars overlap on the timeline. */
 export function explainTakeover(run: LockRun, takeover: Takeover): Text {
@@ -23,17 +24,17 @@ export function explainTakeover(run: LockRun, takeover: Takeover): Text {
     : text(`${b} acquired the lock before ${a} had finished.`, `${a} 还没结束，${b} 就拿到了锁。`);
 }
 
-function describeFailover({ faults, states }: LockRun, { previous, next }: Takeover): Text | undefined {
+function describeFailover({ model, key }: LockRun, { previous, next }: Takeover): Text | undefined {
   const isBetween = ({ time }: { time: number }): boolean => time > previous.invoke.time && time < next.completion.time;
-  const replica = faults.find((one) => one.fault === 'promote' && isBetween(one))?.target;
+  const replica = model.faults.find(({ kind, begin }) => kind === 'promote' && isBetween(begin))?.target;
   if (!replica || (previous.grant?.leaseEnd ?? 0) <= next.completion.time) return undefined;
   const a = previous.name;
-  if (!states.some((state) => state.service === replica && state.owner === a && isBetween(state)))
+  if (!model.statesOf(key).some((state) => state.service === replica && state.owner === a && isBetween(state)))
     return text(
       `The failover promoted a replica that had not received ${a}'s lock`,
       `从库还没收到 ${a} 的锁就被提升为主库`,
     );
-  return faults.some((one) => one.fault === 'restart-empty' && one.target === replica && isBetween(one))
+  return model.faults.some((one) => one.kind === 'restart-empty' && one.target === replica && isBetween(one.begin))
     ? text(
         `The failover promoted a replica that had lost ${a}'s lock in a restart`,
         `从库重启时丢了 ${a} 的锁，随后被提升为主库`,
@@ -62,12 +63,12 @@ function describeExpiry(run: LockRun, { previous, next }: Takeover): Text | unde
 
 /** Returns whether `acquire` contacted the protected store, which can then identify the current holder. */
 export function registeredWithStore(run: LockRun, holder: Holder): boolean {
-  return commandsOf(run, holder).some(({ invoke }) => invoke.service === orderServer.id);
+  return run.model.childrenOf(holder).some(({ invoke }) => invoke.service === orderServer.id);
 }
 
 /** Returns whether a `write` call tried to change the protected store, as opposed to only reading it. */
 export function sentWrite(run: LockRun, write: Operation): boolean {
-  return commandsOf(run, write).some((one) => /(?<!for\s)\b(update|insert|merge)\b/i.test(sqlOf(one)));
+  return run.model.childrenOf(write).some((one) => sqlOf(one)?.writes.length);
 }
 
 /** Returns whether the history shows no fencing token, either in a client or in the store. */
@@ -79,8 +80,8 @@ export function isUnfenced(run: LockRun): boolean {
 }
 
 /** A former holder's write was rejected by the store, or skipped by the client. */
-export function preventedWrite(run: LockRun): Finding | undefined {
-  const writesOf = operationsByProcess(run.operations, 'write', run.key);
+export function preventedWrite(run: LockRun): Explanation | undefined {
+  const writesOf = operationsByProcess(run.model.operations, 'write', run.key);
   for (const takeover of run.takeovers) {
     const { previous, next } = takeover;
     const write = writesOf(previous.name).find(
@@ -89,14 +90,14 @@ export function preventedWrite(run: LockRun): Finding | undefined {
     );
     if (!write?.completion) continue;
     const a = previous.name;
-    const common = { decisive: write.completion, evidence: [next.completion], covers: takeover };
-    const cause = explainTakeover(run, takeover);
+    const decisive = write.completion;
+    const cause = claim(explainTakeover(run, takeover), next.completion);
     const skipped = text(`${a} lost the lock and skipped its stale write.`, `${a} 丢了锁，并放弃了过期写入。`);
-    if (commandsOf(run, write).some(({ invoke }) => invoke.service === orderServer.id)) {
+    if (run.model.childrenOf(write).some(({ invoke }) => invoke.service === orderServer.id)) {
       const consequence = sentWrite(run, write)
         ? text(`The store rejected ${a}'s stale write.`, `存储拒绝了 ${a} 的过期写入。`)
         : skipped;
-      return { ...common, consequence, explanation: [cause, compareTokens(run, previous, write.completion.time)] };
+      return { decisive, consequence, reason: [cause, compareTokens(run, previous, decisive.time)] };
     }
     const lucky = isUnfenced(run);
     const check = text(`${a} detected the loss before sending its write.`, `${a} 在发出写入之前发现锁已丢失。`);
@@ -105,14 +106,17 @@ export function preventedWrite(run: LockRun): Finding | undefined {
       '但没有隔离令牌，如果写入已经发出，存储仍会接受。',
     );
 
-    return { ...common, lucky, consequence: skipped, explanation: [cause, check, lucky ? flaw : undefined] };
+    return { decisive, lucky, consequence: skipped, reason: [cause, check, lucky ? flaw : undefined] };
   }
   return undefined;
 }
 
 function compareTokens(run: LockRun, holder: Holder, time: number): Text {
   const a = holder.name;
-  const [own, stored] = [fenceOfTurn(run.operations, holder.invoke.op), fenceBefore(run.events, orderStore, time)];
+  const [own, stored] = [
+    fenceOfTurn(run.model.operations, holder.invoke.op),
+    fenceBefore(run.events, orderStore, time),
+  ];
   if (own === undefined || stored === undefined || own >= stored)
     return text(`${a}'s late write left the row unchanged.`, `${a} 迟到的写入没有改动这一行。`);
   return text(
@@ -122,7 +126,7 @@ function compareTokens(run: LockRun, holder: Holder, time: number): Text {
 }
 
 /** A former holder called `release` while its successor held the lock. */
-export function lateRelease(run: LockRun): Finding | undefined {
+export function lateRelease(run: LockRun): Explanation | undefined {
   const takeover = run.takeovers.find(
     ({ previous, next }) => previous.release?.completion && previous.until < next.until,
   );
@@ -131,9 +135,8 @@ export function lateRelease(run: LockRun): Finding | undefined {
   const { previous, next } = takeover;
   const [a, b, gone] = [previous.name, next.name, takeover.next.grant.gone];
   if (gone && gone.at < previous.until) return undefined;
-  const commands = commandsOf(run, previous.release);
-  const common = { decisive: released, evidence: [next.completion], covers: takeover };
-  const cause = explainTakeover(run, takeover);
+  const commands = run.model.childrenOf(previous.release);
+  const cause = claim(explainTakeover(run, takeover), next.completion);
   if (gone && /^del/.test(gone.cause) && gone.at < released.time + observerLag && !commands.every(wasRefused)) {
     // If both clients were releasing the lock, either one may have deleted it.
     if (gone.at >= next.until) return undefined;
@@ -145,16 +148,16 @@ export function lateRelease(run: LockRun): Finding | undefined {
       `${a} deleted ${b}'s lock, but no other client took it.`,
       `${a} 删掉了 ${b} 的锁，好在没有别的客户端趁机拿锁。`,
     );
-    return { ...common, lucky: true, consequence, explanation: [cause, flaw] };
+    return { decisive: released, lucky: true, consequence, reason: [cause, flaw] };
   }
   const wasChecked = commands.at(-1)?.completion?.type === 'ok';
   return {
-    ...common,
+    decisive: released,
     consequence: text(
       `${a} lost the lock, but its late release left ${b}'s lock intact.`,
       `${a} 丢了锁，但它迟到的释放没有误删 ${b} 的锁。`,
     ),
-    explanation: [
+    reason: [
       cause,
       wasChecked
         ? text(

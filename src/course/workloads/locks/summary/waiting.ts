@@ -1,13 +1,14 @@
 /** Explains how waiting clients took turns. */
 
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { wasRefused } from '../../../../common/run-model/operations.ts';
+import { succeeded, wasRefused } from '../../../../common/run-model/operations.ts';
 import { handoversOf, setsWatch } from '../../../../engine/checkers/locks/model/handovers.ts';
 import { queueOf } from '../../../../engine/checkers/locks/model/znode-queue.ts';
-import { acquiredEvent, commandsOf, type Finding, type LockRun } from './lock-run.ts';
+import type { Explanation } from '../../../summarize-run.ts';
+import { acquiredEvent, type LockRun } from './lock-run.ts';
 
 /** A waiter's session ended, and the waiter behind it kept waiting for the holder. */
-export function departedWaiter(run: LockRun): Finding | undefined {
+export function departedWaiter(run: LockRun): Explanation | undefined {
   const nodes = queueOf(run.events, run.key);
   const gone = nodes.find(({ end }) => end === 'closeSession');
   if (!gone?.owner) return undefined;
@@ -19,7 +20,7 @@ export function departedWaiter(run: LockRun): Finding | undefined {
   const woken = run.events.findLast(
     (event) => event.type === 'watch' && event.parent === waiter.invoke.op && event.time < holder.until,
   );
-  const again = woken && commandsOf(run, waiter).find((one) => one.invoke.time > woken.time && setsWatch(one));
+  const again = woken && run.model.childrenOf(waiter).find((one) => one.invoke.time > woken.time && setsWatch(one));
   if (!again) return undefined;
   const [a, c, d] = [holder.name, gone.owner, waiter.name];
   return {
@@ -27,19 +28,17 @@ export function departedWaiter(run: LockRun): Finding | undefined {
       `${c} dropped out of the queue, and ${d} still waited for its turn.`,
       `${c} 中途掉出队列，${d} 没有因此插队。`,
     ),
-    explanation: [
-      text(
-        `${c}'s znode was deleted when its session ended, which woke ${d}. ${d} rechecked the queue instead of assuming that it had the lock, and kept waiting because ${a} was still first.`,
-        `${c} 的会话结束，节点被删除，${d} 因此被唤醒。${d} 没有直接认为自己拿到了锁，而是重新检查队列，发现 ${a} 仍在队首，于是继续等待。`,
-      ),
-    ],
+    reason: text(
+      `${c}'s znode was deleted when its session ended, which woke ${d}. ${d} rechecked the queue instead of assuming that it had the lock, and kept waiting because ${a} was still first.`,
+      `${c} 的会话结束，节点被删除，${d} 因此被唤醒。${d} 没有直接认为自己拿到了锁，而是重新检查队列，发现 ${a} 仍在队首，于是继续等待。`,
+    ),
     decisive: again.completion,
     evidence: [woken],
   };
 }
 
 /** Describes a run in which no more specific protection acted. */
-export function orderlyTurns(run: LockRun): Finding {
+export function orderlyTurns(run: LockRun): Explanation {
   const { verdict, holders } = run;
   const waiter = holders.find(({ invoke }, i) => invoke.time < (holders[i - 1]?.until ?? 0));
   const shown = waiter ?? holders[0];
@@ -47,7 +46,7 @@ export function orderlyTurns(run: LockRun): Finding {
   switch (verdict.name) {
     case 'no-herd': {
       const consequence = text('The lock changed hands without a thundering herd.', '锁依次交接，没有出现惊群。');
-      return { consequence, explanation: [describeWatches(run), verdict.sentence], decisive };
+      return { consequence, reason: [describeWatches(run), verdict.sentence], decisive };
     }
     case 'no-polling': {
       const consequence = text(
@@ -56,9 +55,9 @@ export function orderlyTurns(run: LockRun): Finding {
       );
       return {
         consequence,
-        explanation: [verdict.cause, describeWatches(run), verdict.sentence],
+        reason: [verdict.cause, describeWatches(run), verdict.sentence],
         decisive,
-        evidence: [waiter?.invoke],
+        evidence: [waiter],
       };
     }
     case 'first-come-first-served': {
@@ -66,7 +65,7 @@ export function orderlyTurns(run: LockRun): Finding {
         'The clients acquired the lock in the order they requested it.',
         '各客户端按请求的先后顺序拿到了锁。',
       );
-      const order = run.events.some((event) => event.type === 'state' && event.queue === run.key)
+      const order = run.model.states.some(({ queue }) => queue === run.key)
         ? text(
             'Each client queued with a sequential znode, and the lock passed to the lowest number.',
             '每个客户端用顺序节点排队，锁总是交给序号最小的那个。',
@@ -75,7 +74,7 @@ export function orderlyTurns(run: LockRun): Finding {
             'Each release passed the lock to the longest waiter, so no later request jumped the queue.',
             '每次释放后，锁都交给等得最久的客户端，后来的请求没能插队。',
           );
-      return { consequence, explanation: [order, describeWatches(run)], decisive };
+      return { consequence, reason: [order, describeWatches(run)], decisive };
     }
     default: {
       if (run.takeovers.length > 0) {
@@ -83,21 +82,23 @@ export function orderlyTurns(run: LockRun): Finding {
           'A client lost the lock before it had finished, but no two valid locks overlapped.',
           '有客户端还没结束就丢了锁，但有效的持锁时间没有重叠。',
         );
-        return { consequence, explanation: [], decisive };
+        return { consequence, reason: [], decisive };
       }
-      const faults = run.faults.length === 0 ? text('No fault was injected.', '没有注入故障。') : undefined;
+      const faults = run.model.faults.length === 0 ? text('No fault was injected.', '没有注入故障。') : undefined;
       const turns = waiter
         ? describeExclusion(run)
         : text('No client acquired the lock while another was using it.', '没有客户端在别人用锁期间拿到锁。');
-      return { consequence: verdict.sentence, explanation: [faults, turns], decisive };
+      return { reason: [faults, turns], decisive };
     }
   }
 }
 
 /** Returns undefined unless each waiter that was woken had watched a different znode in the queue. */
-function describeWatches({ events, key, operations }: LockRun): Text | undefined {
+function describeWatches({ events, key, model }: LockRun): Text | undefined {
   const handovers = handoversOf(events, key);
-  const requests = handovers.flatMap(({ woken }) => woken.flatMap(({ request }) => operations.get(request) ?? []));
+  const requests = handovers.flatMap(({ woken }) =>
+    woken.flatMap(({ request }) => model.operations.get(request) ?? []),
+  );
   const watches = requests.filter(setsWatch);
   if (watches.length === 0 || !watches.every(({ invoke }) => invoke.key?.startsWith(`${key}/`))) return undefined;
   if (new Set(watches.map(({ invoke }) => invoke.key)).size < watches.length) return undefined;
@@ -105,8 +106,8 @@ function describeWatches({ events, key, operations }: LockRun): Text | undefined
 }
 
 function describeExclusion(run: LockRun): Text {
-  const refusedSet = [...run.operations.values()].some(
-    (one) => /^redis\.set(nx)?$/.test(one.invoke.operation) && one.completion?.type === 'ok' && wasRefused(one),
+  const refusedSet = run.model.commands.some(
+    (one) => /^redis\.set(nx)?$/.test(one.name) && succeeded(one) && wasRefused(one),
   );
   return refusedSet
     ? text(

@@ -1,8 +1,10 @@
 /** Recognizes consumer flaws from the consumer's statements and the rows that it committed. */
 
 import type { Invoke, ServerState } from '../../../../common/protocol/history.ts';
+import type { Operation } from '../../../../common/run-model/operations.ts';
 import { inSameTransaction } from '../../../../common/run-model/row-changes.ts';
-import { sqlOf } from '../../summaries/history-queries.ts';
+import { analyzeCommand } from '../../../../common/sql/analyze.ts';
+import { mentionsTable } from '../../../../common/sql/predicates.ts';
 import { consumer, type OrderTrace, type TracedRun } from './order-traces.ts';
 
 /** Returns the inbox row that committed together with the order's first deduction. */
@@ -13,16 +15,16 @@ export function inboxRowOf({ inbox }: TracedRun, { withdrawals: [first] }: Order
 /** Returns the flaw in the consumer's deduplication. A consumer that may use other storage for it is not reported. */
 export function inboxFlaw(run: TracedRun, order: OrderTrace): 'absent' | 'separate' | undefined {
   if (order.withdrawals.length === 0 || inboxRowOf(run, order)) return undefined;
-  const mayDeduplicate = [...run.operations.values()].some((command) => {
-    const { process, operation } = command.invoke;
-    if (process !== consumer) return false;
-    const sql = sqlOf(command);
-    if (!sql) return /^redis\.[^x]/.test(operation);
-    if (/\bwithdrawal\b/i.test(sql)) return /\b(select|conflict)\b/i.test(sql);
-    return !/^(begin|commit|rollback|set)\b|\binbox/i.test(sql);
-  });
-  if (mayDeduplicate) return undefined;
+  if (run.model.commands.some((one) => one.process === consumer && mayDeduplicate(one))) return undefined;
   return run.inbox.length > 0 ? 'separate' : 'absent';
+}
+
+function mayDeduplicate({ invoke }: Operation): boolean {
+  const sql = analyzeCommand(invoke);
+  if (!sql.verb) return /^redis\.[^x]/.test(invoke.operation);
+  if (mentionsTable(sql, 'withdrawal'))
+    return sql.statements.some((one) => one.onConflict || one.words.includes('SELECT'));
+  return !sql.step && sql.words[0] !== 'SET' && !/\binbox/i.test(sql.text);
 }
 
 /** Returns the acknowledgment of a message if the consumer sent it before storing anything about the order. */

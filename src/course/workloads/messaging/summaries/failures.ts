@@ -3,8 +3,8 @@
 import { text } from '../../../../common/protocol/text.ts';
 import { writtenAt } from '../../../../common/run-model/row-changes.ts';
 import { formatCount } from '../../../../engine/checkers/core/message-formatting.ts';
+import { checkerCause, type Explanation } from '../../../summarize-run.ts';
 import { rowOf } from '../../services/table-rows.ts';
-import { checkerCause, type Explanation } from '../../summaries/explanation.ts';
 import { earlyAcknowledgment, inboxFlaw } from './consumer-flaws.ts';
 import { faultOn, faultSentence } from './faults.ts';
 import { consumer, isBeforeCommit, type OrderTrace, producer, type TracedRun } from './order-traces.ts';
@@ -13,8 +13,8 @@ import { duplicateOf, interruption, wrongRollback } from './triggers.ts';
 export function explainDuplicate(run: TracedRun, order: OrderTrace): Explanation {
   const [first, second] = order.withdrawals;
   const duplicate = duplicateOf(run, order);
-  if (!duplicate || !first || !second) return { sentences: [checkerCause(run)], decisive: second, evidence: [first] };
-  const fault = faultOn(run.faults, consumer, writtenAt(first), writtenAt(second));
+  if (!duplicate || !first || !second) return { reason: checkerCause(run), decisive: second, evidence: [first] };
+  const fault = faultOn(run.model.faults, consumer, writtenAt(first), writtenAt(second));
   const restart = fault?.fault === 'kill' ? fault : undefined;
   const who = restart ? text(`the restarted ${consumer}`, `重启后的 ${consumer}`) : text(consumer, consumer);
   const reaction = {
@@ -28,7 +28,7 @@ export function explainDuplicate(run: TracedRun, order: OrderTrace): Explanation
     ),
     other: text(`${consumer} treated the duplicate as a new message.`, `${consumer} 把重复消息当成了新消息。`),
   }[inboxFlaw(run, order) ?? 'other'];
-  return { sentences: [duplicate.sentence, reaction], decisive: second, evidence: [...duplicate.evidence, restart] };
+  return { reason: [duplicate, reaction], decisive: second, evidence: [restart] };
 }
 
 export function explainUnwanted(run: TracedRun, order: OrderTrace): Explanation {
@@ -40,15 +40,14 @@ export function explainUnwanted(run: TracedRun, order: OrderTrace): Explanation 
       'A status check still reported the transaction as committed, so the broker delivered the half message.',
       '回查却报告事务已提交，broker 于是投递了半消息。',
     );
-    return { ...events, sentences: [interruption(order), answer] };
+    return { ...events, reason: [interruption(order), answer] };
   }
-  if (release?.process !== producer || !isBeforeCommit(order, release))
-    return { ...events, sentences: [checkerCause(run)] };
+  if (release?.process !== producer || !isBeforeCommit(order, release)) return { ...events, reason: checkerCause(run) };
   const early = text(
     `The message was already ${decision ? 'released' : 'sent'}, and the database rollback could not take it back, so ${consumer} processed it.`,
     `消息已经提前发出，数据库回滚收不回它，${consumer} 照常扣了库存。`,
   );
-  return { ...events, sentences: [interruption(order), early] };
+  return { ...events, reason: [interruption(order), early] };
 }
 
 /** @param broker the process or server that the producer sends messages to */
@@ -60,23 +59,23 @@ export function explainMissing(run: TracedRun, order: OrderTrace, broker: string
   if (rollback) {
     const late = decisions.find(({ commits, event }) => commits && event.time > rollback.event.time);
     const outage = fault && !['stop', 'freeze'].includes(fault.fault) ? fault : undefined;
-    const sentences =
+    const reason =
       outage && outage.time < rollback.event.time
         ? [interruption(order), wrongRollback(order, rollback)]
         : [wrongRollback(order, rollback), outage && interruption(order)];
     const lost = text('The discarded message was never delivered.', '被丢弃的消息再也没有投递。');
-    const evidence = [prepares[0]?.invoke, rollback.check?.event, fault, row, late?.event];
-    return { sentences: [...sentences, lost], decisive: rollback.event, evidence };
+    const evidence = [prepares[0], rollback.check?.event, fault, row, late?.event];
+    return { reason: [...reason, lost], decisive: rollback.event, evidence };
   }
   if (!row || outbox || sends.length + prepares.length > 0)
-    return { sentences: [interruption(order), checkerCause(run)], decisive: row, evidence: [fault, sends[0]?.invoke] };
+    return { reason: [interruption(order), checkerCause(run)], decisive: row, evidence: [fault, sends[0]] };
   const unsent = text(
     'The message was not sent yet, and it was not stored with the order, so nothing could send it later.',
     '消息还没发出，也没有随订单一起保存，之后就无从补发。',
   );
   const last = fault && !isBeforeCommit(order, fault) ? fault : row;
   return {
-    sentences: [interruption(order), unsent],
+    reason: [interruption(order), unsent],
     decisive: last,
     evidence: [row, fault],
     missing: [
@@ -87,40 +86,32 @@ export function explainMissing(run: TracedRun, order: OrderTrace, broker: string
 
 function explainUnprocessed(run: TracedRun, order: OrderTrace): Explanation {
   const { row, outbox, deliveries, statements } = order;
-  const fault = faultOn(run.faults, consumer, deliveries[0]?.time);
+  const fault = faultOn(run.model.faults, consumer, deliveries[0]?.time);
   const acknowledgment = earlyAcknowledgment(order);
   if (acknowledgment) {
     const cause = text(
       'The message was acknowledged before the deduction committed, so the broker never redelivered it.',
       '扣库存还没提交，消息就已经确认了，broker 不会再投递。',
     );
-    return {
-      sentences: [faultSentence(fault), cause],
-      decisive: acknowledgment,
-      evidence: [row, deliveries[0], fault],
-    };
+    return { reason: [faultSentence(fault), cause], decisive: acknowledgment, evidence: [row, deliveries[0]] };
   }
   const message = outbox && rowOf<{ key: string; number: number }>('outbox', outbox);
   const mark = run.inbox.find(({ key }) => key === `inbox/${message ? `${message.key},${message.number}` : order.id}`);
   const again = mark && deliveries.find(({ time }) => time > writtenAt(mark));
   if (!mark || !again)
-    return {
-      sentences: [checkerCause(run)],
-      decisive: deliveries.at(-1),
-      evidence: [row, fault, statements[0]?.invoke],
-    };
-  const between = faultOn(run.faults, consumer, writtenAt(mark), again.time);
+    return { reason: checkerCause(run), decisive: deliveries.at(-1), evidence: [row, fault, statements[0]] };
+  const between = faultOn(run.model.faults, consumer, writtenAt(mark), again.time);
   const cause = text(
     'The inbox row had committed without the deduction, so the redelivered message was skipped as a duplicate.',
     '防重记录已经单独提交，库存却还没扣；重新投递的消息被当成重复消息跳过了。',
   );
-  return { sentences: [faultSentence(between), cause], decisive: mark, evidence: [row, between, again] };
+  return { reason: [faultSentence(between), cause], decisive: mark, evidence: [row, again] };
 }
 
 export function explainUnresolved(run: TracedRun, order: OrderTrace): Explanation {
   const { checks, givenUp, unresolved, prepares, decisions, fault, row } = order;
-  const events = { decisive: givenUp ?? unresolved, evidence: [prepares[0]?.invoke, row, fault, checks[0]?.event] };
-  if (!givenUp || checks.length === 0 || decisions.length > 0) return { ...events, sentences: [checkerCause(run)] };
+  const events = { decisive: givenUp ?? unresolved, evidence: [prepares[0], row, fault, checks[0]?.event] };
+  if (!givenUp || checks.length === 0 || decisions.length > 0) return { ...events, reason: checkerCause(run) };
   const count = formatCount(checks.length, 'status check');
   const neverQueried = checks.every(
     ({ command, statements }) => statements.length === 0 && Object(command.completion?.value).state === 'unknown',
@@ -135,5 +126,5 @@ export function explainUnresolved(run: TracedRun, order: OrderTrace): Explanatio
     'The broker gave up and left the half message undelivered.',
     'broker 放弃了回查，半消息一直悬着。',
   );
-  return { ...events, sentences: [interruption(order), cause, result] };
+  return { ...events, reason: [interruption(order), cause, result] };
 }

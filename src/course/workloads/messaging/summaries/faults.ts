@@ -1,35 +1,16 @@
 /** Finds and describes the fault that interrupted a process. */
-import type { Fault, HistoryEvent } from '../../../../common/protocol/history.ts';
+import type { Fault } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
+import type { FaultInterval } from '../../../../common/run-model/model-types.ts';
+import { type Claim, claim } from '../../../summarize-run.ts';
 
 /** The faults that a summary can name, most disruptive first. */
 const kinds: readonly Fault['fault'][] = ['kill', 'cut', 'hold', 'sever', 'reject', 'freeze', 'stop'];
 
-export interface FaultPeriod {
-  readonly begin: Fault;
-  /** In nanoseconds, or Infinity if the fault was never healed. */
-  readonly end: number;
-}
-
-export function faultPeriods(events: readonly HistoryEvent[]): FaultPeriod[] {
-  const faults = events.filter((event): event is Fault => event.type === 'fault' && kinds.includes(event.fault));
-  return [...Map.groupBy(faults, ({ id }) => id).values()].flatMap(([begin, end]) =>
-    begin ? { begin, end: end?.time ?? Number.POSITIVE_INFINITY } : [],
-  );
-}
-
 /** Returns the most disruptive fault that affected a process or its outgoing links between two times. */
-export function faultOn(
-  faults: readonly FaultPeriod[],
-  process: string,
-  from = 0,
-  to = Number.POSITIVE_INFINITY,
-): Fault | undefined {
-  return faults
-    .flatMap(({ begin, end }) =>
-      begin.target.split('>')[0] === process && begin.time <= to && end >= from ? begin : [],
-    )
-    .sort((a, b) => kinds.indexOf(a.fault) - kinds.indexOf(b.fault))[0];
+export function faultOn(faults: readonly FaultInterval[], process: string, from = 0, to = Infinity): Fault | undefined {
+  const active = faults.filter((one) => one.target.split('>')[0] === process && one.from <= to && one.to >= from);
+  return kinds.flatMap((kind) => active.find((one) => one.kind === kind)?.begin ?? [])[0];
 }
 
 /** Returns a clause that starts with the affected process, such as 'relay crashed'. */
@@ -45,8 +26,8 @@ export function faultClause({ fault, target }: Fault): Text {
 }
 
 /** @param when places the fault, as in 'after the order committed' */
-export function faultSentence(fault: Fault | undefined, when?: Text): Text | undefined {
+export function faultSentence(fault: Fault | undefined, when?: Text): Claim | undefined {
   if (!fault) return undefined;
   const { en, 'zh-cn': zh } = faultClause(fault);
-  return when ? text(`${en} ${when.en}.`, `${when['zh-cn']}，${zh}。`) : text(`${en}.`, `${zh}。`);
+  return claim(when ? text(`${en} ${when.en}.`, `${when['zh-cn']}，${zh}。`) : text(`${en}.`, `${zh}。`), fault);
 }

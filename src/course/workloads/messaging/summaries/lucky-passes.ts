@@ -3,7 +3,7 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
 import { inSameTransaction } from '../../../../common/run-model/row-changes.ts';
-import type { Explanation } from '../../summaries/explanation.ts';
+import type { Explanation } from '../../../summarize-run.ts';
 import { earlyAcknowledgment, inboxFlaw } from './consumer-flaws.ts';
 import { consumer, isBeforeCommit, type OrderTrace, producer, type TracedRun } from './order-traces.ts';
 import { foundNoRow } from './status-checks.ts';
@@ -21,9 +21,9 @@ export function deliveredAfterRollback(_: TracedRun, order: OrderTrace): Explana
   );
   return {
     lucky: true,
-    sentences: [wrongRollback(order, rollback), luck],
+    reason: [wrongRollback(order, rollback), luck],
     decisive: commit.event,
-    evidence: [prepares[0]?.invoke, fault, rollback.check?.event, rollback.event, row, withdrawals[0]],
+    evidence: [prepares[0], fault, rollback.check?.event, rollback.event, row, withdrawals[0]],
   };
 }
 
@@ -40,7 +40,7 @@ export function separateWrites({ orders }: TracedRun, order: OrderTrace): Explan
     : text(`This time, ${producer} did not crash there.`, `这次只是 ${producer} 没有在那里崩溃。`);
   return {
     lucky: true,
-    sentences: [gap.risk, luck],
+    reason: [gap.risk, luck],
     decisive: gap.event,
     evidence: [crashed?.fault, order.row, order.withdrawals[0]],
   };
@@ -79,13 +79,13 @@ export function guessedStatus(_: TracedRun, order: OrderTrace): Explanation | un
   const [decision] = decisions;
   if (!decision?.check || record) return undefined;
   const { check, commits, event } = decision;
-  const found = { lucky: true, decisive: event, evidence: [prepares[0]?.invoke, fault, row, check.event] };
+  const found = { lucky: true, decisive: event, evidence: [prepares[0], fault, row, check.event] };
   if (!commits && !row && foundNoRow(check)) {
     const risk = text(
       'The status check took the missing row as a rollback, which happened to be right. A slow transaction looks the same, and could still commit after its message is discarded.',
       '回查把“查不到记录”当成已回滚，这次碰巧猜对了。慢事务同样查不到，却可能在消息被丢弃之后提交。',
     );
-    return { ...found, sentences: [interruption(order), risk] };
+    return { ...found, reason: [interruption(order), risk] };
   }
   // A RocketMQ producer may poll for the next check before it runs the statements for this one.
   if (check.statements.length > 0 || check.event.operation !== 'call check') return undefined;
@@ -93,7 +93,7 @@ export function guessedStatus(_: TracedRun, order: OrderTrace): Explanation | un
     'The status check was answered without querying the database, and happened to be right. After a restart, memory cannot tell a committed order from a rolled-back one.',
     '回查没查数据库就给出了结论，这次碰巧是对的。重启之后，单靠内存分不清订单是已提交还是已回滚。',
   );
-  return { ...found, sentences: [interruption(order), risk] };
+  return { ...found, reason: [interruption(order), risk] };
 }
 
 /** The consumer would have lost or repeated the deduction if it had crashed at the wrong moment. */
@@ -118,8 +118,8 @@ export function fragileConsumer(run: TracedRun, order: OrderTrace): Explanation 
   const duplicate = duplicateOf(run, order);
   return {
     lucky: true,
-    sentences: [duplicate?.sentence, duplicate && text('That copy was skipped.', '这条重复消息被跳过了。'), risk],
+    reason: [duplicate, duplicate && text('That copy was skipped.', '这条重复消息被跳过了。'), risk],
     decisive: acknowledgment ?? applied,
-    evidence: duplicate?.evidence ?? [order.deliveries[0], applied],
+    evidence: duplicate ? [] : [order.deliveries[0], applied],
   };
 }

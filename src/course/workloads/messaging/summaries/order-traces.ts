@@ -1,18 +1,21 @@
 /** Follows each order from the producer to the consumer, through a Redis stream, the lab's broker or RocketMQ. */
 
 import type { Completion, Fault, Invoke, ServerState } from '../../../../common/protocol/history.ts';
-import { childrenOf, type Operation, type Operations, operationsOf } from '../../../../common/run-model/operations.ts';
+import type { RunOperation } from '../../../../common/run-model/model-types.ts';
+import { endOf, succeeded } from '../../../../common/run-model/operations.ts';
 import { changesOf } from '../../../../common/run-model/row-changes.ts';
+import type { RunModel } from '../../../../common/run-model/run-model.ts';
+import { analyzeCommand } from '../../../../common/sql/analyze.ts';
+import { matchesPhrase } from '../../../../common/sql/predicates.ts';
 import type { CheckedRun } from '../../../summarize-run.ts';
-import { sqlOf } from '../../summaries/history-queries.ts';
 import type { Order } from '../stock-withdrawals.ts';
-import { type FaultPeriod, faultOn, faultPeriods } from './faults.ts';
+import { faultOn } from './faults.ts';
 import { type Decision, decisionsIn, type StatusCheck, statusChecksIn } from './status-checks.ts';
 
 export const [producer, consumer] = ['order-service', 'stock-service'] as const;
 
 export interface OrderTrace extends Order {
-  readonly request: Operation;
+  readonly request: RunOperation;
   /** The fault that hit the producer during the request. */
   readonly fault: Fault | undefined;
   /** The order's row. Undefined if the order never committed. */
@@ -23,9 +26,9 @@ export interface OrderTrace extends Order {
   /** The row that records the transaction's outcome for status checks. */
   readonly record: ServerState | undefined;
   /** The commands that sent an ordinary message. */
-  readonly sends: readonly Operation[];
+  readonly sends: readonly RunOperation[];
   /** The commands that sent a half message. */
-  readonly prepares: readonly Operation[];
+  readonly prepares: readonly RunOperation[];
   readonly checks: readonly StatusCheck[];
   readonly decisions: readonly Decision[];
   /** The state in which the broker stopped checking the half message. */
@@ -34,47 +37,43 @@ export interface OrderTrace extends Order {
   readonly unresolved: ServerState | undefined;
   readonly deliveries: readonly Completion[];
   /** The consumer's statements that mention the order. */
-  readonly statements: readonly Operation[];
+  readonly statements: readonly RunOperation[];
   readonly withdrawals: readonly ServerState[];
   readonly acknowledgment: Invoke | undefined;
 }
 
 export interface TracedRun extends CheckedRun {
-  readonly operations: Operations;
-  readonly faults: readonly FaultPeriod[];
   readonly orders: readonly OrderTrace[];
   /** The rows that mark messages as processed. */
   readonly inbox: readonly ServerState[];
 }
 
-const isSend = ({ invoke }: Operation): boolean =>
-  invoke.operation === 'call send' ||
-  (invoke.operation === 'redis.xadd' && [producer, 'relay'].includes(invoke.process));
-const isPrepare = ({ invoke }: Operation): boolean => /^(call |rocketmq\.)prepare$/.test(invoke.operation);
+const isSend = ({ name, process }: RunOperation): boolean =>
+  name === 'call send' || (name === 'redis.xadd' && [producer, 'relay'].includes(process));
+const isPrepare = ({ name }: RunOperation): boolean => /^(call |rocketmq\.)prepare$/.test(name);
 
 export function traceOrders(run: CheckedRun): TracedRun {
-  const operations = operationsOf(run.events);
-  const faults = faultPeriods(run.events);
-  const requests = childrenOf(operations, undefined).filter(({ invoke }) => invoke.operation === 'order');
-  const changes = changesOf(run.events).map(({ state }) => state);
+  const { events, model } = run;
+  const changes = changesOf(events).map(({ state }) => state);
   const latest = new Map(changes.map((state) => [state.key, state]));
-  const mentions = groupByOrder(requests, operations, changes);
-  const orders = mentions.map(({ request, commands, states }): OrderTrace => {
+  const orders = groupByOrder(model, changes).map(({ request, commands, states }): OrderTrace => {
     const rows = (table: string): ServerState[] => states.filter(({ key }) => key.startsWith(`${table}/`));
-    const consumed = (pattern: RegExp): Operation[] =>
-      commands.filter(({ invoke }) => invoke.process === consumer && pattern.test(invoke.operation));
-    const checks = statusChecksIn(commands, operations);
+    const consumed = (pattern: RegExp): RunOperation[] =>
+      commands.filter(({ process, name }) => process === consumer && pattern.test(name));
+    const checks = statusChecksIn(commands, model);
     // A crash point pauses only the request that reaches it.
-    const own = faults.filter(({ begin: { at } }) => !at || at.parent === request.invoke.op);
+    const own = model.faults.filter(({ at }) => !at || at.parent === request.invoke.op);
     // A producer may respond first and commit the message in the background.
-    const pauses = own.flatMap(({ begin, end }) => (begin.at ? end : []));
-    const until = Math.max(request.completion?.time ?? Number.POSITIVE_INFINITY, ...pauses);
+    const pauses = own.flatMap(({ at, to }) => (at ? to : []));
+    const insert = commands.findLast(
+      (one) => one.parent === request.op && matchesPhrase(analyzeCommand(one.invoke), 'into orders'),
+    );
     return {
       ...(request.invoke.value as Order),
       request,
-      fault: faultOn(own, producer, request.invoke.time, until),
+      fault: faultOn(own, producer, request.from, Math.max(endOf(request), ...pauses)),
       row: rows('orders')[0],
-      commit: commitIn(childrenOf(operations, request.invoke.op), new Set(commands)),
+      commit: insert && model.commitOf(insert)?.invoke,
       outbox: rows('outbox')[0],
       record: rows('message_transaction').at(-1),
       sends: commands.filter(isSend),
@@ -88,52 +87,40 @@ export function traceOrders(run: CheckedRun): TracedRun {
       ),
       statements: consumed(/^postgres\./),
       withdrawals: rows('withdrawal'),
-      acknowledgment: consumed(/\.x?ack$/).find(({ completion }) => completion?.type === 'ok')?.invoke,
+      acknowledgment: consumed(/\.x?ack$/).find(succeeded)?.invoke,
     };
   });
   const inbox = changes.filter(({ key, value }) => key.startsWith('inbox/') && value !== null);
-  return { ...run, operations, faults, orders, inbox };
+  return { ...run, orders, inbox };
 }
 
 interface Mentions {
-  readonly request: Operation;
-  readonly commands: Operation[];
+  readonly request: RunOperation;
+  readonly commands: RunOperation[];
   readonly states: ServerState[];
 }
 
 /** Finds what mentions each order, by the ID of the order, its transaction, its half message or its stream entry. */
-function groupByOrder(requests: readonly Operation[], operations: Operations, changes: ServerState[]): Mentions[] {
-  const all = requests.map((request): Mentions => ({ request, commands: [], states: [] }));
+function groupByOrder(model: RunModel, changes: ServerState[]): Mentions[] {
+  const all = model.named('order').map((request): Mentions => ({ request, commands: [], states: [] }));
   const byId = new Map<unknown, Mentions>(all.map((one) => [(one.request.invoke.value as Order).id, one]));
   const byRequest = new Map<unknown, Mentions>(all.map((one) => [one.request.invoke.op, one]));
   const mentionedIn = (value: unknown): Set<Mentions> =>
     new Set((JSON.stringify(value ?? '').match(/[\w-]+/g) ?? []).flatMap((word) => byId.get(word) ?? []));
-  for (const command of operations.values()) {
-    const { invoke, completion } = command;
-    if (isPrepare(command) || isSend(command)) {
-      const [owner = byRequest.get(invoke.parent)] = mentionedIn(invoke.value);
-      const { transaction, key } = Object(invoke.value);
-      const ids = isPrepare(command) ? [transaction ?? key, Object(completion?.value).half] : [completion?.value];
-      for (const id of ids) if (owner) byId.set(id, owner);
-    }
+  for (const command of model.commands.filter((one) => isPrepare(one) || isSend(one))) {
+    const [owner = byRequest.get(command.parent)] = mentionedIn(command.args);
+    const { transaction, key } = Object(command.args);
+    const ids = isPrepare(command) ? [transaction ?? key, Object(command.reply).half] : [command.reply];
+    for (const id of ids) if (owner) byId.set(id, owner);
   }
-  for (const command of operations.values()) {
-    const { invoke, completion } = command;
-    const isRead = /\.(xread|xrange|xclaim|xautoclaim|receive|check)/.test(invoke.operation);
+  for (const command of model.commands) {
+    const isRead = /\.(xread|xrange|xclaim|xautoclaim|receive|check)/.test(command.name);
     // XAUTOCLAIM also returns a cursor, which is the ID of an entry that it did not deliver.
-    const result = invoke.operation === 'redis.xautoclaim' ? Object(completion?.value)[1] : completion?.value;
-    for (const one of mentionedIn(isRead ? result : invoke.value)) one.commands.push(command);
+    const result = command.name === 'redis.xautoclaim' ? Object(command.reply)[1] : command.reply;
+    for (const one of mentionedIn(isRead ? result : command.args)) one.commands.push(command);
   }
   for (const state of changes) for (const one of mentionedIn(state.value)) one.states.push(state);
   return all;
-}
-
-function commitIn(commands: readonly Operation[], mentioning: ReadonlySet<Operation>): Invoke | undefined {
-  const insert = commands.findLastIndex((one) => mentioning.has(one) && /\binto\s+orders\b/i.test(sqlOf(one)));
-  if (insert < 0) return undefined;
-  const boundary = commands.slice(0, insert).findLast((one) => /^(begin|start|commit)\b/i.test(sqlOf(one)));
-  const isCommit = (one: Operation): boolean => /^commit\b/i.test(sqlOf(one));
-  return (!boundary || isCommit(boundary) ? commands[insert] : commands.slice(insert).find(isCommit))?.invoke;
 }
 
 /** Returns whether the producer had not yet tried to commit the order at the time of an event. */

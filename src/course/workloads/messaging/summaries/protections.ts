@@ -2,8 +2,8 @@
 
 import { type Text, text } from '../../../../common/protocol/text.ts';
 import { inSameTransaction, writtenAt } from '../../../../common/run-model/row-changes.ts';
+import type { Explanation } from '../../../summarize-run.ts';
 import { rowOf } from '../../services/table-rows.ts';
-import type { Explanation } from '../../summaries/explanation.ts';
 import { inboxRowOf } from './consumer-flaws.ts';
 import { faultClause, faultOn, faultSentence } from './faults.ts';
 import { fragileConsumer } from './lucky-passes.ts';
@@ -14,12 +14,11 @@ export function resumedChecks(run: TracedRun, order: OrderTrace): Explanation | 
   const { givenUp, decisions, checks, row, withdrawals } = order;
   const [decision] = decisions;
   if (!givenUp || !decision?.check) return undefined;
-  const resume = [...run.operations.values()].findLast(
-    ({ invoke }) =>
-      invoke.operation.endsWith('resume') && invoke.time > givenUp.time && invoke.time < decision.event.time,
-  )?.invoke;
+  const resume = [...run.model.operations.values()].findLast(
+    ({ name, from }) => name.endsWith('resume') && from > givenUp.time && from < decision.event.time,
+  );
   if (!resume) return undefined;
-  const fault = faultOn(run.faults, producer, givenUp.time, givenUp.time);
+  const fault = faultOn(run.model.faults, producer, givenUp.time, givenUp.time);
   const clause = fault && faultClause(fault);
   const parked = text(
     `${clause ? `${clause.en}, so status` : 'Status'} checks got no result. The broker parked the half message instead of guessing.`,
@@ -31,7 +30,7 @@ export function resumedChecks(run: TracedRun, order: OrderTrace): Explanation | 
     `直到${who['zh-cn']}恢复回查，消息才被${decision.commits ? '投递' : '丢弃'}。`,
   );
   const evidence = [row, fault, checks[0]?.event, givenUp, resume, withdrawals[0]];
-  return { sentences: [parked, resumed], decisive: decision.event, evidence };
+  return { reason: [parked, resumed], decisive: decision.event, evidence };
 }
 
 export function undecidedCheck(run: TracedRun, order: OrderTrace): Explanation | undefined {
@@ -50,7 +49,7 @@ export function undecidedCheck(run: TracedRun, order: OrderTrace): Explanation |
         )
       : text('The message was delivered after the commit.', '订单提交之后，消息才投递。');
   return {
-    sentences: [waited, result, skippedCopy(run, order)],
+    reason: [waited, result, skippedCopy(run, order)],
     decisive: check.event,
     evidence: [fault, row, decision.check?.event, decision.event, withdrawals[0]],
   };
@@ -66,9 +65,9 @@ export function deliveredByCheck(run: TracedRun, order: OrderTrace): Explanation
     'broker 还保存着半消息，于是发起回查，得知事务已提交后投递了消息。',
   );
   return {
-    sentences: [interruption(order), checked, skippedCopy(run, order)],
+    reason: [interruption(order), checked, skippedCopy(run, order)],
     decisive: decision.event,
-    evidence: [prepares[0]?.invoke, row, fault, decision.check.event, withdrawals[0]],
+    evidence: [prepares[0], row, fault, decision.check.event, withdrawals[0]],
   };
 }
 
@@ -89,9 +88,9 @@ export function discardedByCheck(_: TracedRun, order: OrderTrace): Explanation |
   const wasRunning = isRecorded && fault?.fault === 'stop' && (order.request.completion?.time ?? 0) > writtenAt(record);
   const blocked = text('That record stopped the order from committing late.', '这条记录挡住了迟到的订单提交。');
   return {
-    sentences: [interruption(order), checked, wasRunning ? blocked : undefined],
+    reason: [interruption(order), checked, wasRunning ? blocked : undefined],
     decisive: decision.event,
-    evidence: [prepares[0]?.invoke, fault, decision.check.event, record],
+    evidence: [prepares[0], fault, decision.check.event, record],
   };
 }
 
@@ -109,35 +108,30 @@ export function deduplicated(run: TracedRun, order: OrderTrace): Explanation | u
         `${consumer} 扣库存时已在同一个事务里把消息记入防重表，所以跳过了重复消息。`,
       )
     : text(`${consumer} skipped the duplicate.`, `${consumer} 跳过了重复消息。`);
-  const { sentence, evidence } = duplicate;
-  return fragileConsumer(run, order) ?? { sentences: [sentence, skipped], decisive: order.deliveries.at(-1), evidence };
+  return fragileConsumer(run, order) ?? { reason: [duplicate, skipped], decisive: order.deliveries.at(-1) };
 }
 
 export function redelivered(run: TracedRun, order: OrderTrace): Explanation | undefined {
   const [[first, again], [applied]] = [order.deliveries, order.withdrawals];
-  const fault = first && again && faultOn(run.faults, consumer, first.time, again.time);
+  const fault = first && again && faultOn(run.model.faults, consumer, first.time, again.time);
   if (!fault || !applied || writtenAt(applied) < again.time) return undefined;
   const retried = text(
     'The message was still unacknowledged, so it was redelivered and processed.',
     '消息还没有确认，所以被重新投递并处理了。',
   );
-  const sentences = [faultSentence(fault, text('before the deduction committed', '扣库存提交之前')), retried];
-  return fragileConsumer(run, order) ?? { sentences, decisive: again, evidence: [first, fault, applied] };
+  const reason = [faultSentence(fault, text('before the deduction committed', '扣库存提交之前')), retried];
+  return fragileConsumer(run, order) ?? { reason, decisive: again, evidence: [first, fault, applied] };
 }
 
 export function relayed(_: TracedRun, order: OrderTrace): Explanation | undefined {
-  const { row, outbox, sends, fault, withdrawals } = order;
+  const { row, outbox, sends, withdrawals } = order;
   const send = sends.find(({ invoke, completion }) => invoke.process === 'relay' && completion?.type === 'ok');
   if (!row || !outbox || !send || !withdrawals[0] || !inSameTransaction(row, outbox)) return undefined;
   const stored = text(
     'The message was saved in the outbox table in the same transaction as the order, and the relay sent it from there.',
     '消息和订单在同一个事务里写入了本地消息表，随后由 relay 发出。',
   );
-  return {
-    sentences: [interruption(order), stored],
-    decisive: send.invoke,
-    evidence: [row, outbox, fault, withdrawals[0]],
-  };
+  return { reason: [interruption(order), stored], decisive: send, evidence: [row, outbox, withdrawals[0]] };
 }
 
 export function rolledBack({ orders }: TracedRun, order: OrderTrace): Explanation | undefined {
@@ -150,7 +144,7 @@ export function rolledBack({ orders }: TracedRun, order: OrderTrace): Explanatio
           '订单和消息表记录同属一个事务，两者都没有保存，relay 也就无消息可发。',
         )
       : text('No message had been sent, so there was nothing to undo.', '消息还没有发出，没有什么需要撤销。');
-  return { sentences: [interruption(order), nothing], decisive: fault, evidence: [request.invoke] };
+  return { reason: [interruption(order), nothing], decisive: fault, evidence: [request] };
 }
 
 export function committedInOrder(_: TracedRun, order: OrderTrace): Explanation | undefined {
@@ -161,6 +155,6 @@ export function committedInOrder(_: TracedRun, order: OrderTrace): Explanation |
     `The broker held the half message until the order had committed, and delivered it when ${producer} confirmed it.`,
     `broker 先保存半消息，等订单提交、${producer} 确认之后才投递。`,
   );
-  const evidence = [prepares[0]?.invoke, row, fault, withdrawals[0]];
-  return { sentences: [interruption(order), sequence], decisive: decision.event, evidence };
+  const evidence = [prepares[0], row, fault, withdrawals[0]];
+  return { reason: [interruption(order), sequence], decisive: decision.event, evidence };
 }

@@ -1,15 +1,17 @@
 /** Reads the status checks and decisions for a half message, from calls to the lab's broker or RocketMQ commands. */
 
 import type { Completion, Invoke } from '../../../../common/protocol/history.ts';
-import { cachedIndex, childrenOf, type Operation, type Operations } from '../../../../common/run-model/operations.ts';
-import { sqlOf } from '../../summaries/history-queries.ts';
+import type { RunOperation } from '../../../../common/run-model/model-types.ts';
+import type { RunModel } from '../../../../common/run-model/run-model.ts';
+import { rowCountOf, sqlOf } from '../../../../common/run-model/sql-commands.ts';
+import { analyzeCommand } from '../../../../common/sql/analyze.ts';
 
 export interface StatusCheck {
-  readonly command: Operation;
+  readonly command: RunOperation;
   /** The event in which the broker asks. */
   readonly event: Invoke | Completion;
   /** The statements that the producer ran to find the answer. */
-  readonly statements: readonly Operation[];
+  readonly statements: readonly RunOperation[];
 }
 
 /** The producer's instruction to deliver or discard a half message. */
@@ -21,34 +23,27 @@ export interface Decision {
 }
 
 /** A RocketMQ producer polls for checks, so a check's statements are those that follow it in the same loop. */
-const statementsByPoll = cachedIndex((operations) => {
-  const byPoll = new Map<number, Operation[]>();
-  const byLoop = new Map<number | undefined, Operation[]>();
-  for (const command of operations.values()) {
-    const { operation, op, parent } = command.invoke;
-    if (sqlOf(command)) byLoop.get(parent)?.push(command);
-    if (operation !== 'rocketmq.check') continue;
-    const statements: Operation[] = [];
-    byPoll.set(op, statements);
-    byLoop.set(parent, statements);
-  }
-  return byPoll;
-});
+function statementsAfter(model: RunModel, poll: RunOperation): RunOperation[] {
+  const loop = model.childrenOf(poll.parent);
+  const later = loop.slice(loop.indexOf(poll) + 1);
+  const next = later.findIndex(({ name }) => name === poll.name);
+  return later.slice(0, next < 0 ? undefined : next).filter(sqlOf);
+}
 
 /** @param commands the commands that mention one order */
-export function statusChecksIn(commands: readonly Operation[], operations: Operations): StatusCheck[] {
+export function statusChecksIn(commands: readonly RunOperation[], model: RunModel): StatusCheck[] {
   return commands.flatMap((command): StatusCheck[] => {
     const { invoke, completion } = command;
     if (invoke.operation === 'rocketmq.check' && completion)
-      return [{ command, event: completion, statements: statementsByPoll(operations).get(invoke.op) ?? [] }];
+      return [{ command, event: completion, statements: statementsAfter(model, command) }];
     if (invoke.operation !== 'call check') return [];
-    const sent = childrenOf(operations, invoke.op).flatMap((handler) => childrenOf(operations, handler.invoke.op));
+    const sent = model.childrenOf(command).flatMap((handler) => model.childrenOf(handler));
     return [{ command, event: invoke, statements: sent.filter(sqlOf) }];
   });
 }
 
 /** Returns the decisions that are known to have reached the broker, in order. */
-export function decisionsIn(commands: readonly Operation[], checks: readonly StatusCheck[]): Decision[] {
+export function decisionsIn(commands: readonly RunOperation[], checks: readonly StatusCheck[]): Decision[] {
   const answers = checks.flatMap((check): Decision[] => {
     const event = check.command.completion;
     const { state } = Object(event?.value);
@@ -66,6 +61,8 @@ export function decisionsIn(commands: readonly Operation[], checks: readonly Sta
 
 /** Returns whether a check did nothing but look for the order or its transaction record, without a lock, and found none. */
 export function foundNoRow({ statements: [query, ...others] }: StatusCheck): boolean {
-  if (!query || others.length > 0 || Object(query.completion?.value).rowCount !== 0) return false;
-  return /^select\b[^;]*\bfrom\s+(orders|message_transaction)\b/i.test(sqlOf(query)) && !/lock/i.test(sqlOf(query));
+  if (!query || others.length > 0 || rowCountOf(query) !== 0) return false;
+  const { words, reads, text: sql } = analyzeCommand(query.invoke);
+  const readsOutcome = reads.includes('orders') || reads.includes('message_transaction');
+  return words[0] === 'SELECT' && readsOutcome && !/lock/i.test(sql);
 }

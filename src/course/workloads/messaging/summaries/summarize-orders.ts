@@ -1,22 +1,21 @@
 /** Summarizes a run in which each committed order must cause exactly one stock deduction. */
 
-import type { ComparedValue, RunSummary } from '../../../../common/protocol/run-summary.ts';
+import type { ComparedValue } from '../../../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { statesOf } from '../../../../common/run-model/operations.ts';
 import { formatCount, formatTimes } from '../../../../engine/checkers/core/message-formatting.ts';
+import { type Explanation, firstMatch, type Rule } from '../../../summarize-run.ts';
 import { rowOf } from '../../services/table-rows.ts';
 import { compared, none } from '../../summaries/compared-values.ts';
 import { orderName } from '../../summaries/customer-orders.ts';
-import { type Explanation, toSummary } from '../../summaries/explanation.ts';
 import { explainDuplicate, explainMissing, explainUnresolved, explainUnwanted } from './failures.ts';
 import { deliveredAfterRollback, fragileConsumer, guessedStatus, separateWrites } from './lucky-passes.ts';
 import type { OrderTrace, TracedRun } from './order-traces.ts';
 import * as protections from './protections.ts';
 
-type Rule = (run: TracedRun, order: OrderTrace) => Explanation | undefined;
+type OrderRule = Rule<TracedRun, OrderTrace>;
 
 const afterFault =
-  (rule: Rule): Rule =>
+  (rule: OrderRule): OrderRule =>
   (run, order) =>
     order.fault && rule(run, order);
 
@@ -24,7 +23,7 @@ const afterFault =
  * The first rule that applies to any order explains a passing run. A consumer's flaw does not make a run lucky if the
  * run tested only the producer.
  */
-const passRules: readonly Rule[] = [
+const passRules: readonly OrderRule[] = [
   deliveredAfterRollback,
   separateWrites,
   guessedStatus,
@@ -44,16 +43,10 @@ const passRules: readonly Rule[] = [
 ];
 
 /** @param broker the process or server that the producer sends messages to */
-export function summarizeOrders(run: TracedRun, broker: string): RunSummary | undefined {
-  const summarize = (rule: Rule): RunSummary | undefined => {
-    for (const order of run.orders) {
-      const explanation = rule(run, order);
-      if (explanation) return toSummary(consequenceOf(order, explanation), explanation, valuesOf(run, order));
-    }
-    return undefined;
-  };
-  if (run.verdict.outcome === 'violated') return summarize((_, order) => explainFailure(run, order, broker));
-  return passRules.reduce<RunSummary | undefined>((found, rule) => found ?? summarize(rule), undefined);
+export function summarizeOrders(run: TracedRun, broker: string): Explanation | undefined {
+  const failure: OrderRule = (_, order) => explainFailure(run, order, broker);
+  const found = firstMatch(run, run.verdict.outcome === 'violated' ? [failure] : passRules, run.orders);
+  return found && { ...found, consequence: consequenceOf(found.subject, found), values: valuesOf(run, found.subject) };
 }
 
 /** Returns undefined unless the verdict is about this order. */
@@ -98,20 +91,14 @@ function valuesOf(run: TracedRun, order: OrderTrace): ComparedValue[] {
 }
 
 /** Returns no row if the lab does not observe the stock, or if an order for another item may hold up messages. */
-function stockOf({ events, orders, verdict }: TracedRun, { id, item }: OrderTrace): ComparedValue[] {
-  const levels = statesOf(events, `stock/${item}`).map(
-    (state) => rowOf<{ quantity: number }>('stock', state)?.quantity,
-  );
+function stockOf({ model, orders, verdict }: TracedRun, { id, item }: OrderTrace): ComparedValue[] {
+  const levels = model.statesOf(`stock/${item}`).map((state) => rowOf<{ quantity: number }>('stock', state)?.quantity);
   const [before, after] = [levels[0], levels.at(-1)];
   if (before === undefined || after === undefined || orders.some((order) => order.item !== item)) return [];
   const placed = orders.filter(({ row }) => row);
   const label = text(`Stock (${formatCount(placed.length, 'order')} placed)`, `库存（共下单 ${placed.length} 笔）`);
-  const value = compared(
-    label,
-    before,
-    after,
-    placed.reduce((left, { quantity }) => left - quantity, before),
-  );
+  const expected = placed.reduce((left, { quantity }) => left - quantity, before);
+  const value = compared(label, before, after, expected);
   // The checker counts deductions, and does not compare quantities.
   if (value.wrong && verdict.outcome === 'holds') return [];
   const others = orders.filter((one) => one.id !== id && one.withdrawals.length !== (one.row ? 1 : 0)).length;

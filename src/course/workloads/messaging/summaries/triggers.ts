@@ -1,15 +1,15 @@
 /** Describes what put an order at risk. Passing and failing runs share these sentences. */
 
-import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
 import { writtenAt } from '../../../../common/run-model/row-changes.ts';
 import { formatTimes } from '../../../../engine/checkers/core/message-formatting.ts';
+import { type Claim, claim, type Evidence } from '../../../summarize-run.ts';
 import { faultClause, faultOn, faultSentence } from './faults.ts';
 import { consumer, isBeforeCommit, type OrderTrace, producer, type TracedRun } from './order-traces.ts';
 import { type Decision, foundNoRow } from './status-checks.ts';
 
 /** Describes the fault that hit the producer, if any. */
-export function interruption(order: OrderTrace): Text | undefined {
+export function interruption(order: OrderTrace): Claim | undefined {
   const { fault, row, commit } = order;
   if (fault && isBeforeCommit(order, fault))
     return faultSentence(fault, text('before committing the order', '订单提交之前'));
@@ -30,23 +30,16 @@ export function wrongRollback(order: OrderTrace, { check }: Decision): Text {
     : text(`A ${en}, although the order had committed.`, `订单已经提交，${zh}。`);
 }
 
-export interface Duplicate {
-  readonly sentence: Text;
-  readonly evidence: readonly (HistoryEvent | undefined)[];
-}
-
 /** Explains why the consumer got another copy of a message that took effect. Returns undefined if it got none. */
-export function duplicateOf({ faults }: TracedRun, order: OrderTrace): Duplicate | undefined {
+export function duplicateOf({ model }: TracedRun, order: OrderTrace): Claim | undefined {
   const { sends, decisions, deliveries, withdrawals, acknowledgment } = order;
   const [[applied], again] = [withdrawals, deliveries.at(-1)];
   if (!applied || !again || deliveries.length < 2) return undefined;
-  const because = (en: string, zh: string, ...evidence: Duplicate['evidence']): Duplicate => ({
-    sentence: text(en, zh),
-    evidence: [...evidence, applied, again],
-  });
+  const because = (en: string, zh: string, ...cited: Evidence[]): Claim =>
+    claim(text(en, zh), ...cited, applied, again);
   const [first, second] = sends.flatMap(({ invoke, completion }) => (completion?.type === 'ok' ? invoke : []));
   if (first && second) {
-    const fault = faultOn(faults, first.process, first.time, second.time);
+    const fault = faultOn(model.faults, first.process, first.time, second.time);
     if (first.process !== 'relay' || fault?.fault !== 'kill')
       return because(`${second.process} sent the message again.`, `${second.process} 重复发送了消息。`, first, second);
     const en = 'The relay crashed before marking the outbox row as sent, so it sent the message again.';
@@ -60,7 +53,7 @@ export function duplicateOf({ faults }: TracedRun, order: OrderTrace): Duplicate
     return because(en, zh, order.fault, asked.event, own.event);
   }
   if (again.time < writtenAt(applied)) return undefined;
-  const fault = faultOn(faults, consumer, writtenAt(applied), again.time);
+  const fault = faultOn(model.faults, consumer, writtenAt(applied), again.time);
   if (!fault || (acknowledgment && acknowledgment.time < again.time))
     return because('The message was delivered again.', '消息被重复投递了。', deliveries[0]);
   const clause = faultClause(fault);

@@ -1,15 +1,8 @@
-/** Reads a run's orders, rows and faults for the summaries of the bookshop labs. */
+/** The orders of a bookshop lab, and the faults that affected them. */
 
-import type { Fault, ServerState } from '../../../../common/protocol/history.ts';
+import type { Fault } from '../../../../common/protocol/history.ts';
 import { formatMoney } from '../../../../common/protocol/money.ts';
-import {
-  childrenOf,
-  type Operation,
-  type Operations,
-  operationsOf,
-  succeeded,
-} from '../../../../common/run-model/operations.ts';
-import { type Change, changesOf } from '../../../../common/run-model/row-changes.ts';
+import { endOf, type Operation, succeeded } from '../../../../common/run-model/operations.ts';
 import {
   type TransactionOutcome,
   type Transactions,
@@ -17,7 +10,6 @@ import {
 } from '../../../../engine/checkers/transactions/atomicity.ts';
 import type { CheckedRun } from '../../../summarize-run.ts';
 import { customerName } from '../../summaries/customer-orders.ts';
-import { injectedFaults } from '../../summaries/history-queries.ts';
 import type { ShopOrder } from '../order-inputs.ts';
 
 export interface Order extends ShopOrder, TransactionOutcome {
@@ -27,41 +19,25 @@ export interface Order extends ShopOrder, TransactionOutcome {
   readonly buyer: string;
   /** The formatted amount. */
   readonly price: string;
+  /** The final `status` column, or undefined if the order has no row. */
+  readonly status: string | undefined;
+  /** The faults that killed and paused the coordinator during the request. */
+  readonly crash: Fault | undefined;
+  readonly pause: Fault | undefined;
 }
 
-export interface OrderRun extends CheckedRun {
-  readonly operations: Operations;
-  readonly orders: readonly Order[];
-  readonly changes: readonly Change[];
-  /** The reported states of each row, by key. */
-  readonly states: ReadonlyMap<string, readonly ServerState[]>;
-  /** The `begin` event of each fault. */
-  readonly faults: readonly Fault[];
-  readonly recoveries: readonly Operation[];
-}
+export type OrderRun<O extends Order = Order> = CheckedRun & { readonly orders: readonly O[] };
 
-export function readOrderRun({ events, verdict }: CheckedRun, transactions: Transactions): OrderRun {
-  const operations = operationsOf(events);
-  const orders = transactionOutcomes(events, transactions).flatMap((outcome): Order[] => {
+export function ordersOf(run: CheckedRun, transactions: Transactions): Order[] {
+  return transactionOutcomes(run.events, transactions).flatMap((outcome) => {
     const request = outcome.asked.at(-1);
     if (!request) return [];
     const input = request.invoke.value as ShopOrder;
-    const buyer = customerName(input.customer);
-    return [{ ...input, ...outcome, request, buyer, price: formatMoney(input.amount) }];
+    const [buyer, price] = [customerName(input.customer), formatMoney(input.amount)];
+    const [crash, pause] = [crashDuring(run, request), pauseDuring(run, request)];
+    const { status } = JSON.parse(run.model.statesOf(`orders/${input.id}`).at(-1)?.value ?? '{}');
+    return { ...input, ...outcome, request, buyer, price, status, crash, pause };
   });
-  return {
-    events,
-    verdict,
-    operations,
-    orders,
-    changes: changesOf(events),
-    states: Map.groupBy(
-      events.filter((event) => event.type === 'state'),
-      ({ key }) => key,
-    ),
-    faults: injectedFaults(events),
-    recoveries: childrenOf(operations, undefined).filter(({ invoke }) => invoke.operation === 'recover'),
-  };
 }
 
 /** Returns a numeric column of a row in JSON form, or 0 if there is no such row. */
@@ -69,23 +45,19 @@ export function numberIn(row: string | null | undefined, column: string): number
   return Number(JSON.parse(row ?? '{}')[column] ?? 0);
 }
 
-/** Returns the order's final `status` column, or undefined if the order has no row. */
-export function statusOf({ states }: OrderRun, { id }: Order): string | undefined {
-  return JSON.parse(states.get(`orders/${id}`)?.at(-1)?.value ?? '{}').status;
-}
-
 /** Returns whether the order took effect in the orders database, in which case the customer owes its amount. */
 export const isPlaced = ({ done }: Order): boolean => done.includes('orders');
 export const isPaid = ({ done }: Order): boolean => done.includes('accounts');
-export const endOf = ({ completion }: Operation): number => completion?.time ?? Number.POSITIVE_INFINITY;
 
 /** Returns the faults that began while an operation was running. */
-export function faultsDuring({ faults }: OrderRun, operation: Operation): Fault[] {
-  return faults.filter(({ time }) => time >= operation.invoke.time && time <= endOf(operation));
+export function faultsDuring({ model }: CheckedRun, operation: Operation): Fault[] {
+  return model.faults.flatMap(({ from, begin }) =>
+    from >= operation.invoke.time && from <= endOf(operation) ? begin : [],
+  );
 }
 
 /** Returns the fault that killed a process before it could finish an operation. */
-export function crashDuring(run: OrderRun, operation: Operation): Fault | undefined {
+export function crashDuring(run: CheckedRun, operation: Operation): Fault | undefined {
   if (succeeded(operation)) return undefined;
   return faultsDuring(run, operation).find(
     ({ fault, target }) => fault === 'kill' && target === operation.invoke.process,
@@ -93,7 +65,7 @@ export function crashDuring(run: OrderRun, operation: Operation): Fault | undefi
 }
 
 /** Returns the last fault that paused a process during an operation. */
-export function pauseDuring(run: OrderRun, operation: Operation): Fault | undefined {
+export function pauseDuring(run: CheckedRun, operation: Operation): Fault | undefined {
   const { op, process } = operation.invoke;
   return faultsDuring(run, operation).findLast(
     ({ fault, target, at }) => at?.parent === op || (fault === 'freeze' && target === process),
@@ -101,12 +73,12 @@ export function pauseDuring(run: OrderRun, operation: Operation): Fault | undefi
 }
 
 /** Returns the last fault that disrupted the called service, or one of its links, during a call. */
-export function disruptionOf(run: OrderRun, call: Operation): Fault | undefined {
+export function disruptionOf(run: CheckedRun, call: Operation): Fault | undefined {
   const faults = faultsDuring(run, call).filter(({ target }) => target.split('>').includes(call.invoke.service ?? ''));
   return faults.find(({ fault }) => fault === 'kill') ?? faults.at(-1);
 }
 
 /** Returns the first recovery that started after `time` and completed. */
-export function recoveryAfter({ recoveries }: OrderRun, time: number): Operation | undefined {
-  return recoveries.find((recovery) => recovery.invoke.time > time && succeeded(recovery));
+export function recoveryAfter({ model }: CheckedRun, time: number): Operation | undefined {
+  return model.named('recover').find((recovery) => recovery.invoke.time > time && succeeded(recovery));
 }

@@ -1,53 +1,54 @@
-/** Assembles a summary, and describes the results that all bookshop labs have in common. */
+/** Summarizes the runs of the bookshop labs, and describes the results that they have in common. */
 
 import { formatMoney } from '../../../../common/protocol/money.ts';
-import type { ComparedValue, RunSummary } from '../../../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { childrenOf } from '../../../../common/run-model/operations.ts';
 import { formatCount } from '../../../../engine/checkers/core/message-formatting.ts';
 import { firstNonAtomic } from '../../../../engine/checkers/transactions/atomicity.ts';
+import {
+  type CheckedRun,
+  type Claim,
+  type Explanation,
+  firstMatch,
+  type Rule,
+  type Summarizer,
+} from '../../../summarize-run.ts';
 import { totalOf } from '../../summaries/customer-orders.ts';
-import { type Explanation, toSummary } from '../../summaries/explanation.ts';
 import { isPaid, type Order, type OrderRun } from './order-run.ts';
-import type { OutcomeNames } from './order-values.ts';
+import { type OrderTable, type OutcomeNames, orderTable } from './order-values.ts';
 
-/** The reason for a run's result, with the events that support it. */
-export interface Finding extends Omit<Explanation, 'sentences'> {
-  readonly order: Order;
-  readonly explanation: Text;
+/** The parts of a summary that depend on the lab's protocol. */
+interface OrderLab<O extends Order> extends OrderTable<O> {
+  ordersOf(run: CheckedRun): O[];
+  readonly protections: readonly Rule<OrderRun<O>, O>[];
+  failureRules(run: OrderRun<O>, order: O): readonly Rule<OrderRun<O>, O>[];
+  /** Finds the order that one of the lab's own checks rejected. */
+  blamedOrder(run: OrderRun<O>): O | undefined;
+  describeDamage(run: OrderRun<O>, order: O): Claim | undefined;
+  /** By default, a passing run is described by what the customer paid. */
+  describeSuccess?(order: O): Text | undefined;
 }
 
-/** Explains an order's result, or returns undefined if the history does not match the rule. */
-export type Rule<Run> = (run: Run, order: Order) => Finding | undefined;
-
-/** Applies the first rule that matches any of the orders. */
-export function firstFinding<Run extends OrderRun>(
-  run: Run,
-  rules: readonly Rule<Run>[],
-  orders: readonly Order[] = run.orders,
-): Finding | undefined {
-  for (const rule of rules) {
-    for (const order of orders) {
-      const finding = rule(run, order);
-      if (finding) return finding;
-    }
-  }
-  return undefined;
-}
-
-/** Returns undefined if the values disagree with the verdict, as when a search accepts an order that is in progress. */
-export function buildSummary(
-  { verdict }: OrderRun,
-  consequence: Text | undefined,
-  finding: Finding,
-  values: ComparedValue[],
-): RunSummary | undefined {
-  if (!consequence || values.some(({ wrong }) => wrong) !== (verdict.outcome === 'violated')) return undefined;
-  return toSummary(consequence, { ...finding, sentences: [finding.explanation] }, values);
+export function orderSummarizer<O extends Order>(lab: OrderLab<O>): Summarizer {
+  return (checked) => {
+    const run = { ...checked, orders: lab.ordersOf(checked) };
+    const failed = run.verdict.outcome === 'violated';
+    const blamed = failed ? (citedOrder(run) ?? lab.blamedOrder(run)) : undefined;
+    const found = failed
+      ? blamed && firstMatch(run, [...lab.failureRules(run, blamed), checkerExplanation], [blamed])
+      : firstMatch(run, lab.protections, run.orders);
+    if (!found) return undefined;
+    const order = found.subject;
+    const consequence = failed
+      ? (wrongResponse(run, order) ?? lab.describeDamage(run, order))
+      : (lab.describeSuccess?.(order) ?? correctPayments(run, order, lab.names));
+    const values = orderTable(run, order, lab, found);
+    // The values disagree with the verdict if, for example, a search accepts an order that is in progress.
+    return consequence && values.some(({ wrong }) => wrong) === failed ? { consequence, ...found, values } : undefined;
+  };
 }
 
 /** Returns the order that failed the atomicity check or was refused needlessly. */
-export function citedOrder({ orders, verdict }: OrderRun): Order | undefined {
+function citedOrder<O extends Order>({ orders, verdict }: OrderRun<O>): O | undefined {
   if (verdict.name === 'needless-refusal')
     return orders.find(({ request }) => verdict.operations.includes(request.invoke.op));
   return ['half-done', 'false-success', 'false-refusal'].includes(verdict.name ?? '')
@@ -56,19 +57,18 @@ export function citedOrder({ orders, verdict }: OrderRun): Order | undefined {
 }
 
 /** Uses the checker's explanation for a result that no rule matches. */
-export function checkerFinding({ verdict, operations }: OrderRun, order: Order): Finding {
+function checkerExplanation({ verdict, model }: OrderRun, order: Order): Explanation {
   const { invoke, completion } = order.request;
-  const sentNothing = order.said && childrenOf(operations, invoke.op).length === 0;
-  const explanation = sentNothing
+  const sentNothing = order.said && model.childrenOf(order.request).length === 0;
+  const reason = sentNothing
     ? text(
         `The coordinator responded to ${order.id} without contacting any participant.`,
         `协调者没有联系任何参与者，就返回了 ${order.id} 的结果。`,
       )
     : (verdict.cause ?? verdict.sentence);
   return {
-    order,
-    explanation,
-    decisive: operations.get(verdict.guilty ?? -1)?.invoke ?? completion ?? invoke,
+    reason,
+    decisive: model.operations.get(verdict.guilty ?? -1)?.invoke ?? completion ?? invoke,
     evidence: [completion],
   };
 }
@@ -97,7 +97,7 @@ export function wrongResponse({ verdict }: OrderRun, { id, buyer }: Order): Text
 }
 
 /** Describes what the customer paid in a passing run. */
-export function correctPayments(run: OrderRun, { id, customer, buyer }: Order, { done, refused }: OutcomeNames): Text {
+function correctPayments(run: OrderRun, { id, customer, buyer }: Order, { done, refused }: OutcomeNames): Text {
   const orders = run.orders.filter((order) => order.customer === customer);
   const paid = orders.filter(isPaid);
   const [total, unpaid] = [formatMoney(totalOf(paid)), orders.length - paid.length];

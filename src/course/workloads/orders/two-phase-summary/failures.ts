@@ -3,16 +3,23 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import type { MissingCall } from '../../../../common/protocol/run-summary.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import { childrenOf, type Operation, succeeded } from '../../../../common/run-model/operations.ts';
-import { formatList, joinSentences } from '../../../../engine/checkers/core/message-formatting.ts';
-import { sqlOf } from '../../summaries/history-queries.ts';
-import { crashDuring, endOf, type Order, pauseDuring, recoveryAfter } from '../summary/order-run.ts';
-import type { Rule } from '../summary/order-summary.ts';
-import { describeCrash, describeVeto, invokesOf, isKill, isUnknownXid, type TwoPhaseRun } from './two-phase-run.ts';
+import { endOf, type Operation, succeeded } from '../../../../common/run-model/operations.ts';
+import { sqlOf } from '../../../../common/run-model/sql-commands.ts';
+import { formatList } from '../../../../engine/checkers/core/message-formatting.ts';
+import { recoveryAfter } from '../summary/order-run.ts';
+import {
+  describeCrash,
+  describeVeto,
+  isKill,
+  isUnknownXid,
+  type TwoPhaseOrder,
+  type TwoPhaseRule,
+  type TwoPhaseRun,
+} from './two-phase-run.ts';
 
 /** Returns a missing call for each prepared branch, or none if any process tried to end one of them. */
-function missingEndings(run: TwoPhaseRun, order: Order, from: string, after: HistoryEvent): MissingCall[] {
-  const { prepares, endings, inDoubt, decision } = run.progressOf(order);
+function missingEndings(order: TwoPhaseOrder, from: string, after: HistoryEvent): MissingCall[] {
+  const { prepares, endings, inDoubt, decision } = order;
   if (inDoubt.some(({ service }) => endings.some(({ invoke }) => invoke.service === service))) return [];
   const action = order.done.length > 0 || decision?.outcome === 'commit' ? 'COMMIT' : 'ROLLBACK';
   const verb = prepares[0]?.verb.startsWith('XA') ? `XA ${action}` : `${action} PREPARED`;
@@ -20,41 +27,34 @@ function missingEndings(run: TwoPhaseRun, order: Order, from: string, after: His
 }
 
 /** Returns whether an operation tried to log an outcome, possibly under a key or in a table that is not recognized. */
-function triedToLog({ operations }: TwoPhaseRun, by: Operation | undefined, outcome: 'commit' | 'abort'): boolean {
-  const commands = by ? childrenOf(operations, by.invoke.op) : [];
-  return commands.some((one) => /\b(insert|update)\b/i.test(sqlOf(one)) && String(one.invoke.value).includes(outcome));
+function triedToLog({ model }: TwoPhaseRun, by: Operation | undefined, outcome: 'commit' | 'abort'): boolean {
+  return model.childrenOf(by).some((one) => sqlOf(one)?.writes.length && String(one.args).includes(outcome));
 }
 
-const ownedByConnection: Rule<TwoPhaseRun> = (run, order) => {
-  const { prepares, endings, inDoubt, blocked } = run.progressOf(order);
-  const service = blocked?.wait.over === false ? blocked.wait.service : inDoubt[0]?.service;
-  const refused = endings.find((one) => one.recovery && one.invoke.service === service && isUnknownXid(one));
-  const pause = pauseDuring(run, order.request);
-  if (!service || !refused?.completion || !pause || endOf(order.request) < refused.invoke.time) return undefined;
-  if ([...run.operations.values()].some((one) => one.invoke.service === service && isKill(one))) return undefined;
+const ownedByConnection: TwoPhaseRule = (run, { prepares, endings, inDoubt, blocked, pause, request }) => {
+  const service = blocked?.over === false ? blocked.service : inDoubt[0]?.service;
+  const refused = endings.find((one) => one.recovery && one.service === service && isUnknownXid(one));
+  if (!service || !refused?.completion || !pause || endOf(request) < refused.invoke.time) return undefined;
+  if (run.model.commands.some((one) => one.service === service && isKill(one))) return undefined;
   return {
-    order,
-    explanation: text(
+    reason: text(
       `The coordinator hung after \`XA PREPARE\`, and its open connection still owns the branch. Recovery's \`${refused.verb}\` therefore failed with \`Unknown XID\`, and recovery never killed that connection to release the branch.`,
       `协调者在 \`XA PREPARE\` 之后卡住，它的连接仍占着分支，所以恢复流程的 \`${refused.verb}\` 报错 \`Unknown XID\`。恢复流程始终没有杀掉该连接来释放分支。`,
     ),
     decisive: refused.completion,
-    evidence: [...invokesOf(prepares), pause, blocked?.event, refused.invoke],
-    missing: [
-      { from: refused.invoke.process, to: service, label: text('KILL', 'KILL'), after: refused.completion.index },
-    ],
+    evidence: [...prepares, pause, blocked?.event, refused],
+    missing: [{ from: refused.process, to: service, label: text('KILL', 'KILL'), after: refused.completion.index }],
   };
 };
 
-const forgottenAfterCrash: Rule<TwoPhaseRun> = (run, order) => {
-  const crash = crashDuring(run, order.request);
+const forgottenAfterCrash: TwoPhaseRule = (run, order) => {
+  const { prepares, endings, blocked, crash } = order;
   const recovery = crash && recoveryAfter(run, crash.time);
   if (!crash || !recovery?.completion) return undefined;
-  const missing = missingEndings(run, order, recovery.invoke.process, recovery.completion);
+  const missing = missingEndings(order, recovery.invoke.process, recovery.completion);
   if (missing.length === 0) return undefined;
-  const { prepares, endings, blocked } = run.progressOf(order);
   const reaction =
-    childrenOf(run.operations, recovery.invoke.op).length === 0
+    run.model.childrenOf(recovery).length === 0
       ? text(
           'Recovery read no decision log and never looked for prepared transactions.',
           '恢复流程既没有读决定日志，也没有查找已准备事务。',
@@ -65,63 +65,58 @@ const forgottenAfterCrash: Rule<TwoPhaseRun> = (run, order) => {
     '已准备的库不能自行决定，只能持锁等待。',
   );
   return {
-    order,
-    explanation: joinSentences([describeCrash(run, order), reaction, result]),
+    reason: [describeCrash(order), reaction, result],
     decisive: blocked?.event ?? crash,
-    evidence: [...invokesOf([...prepares, ...endings]), crash, recovery.invoke],
+    evidence: [...prepares, ...endings, crash, recovery],
     missing,
   };
 };
 
-const forgottenAfterVeto: Rule<TwoPhaseRun> = (run, order) => {
-  const { prepares, veto } = run.progressOf(order);
+const forgottenAfterVeto: TwoPhaseRule = (_, order) => {
+  const { prepares, veto } = order;
   if (!veto?.completion || !succeeded(order.request)) return undefined;
-  const missing = missingEndings(run, order, veto.invoke.process, veto.completion);
+  const missing = missingEndings(order, veto.invoke.process, veto.completion);
   if (missing.length === 0) return undefined;
   const sentence = text(
     'The coordinator responded without rolling back every database that had prepared.',
     '协调者没有回滚所有已准备的库，就返回了结果。',
   );
   return {
-    order,
-    explanation: joinSentences([describeVeto(order, veto), sentence]),
+    reason: [describeVeto(order, veto), sentence],
     decisive: order.request.completion,
-    evidence: [...invokesOf(prepares), veto.completion],
+    evidence: [...prepares, veto.completion],
     missing,
   };
 };
 
-const splitBrain: Rule<TwoPhaseRun> = (run, order) => {
-  const { endings, decision } = run.progressOf(order);
+const splitBrain: TwoPhaseRule = (run, { endings, decision, said, done, id, pause }) => {
   const rollbacks = endings.filter((one) => one.recovery && one.action === 'rollback' && succeeded(one));
   const commit = endings.find(
     (one) =>
       !one.recovery &&
       one.action === 'commit' &&
       !succeeded(one) &&
-      rollbacks.some(({ invoke }) => invoke.service === one.invoke.service && invoke.time < endOf(one)),
+      rollbacks.some(({ invoke }) => invoke.service === one.service && invoke.time < endOf(one)),
   );
-  if (!commit || !decision || order.said?.word !== 'done') return undefined;
+  if (!commit || !decision || said?.word !== 'done') return undefined;
   if (decision.outcome !== 'abort' && triedToLog(run, rollbacks[0]?.recovery, 'abort')) return undefined;
-  const what = order.done.length > 0 ? text(`part of ${order.id}`, `${order.id} 的部分分支`) : text(order.id, order.id);
+  const what = done.length > 0 ? text(`part of ${id}`, `${id} 的部分分支`) : text(id, id);
   const [log, reaction] =
     decision.outcome === 'abort'
       ? [text('and logged the abort', '并记录了回滚决定'), text('ignored that decision', '无视这个决定')]
       : [text('without logging an abort', '却没有记录回滚决定'), text('decided to commit', '决定提交')];
   return {
-    order,
-    explanation: text(
+    reason: text(
       `While the coordinator was still alive, the standby rolled back ${what.en} ${log.en}. The coordinator ${reaction.en}, and reported success although its \`${commit.verb}\` failed (split brain).`,
       `协调者还活着，备用协调者就回滚了 ${what['zh-cn']}，${log['zh-cn']}。协调者${reaction['zh-cn']}，\`${commit.verb}\` 失败后仍报告成功（脑裂）。`,
     ),
-    decisive: order.said.by.completion,
-    evidence: [pauseDuring(run, order.request), ...invokesOf(rollbacks), decision.state, commit.completion],
+    decisive: said.by.completion,
+    evidence: [pause, ...rollbacks, decision.state, commit.completion],
   };
 };
 
-const wrongRecovery: Rule<TwoPhaseRun> = (run, order) => {
-  const { prepares, endings, decision } = run.progressOf(order);
-  const crash = crashDuring(run, order.request);
+const wrongRecovery: TwoPhaseRule = (run, order) => {
+  const { prepares, endings, decision, crash } = order;
   const applied = endings.filter(succeeded);
   const unprepared = order.undone.filter((name) => !prepares.some(({ invoke }) => invoke.service === name));
   const wrong = applied.find(
@@ -144,29 +139,21 @@ const wrongRecovery: Rule<TwoPhaseRun> = (run, order) => {
           `${log.en} recovery rolled back the ${service} branch instead of committing it.`,
           `${log['zh-cn']}恢复流程回滚了本该提交的 ${service} 分支。`,
         );
-  return {
-    order,
-    explanation: joinSentences([describeCrash(run, order), sentence]),
-    decisive: wrong.invoke,
-    evidence: [...invokesOf([...prepares, ...applied]), crash],
-  };
+  return { reason: [describeCrash(order), sentence], decisive: wrong, evidence: [...prepares, ...applied, crash] };
 };
 
-const neverPrepared: Rule<TwoPhaseRun> = (run, order) => {
-  const crash = crashDuring(run, order.request);
-  const commits = childrenOf(run.operations, order.request.invoke.op).filter((one) =>
-    /^\s*commit\W*$/i.test(sqlOf(one)),
-  );
-  if (!crash || commits.length === 0 || run.progressOf(order).prepares.length > 0) return undefined;
-  const explanation = text(
+const neverPrepared: TwoPhaseRule = (run, { crash, request, prepares }) => {
+  const commits = run.model.childrenOf(request).filter((one) => sqlOf(one)?.verb === 'COMMIT');
+  if (!crash || commits.length === 0 || prepares.length > 0) return undefined;
+  const reason = text(
     'The coordinator skipped the prepare phase and crashed between its commits. Unprepared work is lost with its connection, so recovery could not finish the order.',
     '协调者跳过了准备阶段，在两次提交之间宕机。未准备的改动随连接一起丢失，恢复流程无法完成订单。',
   );
-  return { order, explanation, decisive: crash, evidence: invokesOf(commits) };
+  return { reason, decisive: crash, evidence: commits };
 };
 
 /** The rules for a failing run, most specific first. */
-export const failureRules: readonly Rule<TwoPhaseRun>[] = [
+export const failureRules: readonly TwoPhaseRule[] = [
   ownedByConnection,
   splitBrain,
   wrongRecovery,

@@ -3,6 +3,7 @@
 import { isStatement } from '../../common/protocol/command-classification.ts';
 import { serviceFaults } from '../../common/protocol/faults.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
 import { formatList, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { backgroundRace } from '../run/background-race.ts';
 import type { CaseRun } from '../run/run-case.ts';
@@ -103,8 +104,8 @@ export function describeFaultFree({ planned, stage }: CaseRun): Text {
 export function describeReaction(run: CaseRun): Text {
   const { trace, injected } = run.stage;
   const stepsOf = (attempt?: Attempt): Step[] => [...trace.steps.values()].filter((step) => step.attempt === attempt);
-  const endOf = ({ invoke }: Attempt): number =>
-    trace.events.findLastIndex((event) => 'op' in event && event.op === invoke.op);
+  const { operations } = runModelOf(trace.events);
+  const endOf = ({ invoke }: Attempt): number => (operations.get(invoke.op)?.completion ?? invoke).index;
   const blocked: Text[] = [];
   const endings = trace.attempts
     .toSorted((a, b) => endOf(a) - endOf(b))

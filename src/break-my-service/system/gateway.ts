@@ -126,7 +126,7 @@ export class Gateway {
     const clientPort = socket.remotePort ?? 0;
     const link = new Link(kind, () => server);
     const version = this.#options.services.find(({ id }) => id === kind)?.version ?? '';
-    const errorInjector = errorInjectorFor({ kind, version });
+    const errorInjector = this.#interceptor && errorInjectorFor({ kind, version });
     const [relayEnd, linkEnd] = streamPair();
     link.interceptor = errorInjector;
     link.accept(linkEnd);

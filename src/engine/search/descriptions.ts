@@ -5,10 +5,10 @@ import { serverErrorName } from '../../common/protocol/server-errors.ts';
 import { serverName } from '../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
-import { commandName, formatList } from '../checkers/core/message-formatting.ts';
+import { commandName, formatCount, formatList } from '../checkers/core/message-formatting.ts';
 import type { PlannedFault, Schedule } from './fault-schedule.ts';
 import type { InjectionPoint } from './injection-points.ts';
-import type { Race, Step } from './interleavings.ts';
+import type { Race, Turn } from './interleavings.ts';
 import { isCacheFlush } from './script-cache.ts';
 import type { Trigger } from './triggers.ts';
 
@@ -57,13 +57,15 @@ export function describeFault(fault: PlannedFault): Text {
 }
 
 /** Returns a sentence such as 'The commands run in this order: A GET, B GET, A SET, B SET.' */
-export function describeInterleaving({ contenders }: Race, steps: readonly Step[]): Text {
+export function describeInterleaving({ contenders }: Race, steps: readonly Turn[]): Text {
   const phrases = steps.map(({ contender, operation, words }) => {
     const command = analyzeCommand({ operation, value: [words] }).verb || commandName(operation);
     return `${contenders[contender][contenders[0].process === contenders[1].process ? 'during' : 'process']} ${command}`;
   });
   return text(`The commands run in this order: ${phrases.join(', ')}.`, `命令按这个顺序发出：${phrases.join('、')}。`);
 }
+
+const [crashes, freezes] = [text('crashes', '宕机'), text('freezes', '停顿')];
 
 /** Describes a fault at an injection point. */
 function describeAtPoint(
@@ -84,10 +86,16 @@ function describeAtPoint(
       `${process}在${during}中发出${command}，收到错误${name['zh-cn']}${again['zh-cn']}。`,
     );
   }
+  const atPoint = (verb: Text, en: string, zh: string): Text =>
+    spaced(`${process} ${verb.en} ${where.en}${en}.`, `${process}在${where['zh-cn']}${verb['zh-cn']}${zh}。`);
+  const fromCall = (en: string, zh: string): Text =>
+    spaced(`${en}, starting with ${call}.`, `从${during}的${command}起，${zh}。`);
+  const zhLasting = `${end ? '' : '，持续'}${length['zh-cn']}`;
   if (failover) {
-    return spaced(
-      `${process} freezes ${where.en}${length.en}. Meanwhile, ${failover} is promoted without the latest writes.`,
-      `${process}在${where['zh-cn']}停顿${length['zh-cn']}。其间，缺少最新写入的${failover}被提升为主节点。`,
+    return atPoint(
+      freezes,
+      `${length.en}. Meanwhile, ${failover} is promoted without the latest writes`,
+      `${length['zh-cn']}。其间，缺少最新写入的${failover}被提升为主节点`,
     );
   }
   if (also) {
@@ -98,13 +106,14 @@ function describeAtPoint(
       : text('', '');
     return spaced(
       `A network partition cuts ${formatList(links).en}${length.en}, starting with ${process}'s ${call}.${order.en}`,
-      `从${process}的${during}发出${command}起，网络分区切断了${links.join('、')}${end ? '' : '，持续'}${length['zh-cn']}。${order['zh-cn']}`,
+      `从${process}的${during}发出${command}起，网络分区切断了${links.join('、')}${zhLasting}。${order['zh-cn']}`,
     );
   }
   if (kind === 'kill' && crowd) {
-    return spaced(
-      `${process} crashes ${where.en} with other requests in progress, and restarts much later.`,
-      `${process}在${where['zh-cn']}宕机，当时还有其他请求在处理，过了很久才重启。`,
+    return atPoint(
+      crashes,
+      ' with other requests in progress, and restarts much later',
+      '，当时还有其他请求在处理，过了很久才重启',
     );
   }
   if (meanwhile && kind === 'cut' && !target.includes('>')) {
@@ -122,41 +131,34 @@ function describeAtPoint(
     );
   }
   if (meanwhile && kind !== 'kill') {
-    return spaced(
-      `${process} ${kind === 'stop' ? 'is delayed' : 'freezes'} ${where.en} while other operations run to completion.`,
-      `${process}在${where['zh-cn']}${kind === 'stop' ? '被耽搁' : '停顿'}，其间其他操作照常完成。`,
+    const verb = kind === 'stop' ? text('is delayed', '被耽搁') : freezes;
+    return atPoint(verb, ' while other operations run to completion', '，其间其他操作照常完成');
+  }
+  if (kind === 'kill' && until) return atPoint(crashes, ` and restarts ${seconds} s later`, `，${seconds}秒后重启`);
+  if (kind === 'kill') return atPoint(crashes, '', '');
+  if (kind === 'freeze') return atPoint(freezes, length.en, length['zh-cn']);
+  const { sever, replies = 1, tries } = until ?? {};
+  if (sever && kind === 'hold') {
+    return replies > 1
+      ? fromCall(`${replies} consecutive responses to ${process} are lost`, `发给${process}的响应连续丢失${replies}次`)
+      : spaced(`The response to ${process}'s ${call} is lost.`, `${process}在${during}中发出${command}，响应丢失。`);
+  }
+  if (sever && tries) {
+    return fromCall(
+      `${process} cannot reach ${service} for up to ${formatCount(tries, 'attempt')}`,
+      `${process}连不上${service}，最多连续失败${tries}次`,
     );
   }
-  if (kind === 'kill') {
-    const again = until ? text(` and restarts ${seconds} s later`, `，${seconds}秒后重启`) : text('', '');
-    return spaced(`${process} crashes ${where.en}${again.en}.`, `${process}在${where['zh-cn']}宕机${again['zh-cn']}。`);
-  }
-  if (kind === 'freeze') {
-    return spaced(
-      `${process} freezes ${where.en}${length.en}.`,
-      `${process}在${where['zh-cn']}停顿${length['zh-cn']}。`,
+  if (sever) {
+    return fromCall(
+      `All requests from ${process} to ${service} are lost${length.en}`,
+      `${process}发往${service}的请求全部丢失${zhLasting}`,
     );
   }
-  if (kind === 'hold' && until?.sever) {
-    if ((until.replies ?? 1) > 1) {
-      return spaced(
-        `${until.replies} consecutive responses to ${process} are lost, starting with ${call}.`,
-        `从${during}的${command}起，发给${process}的响应连续丢失${until.replies}次。`,
-      );
-    }
-    return spaced(`The response to ${process}'s ${call} is lost.`, `${process}在${during}中发出${command}，响应丢失。`);
-  }
-  if (until?.sever) {
-    if (until.tries) {
-      return spaced(
-        `${process} cannot reach ${service} for up to ${until.tries} ${until.tries === 1 ? 'attempt' : 'attempts'}, starting with ${call}.`,
-        `从${during}的${command}起，${process}连不上${service}，最多连续失败${until.tries}次。`,
-      );
-    }
-    return spaced(
-      `All requests from ${process} to ${service} are lost${length.en}, starting with ${call}.`,
-      `从${during}的${command}起，${process}发往${service}的请求全部丢失${end ? '' : '，持续'}${length['zh-cn']}。`,
-    );
+  // Any other fault needs no sentence of its own.
+  if (kind !== 'cut' && kind !== 'hold') {
+    const action = faults[kind].action(targetName(target));
+    return fromCall(action.en, action['zh-cn']);
   }
   if (!target.includes('>')) {
     return spaced(
@@ -164,9 +166,9 @@ function describeAtPoint(
       `在${process}执行${where['zh-cn']}，${target}与其他节点断开${length['zh-cn']}。`,
     );
   }
-  return spaced(
-    `${process} gets no response from ${service}${length.en}, starting with ${call}.`,
-    `从${during}的${command}起，${process}收不到${service}的响应${end ? '' : '，持续'}${length['zh-cn']}。`,
+  return fromCall(
+    `${process} gets no response from ${service}${length.en}`,
+    `${process}收不到${service}的响应${zhLasting}`,
   );
 }
 

@@ -37,8 +37,7 @@ export function crashesAfter(tested: readonly Tested[], usual: ReadonlySet<strin
       // What a process writes with a wrong clock matters most when others must clean up after it.
       const written = trace.points.filter((one) => one.process === point.process && hasEffect(one));
       return injectionsAt(written.slice(0, 2), { ...plan, each: crash }).map((one) => ({
-        ...one,
-        fault: { ...one.fault, follows: true as const },
+        ...following(one),
         behind: fault,
       }));
     }
@@ -50,12 +49,7 @@ export function crashesAfter(tested: readonly Tested[], usual: ReadonlySet<strin
     const effects = later.filter(hasEffect).slice(0, novel.has(run) ? 2 : 1);
     // After a pause, others may have acted on work that is still uncommitted.
     const points = distinct([...(fault.meanwhile ? later.slice(0, 1) : []), ...effects]);
-    return injectionsAt(points, { ...plan, each: crash }).map((one) => ({
-      ...one,
-      fault: { ...one.fault, follows: true as const },
-      behind: fault,
-      script,
-    }));
+    return injectionsAt(points, { ...plan, each: crash }).map((one) => ({ ...following(one), behind: fault, script }));
   });
 }
 
@@ -116,10 +110,7 @@ export function outagesAfterTakeover(tested: readonly Tested[], plan: FaultCaseP
     if ((caseId !== 'kill' && caseId !== 'stop') || visit || !isCall(point.operation) || !hasEffect(point)) return [];
     const recovering = atFirstCalls(trace.points.filter(({ during }) => during !== point.during));
     // Other requests pass the same points during the pause, so this outage must wait for the pause to end.
-    const resuming = atFirstCalls(trace.afterFault).map((one) => ({
-      ...one,
-      fault: { ...one.fault, follows: true as const },
-    }));
+    const resuming = atFirstCalls(trace.afterFault).map(following);
     return [...resuming, ...recovering].map((one) => ({ ...one, behind, script }));
   });
 }
@@ -149,6 +140,8 @@ export function outagesDuringRetries(tested: readonly Tested[], plan: FaultCaseP
       });
   });
 }
+
+const following = (one: Injection): Injection => ({ ...one, fault: { ...one.fault, follows: true } });
 
 function isRetried({ point, trace }: Tested): boolean {
   return trace.afterFault.some((one) => pointKey(one) === pointKey(point));

@@ -37,7 +37,7 @@ export interface Race {
 export type Interleaving = readonly (0 | 1)[];
 
 /** A command sent as part of an interleaving. */
-export interface Step extends Pick<CommandBoundary, 'operation' | 'service' | 'words'> {
+export interface Turn extends Pick<CommandBoundary, 'operation' | 'service' | 'words'> {
   readonly contender: 0 | 1;
 }
 
@@ -82,13 +82,13 @@ export function extendedFor(race: Race, order: Interleaving): Race {
  * they differ only in the order of independent commands.
  * Source: P. Godefroid, "Partial-Order Methods for the Verification of Concurrent Systems", LNCS 1032, chapter 3.
  */
-export function isCovered(order: Interleaving, steps: readonly Step[]): boolean {
+export function isCovered(order: Interleaving, steps: readonly Turn[]): boolean {
   const turns = [0, 1].map((contender) => order.flatMap((one, turn) => (one === contender ? turn : [])));
   const placed = steps.map((step) => ({ ...step, turn: turns[step.contender]?.shift() ?? 0 }));
   return placed.every((a, i) => placed.slice(i + 1).every((b) => a.turn < b.turn || !conflict(a, b)));
 }
 
-function conflict(a: Step, b: Step): boolean {
+function conflict(a: Turn, b: Turn): boolean {
   const effects = [a, b].map(({ operation, words }) => effectOf(operation, words));
   return a.service === b.service && effects.includes('writes') && !effects.includes('none');
 }

@@ -4,7 +4,7 @@ import type { HistoryEvent } from '../../common/protocol/history.ts';
 import type { CrashPoint } from '../stage/crash-point.ts';
 import { isCompletion } from '../stage/operation.ts';
 import type { Stage } from '../stage/stage.ts';
-import { type Contender, extendedFor, type Interleaving, type Race, type Step } from './interleavings.ts';
+import { type Contender, extendedFor, type Interleaving, type Race, type Turn } from './interleavings.ts';
 import type { Requests } from './workload/script.ts';
 
 /**
@@ -88,10 +88,10 @@ async function nextReply(stage: Stage, process: string): Promise<void> {
  * Returns the contenders' commands in the order they were sent. The result includes at most `commands` entries per
  * contender.
  */
-export function stepsOf(events: readonly HistoryEvent[], { contenders, commands }: Race): Step[] {
+export function stepsOf(events: readonly HistoryEvent[], { contenders, commands }: Race): Turn[] {
   const invokes = events.filter((event) => event.type === 'invoke');
   const names = new Map(invokes.map(({ op, operation }) => [op, operation]));
-  const steps: Step[] = [];
+  const steps: Turn[] = [];
   const start = events.find((event) => event.type === 'fault' && event.fault === 'stop')?.time ?? 0;
   for (const { process, operation, service, value, parent = -1 } of invokes.filter(({ time }) => time >= start)) {
     const asked = names.get(parent);

@@ -1,9 +1,10 @@
 /** Summarizes what the code did in a run, for planning further runs. */
+
 import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
 import type { PointResult } from '../../common/protocol/injection-results.ts';
 import { isFailure } from '../../common/protocol/scene-evidence.ts';
 import { serverErrorIn } from '../../common/protocol/server-errors.ts';
-import { isCompletion } from '../stage/operation.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
 import type { PlannedFault } from './fault-schedule.ts';
 import { commandsOf, findPoints, type InjectionPoint, type PointFilter, pointKey } from './injection-points.ts';
 
@@ -31,16 +32,16 @@ export function traceOf(
   filters: readonly PointFilter[],
   at?: InjectionPoint,
 ): Trace {
+  const model = runModelOf(events);
   // A restart only empties the script cache at the start of a run.
   const first = events.findIndex((event) => event.type === 'fault' && !['restart', 'time-skip'].includes(event.fault));
   const operations = Map.groupBy(commandsOf(events, filters), ({ parent }) => parent);
   const interrupted = operations.get((at && pausesAt(events, at)[0]) ?? -1)?.map(({ point }) => point) ?? [];
   const faulted = interrupted.findIndex((point) => at && pointKey(point) === pointKey({ ...at, side: 'after' }));
-  const results = new Map(events.flatMap((event) => (isCompletion(event) ? [[event.op, event]] : [])));
   const paths = (): string[] =>
     [...operations].flatMap(([op, commands]) => {
       const keys = commands.map(({ point }) => pointKey({ ...point, process: '' }));
-      const result = results.get(op);
+      const result = model.operations.get(op)?.completion;
       if (result?.type === 'ok') keys.push(JSON.stringify(result.value ?? null).replace(/\d+/g, ''));
       return keys.map((key, i) => `${keys[i - 1]} ${key}`);
     });
@@ -54,10 +55,9 @@ export function traceOf(
 
 /** Returns the operations that paused at a crash point like this one. */
 function pausesAt(events: readonly HistoryEvent[], { process, side, operation, service }: InjectionPoint): number[] {
-  return events.flatMap((event) => {
-    const at = event.type === 'fault' && event.phase === 'begin' && event.target === process ? event.at : undefined;
-    return at?.side === side && at.operation === operation && at.service === service ? [at.parent] : [];
-  });
+  return runModelOf(events).faults.flatMap(({ target, at }) =>
+    target === process && at?.side === side && at.operation === operation && at.service === service ? at.parent : [],
+  );
 }
 
 export type CaseOutcome = Omit<PointResult['trials'][number], 'name'>;
@@ -72,10 +72,10 @@ export function outcomeOf(faults: readonly PlannedFault[], { verdict, events }: 
   const planned = faults.filter(({ kind, target, from }) =>
     last.kind === 'stop' ? from.at?.process === last.target : kind === last.kind && target === last.target,
   );
-  const injected = events.filter(
-    (one) => one.type === 'fault' && one.phase === 'begin' && one.fault === last.kind && one.target === last.target,
-  );
+  const model = runModelOf(events);
+  const injected = model.faults.filter(({ kind, target }) => kind === last.kind && target === last.target);
   const isReached = !last.from.at || last.kind !== 'stop' || pausesAt(events, last.from.at).length > 0;
-  const isDelivered = !last.error || events.some((one) => isCompletion(one) && serverErrorIn(one.error) === last.error);
+  const isDelivered =
+    !last.error || [...model.operations.values()].some((one) => serverErrorIn(one.error) === last.error);
   return { outcome: isReached && isDelivered && injected.length >= planned.length ? 'holds' : 'unreached' };
 }

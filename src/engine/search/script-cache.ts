@@ -3,8 +3,10 @@
  * differently depending on whether the script is cached. The fault search controls the cache so that earlier runs
  * cannot affect this behavior.
  */
+
 import { isCallByHash, isUnknownScript } from '../../common/protocol/command-classification.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
 import type { PlannedFault } from './fault-schedule.ts';
 import { type InjectionPoint, isCommandOf } from './injection-points.ts';
 
@@ -31,11 +33,12 @@ export function isCacheFlush({ kind, from }: PlannedFault): boolean {
  */
 export function hitUnknownScript(point: InjectionPoint, events: readonly HistoryEvent[]): boolean {
   if (!isCallByHash(point.operation)) return false;
-  const calls = events.filter((event) => event.type === 'invoke');
-  const hashOf = (op: number | undefined): unknown => [calls.find((call) => call.op === op)?.value].flat()[0];
-  const during = (op: number | undefined): boolean => calls.find((call) => call.op === op)?.operation === point.during;
-  const hash = hashOf(calls.find((call) => isCommandOf(point, call) && during(call.parent))?.op);
-  return events.some((event) => isUnknownScript(event) && hashOf(event.op) === hash);
+  const model = runModelOf(events);
+  const hashOf = (op = -1): unknown => [model.operations.get(op)?.args].flat()[0];
+  const call = model.commands.find(
+    (one) => isCommandOf(point, one.invoke) && model.parentOf(one)?.name === point.during,
+  );
+  return events.some((event) => isUnknownScript(event) && hashOf(event.op) === hashOf(call?.op));
 }
 
 function restartsOf(points: readonly InjectionPoint[]): readonly PlannedFault[] {

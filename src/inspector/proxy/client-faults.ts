@@ -18,31 +18,13 @@ export class ClientFaults {
     return this.#faults.get(client) ?? none;
   }
 
-  /**
-   * Simulates a network partition by blocking traffic in both directions. When the partition heals, the buffered
-   * traffic is delivered in order.
-   */
-  cut(client: string, on: boolean): void {
-    this.#update(client, { cut: on });
-  }
-
-  /** Delays traffic by `ms` in each direction; 0 removes the delay. */
-  delay(client: string, ms: number): void {
-    this.#update(client, { delayMs: ms });
-  }
-
-  /** The server executes the client's next command, but the reply is discarded and that connection is reset. */
-  dropNextReply(client: string, on: boolean): void {
-    this.#update(client, { dropNextReply: on });
-  }
-
   /** @returns a function that unsubscribes */
   subscribe(listener: Listener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  #update(client: string, change: Partial<Faults>): void {
+  update(client: string, change: Partial<Faults>): void {
     const faults = { ...this.of(client), ...change };
     if (faults.cut || faults.delayMs > 0 || faults.dropNextReply) this.#faults.set(client, faults);
     else this.#faults.delete(client);

@@ -108,7 +108,7 @@ export class Reporter implements DecoderListener {
     if (!this.#isDropRequested) return undefined;
     this.#isDropRequested = false;
     this.#droppedReply = 'pending';
-    this.#notify(() => this.#options.faults.dropNextReply(this.#connection.client.id, false));
+    this.#notify(() => this.#options.faults.update(this.#connection.client.id, { dropNextReply: false }));
     return () => {
       this.#droppedReply = 'arrived';
     };

@@ -53,11 +53,11 @@ export class SandboxFaults {
     }
     switch (fault.kind) {
       case 'cut':
-        return this.clientFaults.cut(fault.client, fault.on);
+        return this.clientFaults.update(fault.client, { cut: fault.on });
       case 'delay':
-        return this.clientFaults.delay(fault.client, fault.ms);
+        return this.clientFaults.update(fault.client, { delayMs: fault.ms });
       case 'sever':
-        return this.clientFaults.dropNextReply(fault.client, fault.on);
+        return this.clientFaults.update(fault.client, { dropNextReply: fault.on });
       case 'expire':
         return this.#expire(fault.lock);
       case 'restart':

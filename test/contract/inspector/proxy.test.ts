@@ -130,7 +130,7 @@ describe('sandbox proxy: Redis', () => {
   });
 
   it('drops the reply to the next real command, once', async () => {
-    via.faults.dropNextReply('app', true);
+    via.faults.update('app', { dropNextReply: true });
     const socket = dial(via.port);
     await roundTrip(socket, auth());
     assert.equal(await roundTrip(socket, 'PING\r\n'), '+PONG\r\n');
@@ -254,7 +254,7 @@ except psycopg.errors.QueryCanceled: pass`);
   it("delivers a notification and the server's final error to an idle, delayed client", async () => {
     const [listener, other] = [await connect(), await connect()];
     await listener.query('LISTEN news');
-    via.faults.delay('app', 20);
+    via.faults.update('app', { delayMs: 20 });
     const [[notification]] = await Promise.all([once(listener, 'notification'), other.query("NOTIFY news, 'hi'")]);
     const [[error]] = await Promise.all([
       once(listener, 'error'),
@@ -266,7 +266,7 @@ except psycopg.errors.QueryCanceled: pass`);
   it('drops the reply to a COMMIT that succeeded', async () => {
     const client = await connect();
     await client.query('BEGIN; CREATE TABLE committed AS SELECT 1');
-    via.faults.dropNextReply('app', true);
+    via.faults.update('app', { dropNextReply: true });
     await assert.rejects(client.query('COMMIT'), { code: 'ECONNRESET' });
     assert.equal(outcomes().at(-1), 'COMMIT idle');
     assert.equal((await (await connect()).query('TABLE committed')).rowCount, 1);
@@ -316,7 +316,7 @@ describe('sandbox proxy: MariaDB', () => {
     client.on('error', () => {});
     const [rows] = await client.query('SELECT CONNECTION_ID() AS id');
     assert.deepEqual(rows, [{ id: Number(via.sink.connections[0]?.session) }]);
-    via.faults.dropNextReply('app', true);
+    via.faults.update('app', { dropNextReply: true });
     await client.ping();
     await assert.rejects(client.query('SELECT 1'), { code: 'ECONNRESET' });
     const statements = via.sink.commands.map(({ args }) => args);

@@ -25,7 +25,7 @@ describe('sandbox proxy', () => {
       'redis',
       await serve((socket) => socket.resume().on('end', () => socket.end(reply))),
     );
-    faults.delay('app', 20);
+    faults.update('app', { delayMs: 20 });
     assert.equal(Buffer.concat(await dial(port).end('GET k\r\n').toArray()).length, reply.length);
   });
 
@@ -64,7 +64,7 @@ describe('sandbox proxy', () => {
     });
     const old = dial(port);
     await once(sink, 'opened');
-    faults.cut('app', true);
+    faults.update('app', { cut: true });
     const held = [roundTrip(old, 'GET old\r\n'), roundTrip(dial(port), 'GET new\r\n')];
     await once(sink, 'opened');
     await roundTrip(dial(port), 'GET other\r\n');
@@ -72,13 +72,13 @@ describe('sandbox proxy', () => {
       sink.commands.map(({ key }) => key),
       ['other'],
     );
-    faults.cut('app', false);
+    faults.update('app', { cut: false });
     assert.deepEqual(await Promise.all(held), ['+OK\r\n', '+OK\r\n']);
   });
 
   it('delays both directions, and reports the times at the server side', async () => {
     const { port, sink, faults } = await open('redis', await serve());
-    faults.delay('app', 50);
+    faults.update('app', { delayMs: 50 });
     const start = performance.now();
     await roundTrip(dial(port), 'GET k\r\n');
     assert.ok(Number(sink.commands[0]?.time) / 1e6 >= start + 50);

@@ -6,18 +6,18 @@ import {
   type Interleaving,
   isCovered,
   lateSwitches,
-  type Step,
+  type Turn,
 } from '../../../../src/engine/search/interleavings.ts';
 import { pick, randomFrom } from '../../../../src/engine/search/random.ts';
 
-type Command = Omit<Step, 'contender'>;
+type Command = Omit<Turn, 'contender'>;
 
 const commands: Command[] = ['redis.get', 'redis.getset'].flatMap((operation) =>
   ['one', 'other'].map((service) => ({ operation, service, words: '' })),
 );
 
 /** Simulates two programs against single-key servers, and returns their steps and all responses. */
-function simulate(programs: readonly Command[][], order: Interleaving): { steps: Step[]; seen: string } {
+function simulate(programs: readonly Command[][], order: Interleaving): { steps: Turn[]; seen: string } {
   const left = programs.map((program) => [...program]);
   const values = new Map<string, string>();
   const replies: [unknown[], unknown[]] = [[], []];

@@ -2,8 +2,9 @@
 
 import { isPreparation, isStatement } from '../../common/protocol/command-classification.ts';
 import { mask } from '../../common/redaction/credential-patterns.ts';
-import { type Analysis, analyzeCommand, type Statement as SqlStatement } from '../../common/sql/analyze.ts';
+import { type Analysis, analyze, dialectOf, type Statement as SqlStatement } from '../../common/sql/analyze.ts';
 import { lockFunctionOf } from '../../common/sql/predicates.ts';
+import { type SqlDialect, withoutLiterals } from '../../common/sql/tokens.ts';
 import { commandName } from '../../engine/checkers/core/message-formatting.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
 import type { DecodedCommand, DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
@@ -23,13 +24,19 @@ export interface Statement {
   readonly isStructural: boolean;
 }
 
+const sqlStatements = new WeakMap<Analysis, Statement>();
+
 /** @param redact masks the credentials in a key. It runs first, because a shortened credential cannot be recognized. */
 export function statementOf(
   { operation, key, args }: DecodedCommand,
   redact: (key: string) => string = String,
 ): Statement {
   if (!isStatement(operation)) return keyCommand(operation, key, redact(key ?? ''));
-  return sqlStatement(analyzeCommand({ operation, value: args }));
+  const [sql, dialect] = [String(args[0]), dialectOf(operation)];
+  const analysis = analyze(sql, dialect);
+  const statement = sqlStatements.get(analysis) ?? { shape: storedShape(sql, dialect), ...classify(analysis) };
+  sqlStatements.set(analysis, statement);
+  return statement;
 }
 
 /** Returns a key's first segment, because later segments often contain random IDs. */
@@ -61,28 +68,31 @@ function keyCommand(operation: string, key: string | undefined, redacted: string
 const harmlessFunction =
   /^(now|version|database|current_\w+|set_config|cast|convert_tz|last_insert_id|lastval|currval)$/i;
 
-function sqlStatement({ statements }: Analysis): Statement {
+/** Does not depend on the analyzer's results, so that correcting them cannot break a saved test. */
+function storedShape(sql: string, dialect: SqlDialect): string {
+  const parts = withoutLiterals(sql, dialect).match(/(?:"[^"]*"|`[^`]*`|[^;])+/g) ?? [];
+  // Comments become placeholders, and lists vary in length.
+  return parts
+    .flatMap((part) => part.trim() || [])
+    .join('; ')
+    .replace(/\d+/g, '?')
+    .replace(/\$?\?(?:[\s,]+\$?\?)*/g, '?')
+    .replace(/\s+/g, ' ')
+    .replace(/\b(XA \w+|EXECUTE) .*/i, '$1');
+}
+
+function classify({ statements }: Analysis): Omit<Statement, 'shape'> {
   const roles = statements.map(sqlRole);
   const role =
     (['write', 'commit', 'rollback', 'lock', 'read', 'begin'] as const).find((one) => roles.includes(one)) ?? 'setup';
   const verb = statements[roles.indexOf(role)]?.verb ?? '';
   const writes = statements.flatMap((one) => one.writes);
   const reads = statements.flatMap((one) =>
-    one.words.includes('FROM') || one.kind === 'write' ? [...one.reads, ...one.tableFunctions] : [],
+    ['schema', 'lock', 'other'].includes(one.kind) ? [] : [...one.reads, ...one.tableFunctions],
   );
   const write = writes.at(-1);
   const object = statements.map(lockFunctionOf).find(Boolean) ?? (reads[0] && `FROM ${reads[0]}`);
-  const truncated = statements.findIndex(({ shape }) => shape.endsWith('…'));
   return {
-    // Comments become placeholders, and lists vary in length.
-    shape: statements
-      .slice(0, truncated < 0 ? undefined : truncated + 1)
-      .map(({ shape }) => shape)
-      .join('; ')
-      .replace(/\d+/g, '?')
-      .replace(/\$?\?(?:[\s,]+\$?\?)*/g, '?')
-      .replace(/\s+/g, ' ')
-      .replace(/\b(XA \w+|EXECUTE) .*/i, '$1'),
     label: write ? `${write.action} ${write.table}` : `${verb} ${object ?? ''}`.trim(),
     role,
     subjects: [...new Set([...writes.map(({ table }) => table), ...reads])],

@@ -35,7 +35,7 @@ interface Scope {
 const wordSet = (words: string): ReadonlySet<string> => new Set(words.split(' '));
 const modifiers = wordSet('INTO ONLY IGNORE LOW_PRIORITY HIGH_PRIORITY DELAYED LATERAL RECURSIVE TABLE IF NOT EXISTS');
 const listEndings = wordSet(
-  'SELECT WHERE GROUP ORDER HAVING WINDOW LIMIT FOR RETURNING VALUES INTO DUPLICATE CONFLICT WHEN',
+  'SELECT WHERE GROUP ORDER HAVING WINDOW LIMIT FOR RETURNING VALUES INTO DUPLICATE CONFLICT',
 );
 
 /** Returns an identifier's name, unless it is truncated. */
@@ -107,10 +107,14 @@ export function findTables(
       scope.list = found.action.endsWith('INTO') ? undefined : 'tables';
       return 'tables';
     }
-    scope.isQuery ||= word === 'SELECT';
+    scope.isQuery ||= word === 'SELECT' && form.verb !== 'REVOKE';
+    // The main query can be in parentheses, directly after the last CTE.
+    if (word === 'SELECT' && form.verb === 'WITH' && scope.depth === 1 && previous === '(' && words[at - 2] === ')')
+      form = formAt(words, at, dialect);
     if (listEndings.has(word)) return startList(undefined);
     if (word === 'WITH' && (scope.awaitsVerb || previous === '(' || (write && !scope.list))) return startList('ctes');
-    if (word === 'SET') return startList(write?.action === 'UPDATE' ? 'assignments' : undefined);
+    if (word === 'SET')
+      return startList(write?.action === 'UPDATE' && dialect === 'mariadb' ? 'assignments' : undefined);
     if (/^TABLES?$/.test(word) && at <= 2)
       return form.kind === 'lock' ? startList('tables') : form.kind === 'session' ? undefined : 'tables';
     if (word === 'JOIN' || (word === 'STRAIGHT_JOIN' && scope.list)) return startList('tables');
@@ -126,11 +130,11 @@ export function findTables(
 
   for (let at = Math.max(start, 0); at < words.length; at++) {
     const word = words[at] ?? '';
-    if (word === '(') {
+    if (word === '(' || word === '[') {
       outerScopes.push(scope);
       const awaitsVerb = scope.list === 'ctes' && /^(AS|MATERIALIZED)$/.test(words[at - 1] ?? '');
       scope = { depth: outerScopes.length, awaitsVerb, list: expected };
-    } else if (word === ')') {
+    } else if (word === ')' || word === ']') {
       scope = outerScopes.pop() ?? scope;
       // Unless a CTE is recursive, its name still means the table inside its definition.
       if (words[at + 1] !== 'AS') ctes.add(scope.cte);
@@ -138,7 +142,7 @@ export function findTables(
     } else if (word === ',') expected = scope.list;
     else if (word === '.') at++;
     else if (!expected || /^(SELECT|WITH|VALUES|FROM)$/.test(word)) expected = readKeyword(at);
-    else if (!modifiers.has(word)) {
+    else if (!modifiers.has(word) || (word === 'DELAYED' && dialect === 'postgres')) {
       at = readItem(at);
       expected = undefined;
     }

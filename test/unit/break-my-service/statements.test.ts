@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import { pointKey, Trace } from '../../../src/break-my-service/run/trace.ts';
 import { statementOf } from '../../../src/break-my-service/system/statements.ts';
+import { sqlCases } from '../../support/sql-cases.ts';
 
 const sql = (statement) => statementOf({ operation: 'postgres.query', args: [statement] });
 const redis = (name, key) => statementOf({ operation: `redis.${name}`, key, args: [key] });
@@ -25,6 +27,31 @@ describe("an application's statements", () => {
       for (const statement of statements) assert.equal(sql(statement).role, role, statement);
     });
   }
+
+  it('are labeled with the table that they use', () => {
+    for (const [statement, label] of [
+      ['SELECT extract(epoch FROM created_at) FROM orders', 'SELECT FROM orders'],
+      ['UPDATE IGNORE stock SET n = 1', 'UPDATE stock'],
+      ['REPLACE INTO stock VALUES (1, 2)', 'REPLACE INTO stock'],
+    ])
+      assert.equal(statementOf({ operation: 'mariadb.query', args: [statement] }).label, label);
+  });
+
+  it('reach the injection points that earlier releases saved in regression tests', () => {
+    const client = { id: 'A' };
+    for (const { sql, dialect, savedShape } of sqlCases.filter((one) => one.savedShape)) {
+      const trace = new Trace({ polls: new Set(), background: new Set(), repetitions: new Map() }, []);
+      const connection = { server: dialect, client, gateway: { client } };
+      trace.beginAttempt(1, { send: 'POST /orders' }, connection.gateway);
+      const command = { operation: `${dialect}.query`, args: [sql], connection };
+      const step = trace.stepOf({ ...command, statement: statementOf(command) }, true);
+      trace.replied(step, { value: { rowCount: 1 } });
+      for (const side of ['before', 'after']) {
+        const saved = { request: 1, side, server: dialect, statement: savedShape, occurrence: 1 };
+        assert.equal(pointKey(step[side] ?? {}), pointKey(saved));
+      }
+    }
+  });
 
   it('have the same shape whatever their values and generated names', () => {
     const shapes = (id, word, numbers) => [

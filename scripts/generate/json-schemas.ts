@@ -6,11 +6,9 @@ import type { Language, Text } from '../../src/common/protocol/text.ts';
 import { labFile, stepOptions } from '../../src/course/workspace-labs/schema.ts';
 
 const localized = (language: Language): ConversionConfig => ({
-  overrideAction({ jsonSchema, valibotAction }) {
+  overrideAction({ jsonSchema }) {
     const { about, ...rest } = jsonSchema as JsonSchema & { about?: Text };
-    if (about) return { ...rest, description: about[language] };
-    // The converter rejects flags, but editors already apply the `u` flag.
-    return valibotAction.type === 'regex' ? jsonSchema : undefined;
+    return about && { ...rest, description: about[language] };
   },
 });
 

@@ -33,16 +33,22 @@ function scan(
   return stoppedAt;
 }
 
-/** Matches the valid beginning of a string, a keyword or a number. */
-const validPrefix =
-  /^(?:"(?:[ !#-[\]-\uffff]+|\\["\\/bfnrt]|\\u[\da-fA-F]{4})*(?:\\(?:u[\da-fA-F]*)?)?|t(?:r(?:ue?)?)?|f(?:a(?:l(?:se?)?)?)?|n(?:u(?:ll?)?)?|-?(?:\d+(?:\.(?!\d)|(?:\.\d+)?[eE][+-]?))?)/;
+const validEscape = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/g;
+/** The valid beginning of a string without complete escapes, of a keyword, and of a number. */
+const validPrefixes = [
+  /^"[ !#-[\]-\uffff]*(\\(u[\da-fA-F]*)?)?/,
+  /^(t(r(ue?)?)?|f(a(l(se?)?)?)?|n(u(ll?)?)?)/,
+  /^-?(\d+(\.(?!\d)|(\.\d+)?[eE][+-]?))?/,
+];
 
 /** Returns the offset of the first invalid character in malformed JSON, or the text's length if it is truncated. */
 export function syntaxErrorOffset(json: string): number {
   const token = scan(json) ?? json.length;
   // If a valid token of the same kind is accepted in this place, the mistake is inside the token.
   const isMisplaced = scan(`${json.slice(0, token)} ${json[token] === '"' ? '""' : '0'}`) === token + 1;
-  return isMisplaced ? token : token + (validPrefix.exec(json.slice(token))?.[0].length ?? 0);
+  if (isMisplaced) return token;
+  const rest = json.slice(token).replace(validEscape, ({ length }) => '_'.repeat(length));
+  return token + Math.max(...validPrefixes.map((prefix) => prefix.exec(rest)?.[0].length ?? 0));
 }
 
 /** Returns the offset of the value at `path`, or of its nearest existing ancestor. The last duplicate key wins. */

@@ -3,6 +3,7 @@
  * pages. The gallery uses recorded runs. The README screenshots show VS Code, so run `npm run package` first.
  * Pass `gallery`, `inspector` or `service` to regenerate only those screenshots.
  */
+
 import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +11,7 @@ import { pathToFileURL } from 'node:url';
 import type { Browser } from 'playwright-core';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { byTrack, type LabInfo, trackTitles } from '../../src/common/protocol/catalogue.ts';
+import { headlineOf } from '../../src/common/protocol/headline.ts';
 import type { History, Verdict } from '../../src/common/protocol/history.ts';
 import type { Language } from '../../src/common/protocol/text.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
@@ -146,7 +148,7 @@ function galleryOf(shown: readonly Shown[], language: Language): string {
 
 function entryOf({ lab, run, verdict }: Shown, language: Language): string {
   const { scene, client } = run.header;
-  const sentence = (verdict.summary?.consequence ?? verdict.sentence)[language];
+  const sentence = headlineOf(verdict)[language];
   return [
     `### ${lab.card?.question[language] ?? lab.title[language]}`,
     `**${sentence}** ${(verdict.summary?.explanation ?? verdict.cause)?.[language] ?? ''}`.trim(),

@@ -3,6 +3,7 @@
 import { historyElement, jsonInPage } from '../../common/history/html-embedding.ts';
 import { type LabInfo, mine } from '../../common/protocol/catalogue.ts';
 import { codeChoices } from '../../common/protocol/client-choices.ts';
+import { headlineOf } from '../../common/protocol/headline.ts';
 import type { History } from '../../common/protocol/history.ts';
 import { sharedIds } from '../../common/protocol/shared-run.ts';
 import type { Language } from '../../common/protocol/text.ts';
@@ -56,7 +57,7 @@ async function withFiles(history: History, sharing: ShareOptions): Promise<Whole
 
 function pageOf({ history, shared }: WholeRun, { assets, language }: ShareOptions): Promise<string> {
   const verdict = history.events.findLast((event) => event.type === 'verdict');
-  const headline = verdict?.summary?.consequence ?? verdict?.sentence;
+  const headline = verdict && headlineOf(verdict);
   const { title } = shared.lab;
   return offlinePage({
     assets,

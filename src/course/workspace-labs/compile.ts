@@ -9,7 +9,7 @@ import type { Stage } from '../../engine/stage/stage.ts';
 import type { Lab, Scene } from '../lab.ts';
 import { lockSearch } from '../workloads/locks/lock-search.ts';
 import { checkerOf } from './checkers.ts';
-import type { LabFile, SceneData, Step } from './schema.ts';
+import type { LabFile, SceneData, SceneStep } from './schema.ts';
 
 /** @param folder absolute path of the lab's folder. File paths in the lab definition are relative to this folder. */
 export function compileLab(id: string, folder: string, lab: LabFile): Lab {
@@ -52,11 +52,11 @@ interface StepContext {
   readonly operations: Map<string, Operation>;
 }
 
-async function runSteps(steps: readonly Step[], context: StepContext): Promise<void> {
+async function runSteps(steps: readonly SceneStep[], context: StepContext): Promise<void> {
   for (const step of steps) await runStep(step, context);
 }
 
-async function runStep(step: Step, context: StepContext): Promise<void> {
+async function runStep(step: SceneStep, context: StepContext): Promise<void> {
   const { stage, operations } = context;
   if ('do' in step) await invoke(step, step.do, context).ok();
   else if ('start' in step) operations.set(step.as, invoke(step, step.start, context));
@@ -80,7 +80,7 @@ function invoke({ client, key, ttl, ms }: OperationRequest, operation: string, {
   return stage.client(client).invoke(operation, key ?? lab.key, values[operation]);
 }
 
-function keysOf(steps: readonly Step[]): string[] {
+function keysOf(steps: readonly SceneStep[]): string[] {
   return steps.flatMap((step) => {
     if ('together' in step) return step.together.flatMap(keysOf);
     if ('owned' in step) return [step.owned];

@@ -7,7 +7,7 @@ import type { JsonPath } from '../../common/history/json-position.ts';
 import { type FaultKind, faultKinds, faults } from '../../common/protocol/faults.ts';
 import type { Text } from '../../common/protocol/text.ts';
 import { text } from '../../common/protocol/text.ts';
-import type { LabFile, SceneData, Step } from './schema.ts';
+import type { LabFile, SceneData, SceneStep } from './schema.ts';
 
 export interface Inconsistency {
   readonly path: JsonPath;
@@ -72,7 +72,7 @@ function* inScene(lab: LabFile, scene: SceneData, path: JsonPath): Generator<Inc
 function* inSteps(
   lab: LabFile,
   scene: SceneData,
-  steps: readonly Step[],
+  steps: readonly SceneStep[],
   path: JsonPath,
   started: Set<string>,
   used: Set<string>,

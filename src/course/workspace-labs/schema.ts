@@ -36,7 +36,7 @@ const started = v.pipe(
   about('The operation name set by "as" in an earlier step.', '先前步骤中用 "as" 指定的操作名。'),
 );
 
-/** Step schemas, by the keyword that identifies each kind of step. */
+/** SceneStep schemas, by the keyword that identifies each kind of step. */
 const plainKinds = {
   do: v.pipe(
     v.strictObject({ client, do: operation, ...operationOptions }),
@@ -74,31 +74,31 @@ const plainKinds = {
 type Plain = {
   readonly [K in keyof typeof plainKinds]: v.InferOutput<(typeof plainKinds)[K]>;
 }[keyof typeof plainKinds];
-export type Step = Plain | { readonly together: readonly (readonly Step[])[] };
+export type SceneStep = Plain | { readonly together: readonly (readonly SceneStep[])[] };
 
-const together: v.GenericSchema<unknown, Step> = v.pipe(
+const together: v.GenericSchema<unknown, SceneStep> = v.pipe(
   v.strictObject({ together: v.pipe(v.array(v.lazy(() => steps)), v.minLength(2)) }),
   about('Runs several lists of steps in parallel.', '几组步骤同时进行。'),
 );
-const stepKinds: Readonly<Record<string, v.GenericSchema<unknown, Step>>> = { ...plainKinds, together } as never;
+const stepKinds: Readonly<Record<string, v.GenericSchema<unknown, SceneStep>>> = { ...plainKinds, together } as never;
 
 /** The keywords that identify the kinds of steps. */
 export const stepKeywords: readonly string[] = Object.keys(stepKinds);
 /** The schemas for all kinds of steps, used to generate the JSON Schema and the manual. */
 export const stepOptions: readonly v.GenericSchema[] = Object.values(stepKinds);
-const noStep = v.custom<Step>(() => false);
+const noStep = v.custom<SceneStep>(() => false);
 
 /**
  * The schema for one step in a scene. Each kind of step is identified by a keyword and validated against its own
  * schema, which produces more specific error messages.
  */
-export const step: v.GenericSchema<unknown, Step> = v.lazy((input): v.GenericSchema<unknown, Step> => {
+export const step: v.GenericSchema<unknown, SceneStep> = v.lazy((input): v.GenericSchema<unknown, SceneStep> => {
   const keyword = stepKeywords.find(
     (known) => typeof input === 'object' && input !== null && Object.hasOwn(input, known),
   );
   return (keyword && stepKinds[keyword]) || noStep;
 });
-const steps: v.GenericSchema<unknown, Step[]> = v.array(step);
+const steps: v.GenericSchema<unknown, SceneStep[]> = v.array(step);
 
 export const judge = v.variant('check', [
   v.pipe(

@@ -13,9 +13,9 @@ import { holderOf, type LockNode, type ZooKeeperLock } from './lock.ts';
 import { NodeTable } from './node-table.ts';
 import { classifyPath, looksSequential, parentOf } from './paths.ts';
 
-type Step = Pick<Command, 'operation' | 'args'>;
-const stepsOf = (command: Command): readonly Step[] =>
-  command.operation === 'zookeeper.multi' ? (command.args as Step[]) : [command];
+type ZnodeCommand = Pick<Command, 'operation' | 'args'>;
+const stepsOf = (command: Command): readonly ZnodeCommand[] =>
+  command.operation === 'zookeeper.multi' ? (command.args as ZnodeCommand[]) : [command];
 
 export class ZooKeeperTracker implements Tracker {
   readonly scope: SampleScope = {

@@ -25,7 +25,7 @@ export function observerLock(id: string): string {
 class MariaDbObserver implements Observation {
   readonly #client: Connection;
   readonly #prefixes: readonly string[];
-  readonly #saw: (seen: ObservedState) => void;
+  readonly #onState: (seen: ObservedState) => void;
   readonly #closed = new AbortController();
   readonly #waits: LockWaits;
   #journal: Journal | undefined;
@@ -37,11 +37,11 @@ class MariaDbObserver implements Observation {
   #transactions: ReadonlyMap<string, ObservedState> = new Map();
   readonly #serially = serialQueue();
 
-  constructor(client: Connection, prefixes: readonly string[], saw: (seen: ObservedState) => void) {
+  constructor(client: Connection, prefixes: readonly string[], onState: (seen: ObservedState) => void) {
     this.#client = client;
     this.#waits = new LockWaits(client);
     this.#prefixes = prefixes;
-    this.#saw = saw;
+    this.#onState = onState;
   }
 
   async begin(): Promise<void> {
@@ -89,7 +89,7 @@ class MariaDbObserver implements Observation {
   }
 
   #report(...seen: readonly ObservedState[]): void {
-    for (const one of seen) if (this.#prefixes.some((prefix) => one.key.startsWith(prefix))) this.#saw(one);
+    for (const one of seen) if (this.#prefixes.some((prefix) => one.key.startsWith(prefix))) this.#onState(one);
   }
 }
 
@@ -111,10 +111,10 @@ function without(
  * reported, along with the client that made it.
  * Prepared branches are reported under 'prepared/<id>', and sessions waiting for a row lock under 'waiting/<client>'.
  */
-export const observeMariaDb: Observe = reconnecting(async (endpoint, prefixes, saw, onBroken) => {
+export const observeMariaDb: Observe = reconnecting(async (endpoint, prefixes, onState, onBroken) => {
   const client = await connectMariaDb(endpoint);
   socketOf(client).once('close', onBroken);
-  const observer = new MariaDbObserver(client, prefixes, saw);
+  const observer = new MariaDbObserver(client, prefixes, onState);
   await closeOnError(observer.begin(), () => observer.close());
   return observer;
 });

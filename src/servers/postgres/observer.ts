@@ -28,7 +28,7 @@ const connections = new ConnectionPools();
 class PostgresObserver implements Observation {
   readonly #client: PoolClient;
   readonly #prefixes: readonly string[];
-  readonly #saw: (seen: ObservedState) => void;
+  readonly #onState: (seen: ObservedState) => void;
   /** Undefined unless the prefixes select prepared transactions or lock waits. */
   readonly #transactions: Transactions | undefined;
   readonly #reportsOwners: boolean;
@@ -48,13 +48,13 @@ class PostgresObserver implements Observation {
   constructor(
     client: PoolClient,
     prefixes: readonly string[],
-    saw: (seen: ObservedState) => void,
+    onState: (seen: ObservedState) => void,
     onBroken: () => void,
   ) {
     this.#ended = onBroken;
     this.#client = client;
     this.#prefixes = prefixes;
-    this.#saw = saw;
+    this.#onState = onState;
     const reportsTransactions = prefixes.some((prefix) =>
       [preparedPrefix, waitingPrefix].some((one) => prefix.startsWith(one)),
     );
@@ -141,7 +141,7 @@ class PostgresObserver implements Observation {
   #report(...seen: readonly (ObservedState | undefined)[]): void {
     if (this.#closing) return;
     for (const one of seen) {
-      if (one && this.#prefixes.some((prefix) => one.key.startsWith(prefix))) this.#saw(one);
+      if (one && this.#prefixes.some((prefix) => one.key.startsWith(prefix))) this.#onState(one);
     }
   }
 
@@ -175,9 +175,9 @@ class PostgresObserver implements Observation {
  * See {@link Transactions}.
  * Source: https://www.postgresql.org/docs/current/sql-notify.html
  */
-export const observePostgres: Observe = reconnecting(async (endpoint, prefixes, saw, onBroken) => {
+export const observePostgres: Observe = reconnecting(async (endpoint, prefixes, onState, onBroken) => {
   const client = await connections.take(endpoint);
-  const observer = new PostgresObserver(client, prefixes, saw, onBroken);
+  const observer = new PostgresObserver(client, prefixes, onState, onBroken);
   await closeOnError(observer.begin(), () => observer.close());
   return observer;
 });

@@ -3,19 +3,19 @@
 import { type Text, text } from '../../../common/protocol/text.ts';
 import { formatList } from '../../checkers/core/message-formatting.ts';
 import { pick, type Random } from '../random.ts';
-import { type Script, type Step, same } from './script.ts';
+import { type Script, type ScriptStep, same } from './script.ts';
 import type { Workload } from './workload.ts';
 
 /** Enough requests to reach two-digit sequence numbers and to exhaust a connection pool of the default size. */
 const many = 12;
 const repeated = text('the same request', '同一个请求');
 
-const inSequence = (names: readonly string[]): Step[] => names.map((name) => [name]);
+const inSequence = (names: readonly string[]): ScriptStep[] => names.map((name) => [name]);
 const times = <T>(count: number, one: T): T[] => Array.from({ length: count }, () => one);
 
 export const capacityOf = ({ capacity = 120 }: Workload): number => capacity;
 
-export function baseSteps({ steps, inputs }: Workload): readonly Step[] {
+export function baseSteps({ steps, inputs }: Workload): readonly ScriptStep[] {
   return steps ?? inSequence(Object.keys(inputs));
 }
 
@@ -101,7 +101,7 @@ export function overflowScripts(workload: Workload, batchSize: number): Script[]
   });
 }
 
-export function scriptOf(workload: Workload, steps: readonly Step[]): Script {
+export function scriptOf(workload: Workload, steps: readonly ScriptStep[]): Script {
   const inputs = { ...workload.inputs, ...workload.separateInputs };
   return { id: steps.flat().join('-'), description: describeSteps({ ...workload, inputs }, steps), steps };
 }
@@ -110,13 +110,13 @@ export function randomScript(workload: Workload, random: Random): Script {
   const names = [...Object.keys(workload.inputs), ...(workload.repeatable ? [same] : [])];
   const first = Object.keys(workload.inputs).filter((name) => !workload.inputs[name]?.dependent);
   const upTo = (most: number): unknown[] => times(1 + Math.floor(random() * most), 0);
-  const step = (): Step =>
-    random() < 0.25 ? pick<Step>(random, ['idle', 'redeliver']) : upTo(2).map(() => pick(random, names));
+  const step = (): ScriptStep =>
+    random() < 0.25 ? pick<ScriptStep>(random, ['idle', 'redeliver']) : upTo(2).map(() => pick(random, names));
   const steps = [[pick(random, first)], ...upTo(3).map(step)];
   return { id: 'random', description: describeSteps(workload, steps), steps };
 }
 
-function describeSteps({ inputs }: Workload, steps: readonly Step[]): Text {
+function describeSteps({ inputs }: Workload, steps: readonly ScriptStep[]): Text {
   const phrases = steps.map((step): Text => {
     if (step === 'redeliver') return text('duplicates of the earlier requests', '此前请求的重复投递');
     if (typeof step === 'string') return text('an idle period', '一段空闲');

@@ -7,7 +7,7 @@ import type { Text } from '../../../common/protocol/text.ts';
  * - 'idle' settles, then lets time pass.
  * - 'redeliver' delivers the recorded requests and messages again.
  */
-export type Step = readonly string[] | 'settle' | 'idle' | 'redeliver';
+export type ScriptStep = readonly string[] | 'settle' | 'idle' | 'redeliver';
 
 export const same = 'same';
 
@@ -15,7 +15,7 @@ export interface Script {
   /** Identifies the script within a search. */
   readonly id: string;
   readonly description: Text;
-  readonly steps: readonly Step[];
+  readonly steps: readonly ScriptStep[];
   /** Whether concurrent requests advance one command at a time, so that all of them read before any of them writes. */
   readonly lockstep?: boolean;
   /** Set if no faults may be injected into the script. */

@@ -18,7 +18,7 @@ import { blockedAfter, finishes, untilQuiet } from './blocking.ts';
 import { baseSteps } from './generate-scripts.ts';
 import { inLockstep } from './lockstep.ts';
 import { ProcessTracker } from './process-tracker.ts';
-import { type Activity, type Step, same } from './script.ts';
+import { type Activity, type ScriptStep, same } from './script.ts';
 import type { Driver, Work, Workload } from './workload.ts';
 
 /** How long requests may be blocked before a recovery pass runs, in milliseconds. */
@@ -121,7 +121,7 @@ export class WorkloadRun implements Bystanders {
   }
 
   /** Returns false if the run must end because the history has a violation. */
-  async #step(step: Step): Promise<boolean> {
+  async #step(step: ScriptStep): Promise<boolean> {
     if (typeof step !== 'string') {
       await this.#restarted();
       const send = (): Promise<void> => this.#wait(Promise.all(step.map((input) => this.send(input))));

@@ -9,7 +9,7 @@ import type { Operation, Stage } from '../../stage/stage.ts';
 import type { PlannedFault } from '../fault-schedule.ts';
 import type { Random } from '../random.ts';
 import type { ProcessTracker } from './process-tracker.ts';
-import type { Step } from './script.ts';
+import type { ScriptStep } from './script.ts';
 
 export interface Workload<Request = unknown> {
   /** Input generators by name. A healthy system must serve every request that `ordinary` generates. */
@@ -17,7 +17,7 @@ export interface Workload<Request = unknown> {
   /** Inputs that are too slow to repeat, or unfair under faults. Each runs once, alone, and in scripts that name it. */
   readonly separateInputs?: Readonly<Record<string, Input<Request>>>;
   /** The script into which faults are injected. Default: one request of each input, in sequence. */
-  readonly steps?: readonly Step[];
+  readonly steps?: readonly ScriptStep[];
   /** Processes whose `run` operation is started before the first request, and again whenever it fails. */
   readonly background?: readonly string[];
   /** Whether a client may send the same request again. */

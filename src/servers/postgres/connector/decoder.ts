@@ -11,7 +11,7 @@ import { positionAfter } from './statement-position.ts';
 import { Portal, Result, Statement } from './statements.ts';
 
 /** A client message that the server has not finished processing. */
-interface Step {
+interface PendingMessage {
   readonly type: 'parse' | 'bind' | 'describe' | 'execute' | 'query' | 'sync' | 'copy-end';
   readonly portal?: Portal | undefined;
   result?: Result | undefined;
@@ -45,8 +45,8 @@ export class PostgresDecoder implements Decoder {
   readonly #statements = new Map<string, Statement>();
   readonly #portals = new Map<string, Portal>();
   #position: StatementPosition = { statement: 0, checksum: 0 };
-  #current: Step | undefined;
-  readonly #later = new PendingQueue<Step>();
+  #current: PendingMessage | undefined;
+  readonly #later = new PendingQueue<PendingMessage>();
   /** The server responds to an encryption request with a single byte. */
   #isNegotiating = false;
   #isStarting = false;
@@ -165,12 +165,12 @@ export class PostgresDecoder implements Decoder {
     return new Result(portal, this.#listener.command({ operation: 'postgres.query', args }));
   }
 
-  #enqueue(step: Step): void {
+  #enqueue(step: PendingMessage): void {
     if (this.#current) this.#later.push(step);
     else this.#current = step;
   }
 
-  #advance(): Step | undefined {
+  #advance(): PendingMessage | undefined {
     do this.#current = this.#later.shift();
     while (this.#current?.type === 'copy-end');
     return this.#current;
@@ -237,7 +237,7 @@ export class PostgresDecoder implements Decoder {
     else this.#isCopyingIn = true;
   }
 
-  #onError(failed: Step, fields: FieldReader): void {
+  #onError(failed: PendingMessage, fields: FieldReader): void {
     const { error, isFatal } = readError(fields);
     this.#isCopyingIn = false;
     if (failed.type !== 'query' && failed.type !== 'sync') this.#failPipeline(failed, error);
@@ -251,7 +251,7 @@ export class PostgresDecoder implements Decoder {
    * Assigns the error to the first pending Execute message. All subsequent Execute messages are marked as skipped, up
    * to the next Sync.
    */
-  #failPipeline(failed: Step, error: ServerError): void {
+  #failPipeline(failed: PendingMessage, error: ServerError): void {
     let last: Result | undefined;
     let hasExecution = false;
     for (let step = this.#current; step && step.type !== 'sync'; step = this.#advance()) {

@@ -1,12 +1,14 @@
 /** Formats everything that the history records about a command, without abbreviating it. */
-import { isStatement } from '../../src/common/protocol/command-classification.ts';
+
+import type { RunOperation } from '../../src/common/run-model/model-types.ts';
+import { analyzeCommand, isStatement } from '../../src/common/sql/analyze.ts';
+import { countsRows } from '../../src/common/sql/predicates.ts';
 import { commandName, replyState, sourceLineText } from '../model/format.ts';
 import { recordedValue } from '../model/money.ts';
-import type { Operation } from '../model/run-types.ts';
 
 export interface CommandDetails {
   /** The outcome, or 'refused' if a service replied that it would not perform the request. */
-  readonly status: Operation['outcome'] | 'refused';
+  readonly status: RunOperation['outcome'] | 'refused';
   readonly statement: string;
   readonly parameters: string;
   /** The reply or the error message. For a SQL statement, the recorded rows. */
@@ -17,15 +19,18 @@ export interface CommandDetails {
   readonly searchText: string;
 }
 
-const cache = new WeakMap<Operation, { readonly outcome: Operation['outcome']; readonly details: CommandDetails }>();
+const cache = new WeakMap<
+  RunOperation,
+  { readonly outcome: RunOperation['outcome']; readonly details: CommandDetails }
+>();
 
 /** Returns the same object until the command completes. */
-export function detailsOf(command: Operation): CommandDetails {
+export function detailsOf(command: RunOperation): CommandDetails {
   const { outcome, process, service, line } = command;
   const cached = cache.get(command);
   if (cached?.outcome === outcome) return cached.details;
   const { statement, parameters } = requestOf(command);
-  const { reply, rowCount } = replyOf(command, statement);
+  const { reply, rowCount } = replyOf(command);
   const status = replyState(command) === 'refused' ? 'refused' : outcome;
   const searchText = [process, service, statement, parameters, reply, line && sourceLineText(line)]
     .join(' ')
@@ -35,7 +40,7 @@ export function detailsOf(command: Operation): CommandDetails {
   return details;
 }
 
-function requestOf({ name, args }: Operation): Pick<CommandDetails, 'statement' | 'parameters'> {
+function requestOf({ name, args }: RunOperation): Pick<CommandDetails, 'statement' | 'parameters'> {
   if (!Array.isArray(args) || name.startsWith('call ')) {
     return { statement: commandName(name), parameters: args === null ? '' : json(args) };
   }
@@ -51,14 +56,13 @@ function requestOf({ name, args }: Operation): Pick<CommandDetails, 'statement' 
   return { statement: [commandName(name), ...args.map(argument)].join(' '), parameters: '' };
 }
 
-function replyOf({ name, reply, error }: Operation, statement: string): { reply: string; rowCount?: number } {
+function replyOf({ name, reply, error, invoke }: RunOperation): { reply: string; rowCount?: number } {
   if (error !== undefined) return { reply: error };
   if (reply === null && name.startsWith('redis.')) return { reply: 'nil' };
   const { rowCount, rows } = (reply ?? {}) as { rowCount?: unknown; rows?: unknown };
   if (!isStatement(name) || typeof rowCount !== 'number' || !Array.isArray(rows)) return { reply: plain(reply) };
   // A count of zero would suggest that a statement such as COMMIT had no effect.
-  if (rowCount === 0 && !/\b(select|insert|update|delete|merge|replace|recover)\b/i.test(statement))
-    return { reply: '' };
+  if (rowCount === 0 && !analyzeCommand(invoke).statements.some(countsRows)) return { reply: '' };
   // The history records only the first few rows.
   const omitted = rows.length > 0 && rows.length < rowCount ? ['…'] : [];
   return { reply: [...rows.map(plain), ...omitted].join('\n'), rowCount };

@@ -3,8 +3,8 @@ import { html, nothing, type TemplateResult } from 'lit';
 import { guard } from 'lit/directives/guard.js';
 import { ref } from 'lit/directives/ref.js';
 import type { Text } from '../../src/common/protocol/text.ts';
+import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import type { RunModel } from '../model/run-model.ts';
-import type { Operation } from '../model/run-types.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { detailsOf } from './command-details.ts';
 import { commandRow } from './command-row.ts';
@@ -16,7 +16,7 @@ interface List {
   readonly frame: Frame;
   readonly model: RunModel;
   readonly state: ListState;
-  readonly rows: readonly Operation[];
+  readonly rows: readonly RunOperation[];
   /** The index of the first row on the page. */
   readonly first: number;
   /** The index of the marked row. It changes on selection, because a second key press can precede the next render. */
@@ -100,7 +100,7 @@ function listbox(list: List): TemplateResult {
   </div>`;
 }
 
-function option(list: List, command: Operation, index: number): TemplateResult {
+function option(list: List, command: RunOperation, index: number): TemplateResult {
   const { frame, model, rows, current } = list;
   const details = detailsOf(command);
   const blamed = isBlamed(model, command);

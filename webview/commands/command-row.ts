@@ -1,15 +1,15 @@
 /** The content of one row in the command list. */
 import { html, nothing, type TemplateResult } from 'lit';
 import type { Text } from '../../src/common/protocol/text.ts';
+import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { formatTime, sourceLineText } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
-import type { Operation } from '../model/run-types.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { detailsOf } from './command-details.ts';
 import { isBlamed } from './list-state.ts';
 import { strings } from './strings.ts';
 
-export function commandRow(frame: Frame, model: RunModel, command: Operation): TemplateResult {
+export function commandRow(frame: Frame, model: RunModel, command: RunOperation): TemplateResult {
   const { from, process, service, line, error } = command;
   const { status, statement, parameters, reply, rowCount } = detailsOf(command);
   const statusText = status === 'pending' && !frame.live ? strings.noReply : strings.status[status];

@@ -1,8 +1,8 @@
+import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { memoizeByRun } from '../model/memoize.ts';
 import type { RunModel } from '../model/run-model.ts';
-import type { Operation } from '../model/run-types.ts';
 
 /** Returns every command sent to a server and every call to another process, in the order they were sent. */
-export const commandsOf: (model: RunModel) => readonly Operation[] = memoizeByRun((model) =>
-  [...model.operations.values()].filter(({ service }) => service !== undefined).sort((a, b) => a.from - b.from),
+export const commandsOf: (model: RunModel) => readonly RunOperation[] = memoizeByRun((model) =>
+  model.commands.toSorted((a, b) => a.from - b.from),
 );

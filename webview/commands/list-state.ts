@@ -1,7 +1,8 @@
 /** The rows and the selection of one run's command list. */
+
+import type { RunOperation } from '../../src/common/run-model/model-types.ts';
+import { lastIndex, startTime } from '../../src/common/run-model/sorted-lists.ts';
 import type { RunModel } from '../model/run-model.ts';
-import type { Operation } from '../model/run-types.ts';
-import { lastIndex, startTime } from '../model/sorted-lists.ts';
 import type { Frame } from '../state/frame.ts';
 import { detailsOf } from './command-details.ts';
 import { commandsOf } from './commands-of-run.ts';
@@ -17,16 +18,16 @@ export interface CommandFilter {
 
 export class ListState {
   readonly #model: RunModel;
-  #matches: { all: readonly Operation[]; filter: CommandFilter; rows: readonly Operation[] } | undefined;
+  #matches: { all: readonly RunOperation[]; filter: CommandFilter; rows: readonly RunOperation[] } | undefined;
   /** The command that the user chose. The playhead alone cannot distinguish commands that were sent at the same time. */
-  selected: Operation | undefined;
+  selected: RunOperation | undefined;
 
   constructor(model: RunModel) {
     this.#model = model;
   }
 
   /** Returns the commands that match a filter. */
-  rows(filter: CommandFilter): readonly Operation[] {
+  rows(filter: CommandFilter): readonly RunOperation[] {
     const all = commandsOf(this.#model);
     if (this.#matches?.all !== all || this.#matches.filter !== filter) {
       const words = filter.text.toLowerCase().match(/\S+/g) ?? [];
@@ -44,7 +45,7 @@ export class ListState {
    * Returns the index of the row at the playhead, or -1 if the playhead precedes every row. During a live run, returns
    * the newest row unless the user has selected one.
    */
-  current(rows: readonly Operation[], { at, live }: Pick<Frame, 'at' | 'live'>): number {
+  current(rows: readonly RunOperation[], { at, live }: Pick<Frame, 'at' | 'live'>): number {
     const { selected } = this;
     const index = selected && (live || selected.from === at) ? rows.indexOf(selected) : -1;
     if (index >= 0) return index;
@@ -53,11 +54,11 @@ export class ListState {
     return completed >= 0 ? completed : lastIndex(rows, at, startTime);
   }
 
-  #isFailure(command: Operation): boolean {
+  #isFailure(command: RunOperation): boolean {
     return !['ok', 'pending'].includes(detailsOf(command).status) || isBlamed(this.#model, command);
   }
 }
 
-export function isBlamed({ verdict }: RunModel, { op }: Operation): boolean {
+export function isBlamed({ verdict }: RunModel, { op }: RunOperation): boolean {
   return verdict?.outcome === 'violated' && verdict.guilty === op;
 }

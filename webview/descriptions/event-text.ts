@@ -3,11 +3,11 @@ import { formatDuration } from '../../src/common/protocol/duration.ts';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import { type Text, text } from '../../src/common/protocol/text.ts';
 import { describeTimeSkip } from '../../src/common/protocol/time-skips.ts';
+import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { isPreparedKey } from '../model/database-lanes.ts';
 import { replyText, rowText, shorten } from '../model/format.ts';
 import { isLockRun, lockEffect } from '../model/lock-effects.ts';
 import type { RunModel } from '../model/run-model.ts';
-import type { Operation } from '../model/run-types.ts';
 import { notSentText, wasNotSent } from '../model/unsent-commands.ts';
 import { pauseLabel, type Strings, stopLabel, withErrorCode } from '../strings/strings.ts';
 import { strings } from '../timeline/strings.ts';
@@ -84,7 +84,7 @@ export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): 
 }
 
 /** Describes the effect of a lock client's call, if the call's name alone would be misleading. */
-function lockResult(model: RunModel, operation: Operation): Text | undefined {
+function lockResult(model: RunModel, operation: RunOperation): Text | undefined {
   const effect = lockEffect(model, operation);
   switch (effect?.kind) {
     case 'deleted-other':

@@ -2,9 +2,10 @@
 
 import { formatDuration } from '../../src/common/protocol/duration.ts';
 import type { SourceLine } from '../../src/common/protocol/history.ts';
+import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { commandText, formatTime, replyText, rowText, shorten, sourceLineText } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
-import type { FaultSpan, Operation } from '../model/run-types.ts';
+import type { FaultSpan } from '../model/run-types.ts';
 import { pauseLabel, type Strings, stopLabel, withErrorCode } from '../strings/strings.ts';
 import { violationText } from './violation-label.ts';
 
@@ -70,7 +71,7 @@ export function tooltipContent(model: RunModel, t: Strings, ref: string): Toolti
 }
 
 /** Returns an operation's title: the command as it would be typed, or a label for acquire, release and work. */
-export function operationTitle(operation: Operation, t: Strings): string {
+export function operationTitle(operation: RunOperation, t: Strings): string {
   const { name } = operation;
   if (name === 'acquire' || name === 'release' || name === 'work') {
     return operation.key ? `${t.operations[name]} ${operation.key}` : t.operations[name];
@@ -78,7 +79,7 @@ export function operationTitle(operation: Operation, t: Strings): string {
   return commandText(operation);
 }
 
-function operationFacts(operation: Operation | undefined, t: Strings): TooltipContent | undefined {
+function operationFacts(operation: RunOperation | undefined, t: Strings): TooltipContent | undefined {
   if (!operation) return undefined;
   const { from, to, outcome, process, line, token, fence } = operation;
   const reply =
@@ -104,7 +105,7 @@ function holdFacts(model: RunModel, t: Strings, process: string, index: number):
   rows.push([t.facts.lease, leaseEnd === undefined ? t.noLease : `${t.facts.until} ${formatTime(leaseEnd)}`]);
   if (leaseEnd !== undefined && end > leaseEnd) rows.push([t.facts.beyond, formatDuration(end - leaseEnd)]);
   if (token !== undefined) rows.push([t.facts.token, shorten(token)]);
-  const line = lineOfAcquire(model, hold.acquire);
+  const line = hold.acquire.line ?? model.childrenOf(hold.acquire).at(-1)?.line;
   if (line) rows.push([t.facts.line, sourceLineText(line)]);
   return { title: t.speaksOf(process, t.holdsBar), process, rows, line };
 }
@@ -154,15 +155,8 @@ function stretchFacts(
   if (!stretch) return undefined;
   const { from, to, by, target, kind } = stretch;
   const rows: [string, string][] = [[t.facts.from, formatTime(from)]];
-  rows.push([t.facts.heldFor, to === undefined ? t.stillOpen : formatDuration(to - from)]);
+  rows.push([t.facts.heldFor, to === Infinity ? t.stillOpen : formatDuration(to - from)]);
   if (by) rows.push([t.facts.by, by === 'scene' ? t.byScene : t.byLearner]);
   const label = kind === 'pause' ? pause : withErrorCode(describe(kind), stretch);
   return { title: t.speaksOf(target, label), process, rows, line: undefined };
-}
-
-/** Returns the source line of the command that acquired a lock. */
-function lineOfAcquire(model: RunModel, acquire: Operation): SourceLine | undefined {
-  return (
-    acquire.line ?? model.client(acquire.process)?.commands.findLast((command) => command.parent === acquire.op)?.line
-  );
 }

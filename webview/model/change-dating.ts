@@ -3,34 +3,43 @@
  * moves back to the first response that proves it: the response to its cause, or to a read that returned it.
  */
 import type { ServerState } from '../../src/common/protocol/history.ts';
-import { confirmedAt } from './cause-matching.ts';
-import type { ChangeCauses } from './change-causes.ts';
-import { addressOf, argumentsOf, entryIdsIn, fieldOf, isStreamEntry, parseRow } from './json-rows.ts';
-import type { Change, KeyLane, Operation } from './run-types.ts';
-import { insertInto, lastIndex } from './sorted-lists.ts';
+import { confirmedAt } from '../../src/common/run-model/cause-matching.ts';
+import {
+  addressOf,
+  argumentsOf,
+  entryIdsIn,
+  fieldOf,
+  isStreamEntry,
+  parseRow,
+} from '../../src/common/run-model/json-rows.ts';
+import type { RunOperation } from '../../src/common/run-model/model-types.ts';
+import type { RunModel } from '../../src/common/run-model/run-model.ts';
+import { insertInto, lastIndex } from '../../src/common/run-model/sorted-lists.ts';
+import type { LaneChange } from './lane-change.ts';
+import type { KeyLane } from './run-types.ts';
 
 export class ChangeDating {
-  readonly #causes: ChangeCauses;
-  readonly #reports = new Map<Change, { readonly state: ServerState; readonly content: string }>();
+  readonly #model: RunModel;
+  readonly #contents = new Map<LaneChange, string>();
   /** The reads that returned each message or value, in the order of their responses. */
-  readonly #reads = new Map<string, Operation[]>();
+  readonly #reads = new Map<string, RunOperation[]>();
   /** The first change that reported each message or value. */
-  readonly #firstReports = new Map<string, Change>();
+  readonly #firstReports = new Map<string, LaneChange>();
   #isStale = false;
 
-  constructor(causes: ChangeCauses) {
-    this.#causes = causes;
+  constructor(model: RunModel) {
+    this.#model = model;
   }
 
-  completed(command: Operation): void {
+  completed(command: RunOperation): void {
     if (command.outcome === 'ok')
       for (const content of contentsRead(command)) insertInto(this.#reads, content, command, confirmedAt);
     this.#isStale = true;
   }
 
-  changed(change: Change, state: ServerState): void {
-    const content = contentOf(state);
-    this.#reports.set(change, { state, content });
+  changed(change: LaneChange): void {
+    const content = contentOf(change.state);
+    this.#contents.set(change, content);
     if (!this.#firstReports.has(content)) this.#firstReports.set(content, change);
     this.#isStale = true;
   }
@@ -46,7 +55,7 @@ export class ChangeDating {
         const previous = spans[i - 1];
         const before = previous?.end === begin ? previous.begin : previous?.end;
         const from = this.#timeOf(begin, before?.observed ?? 0);
-        if (end?.value === null) {
+        if (end?.state.value === null) {
           const to = this.#timeOf(end, begin.observed);
           // RocketMQ can keep checking a half message for a while after its commit or rollback.
           end.time = Math.min(next, to < from && end.cause === 'ended' ? end.observed : to);
@@ -60,18 +69,15 @@ export class ChangeDating {
   }
 
   /** @param previous when the key's previous value was observed */
-  #timeOf(change: Change, previous: number): number {
-    const report = this.#reports.get(change);
-    if (!report) return change.observed;
-    const cause = this.#causes.causeOf(report.state);
-    const command = cause?.isReliable ? cause.command : undefined;
-    if (command) change.by = command;
+  #timeOf(change: LaneChange, previous: number): number {
+    const content = this.#contents.get(change) ?? '';
+    const cause = this.#model.causeOf(change.state);
     // An earlier read may have returned an earlier occurrence of the same value.
-    const earliest = cause?.command.from ?? (this.#firstReports.get(report.content) === change ? 0 : previous);
-    const reads = this.#reads.get(report.content) ?? [];
+    const earliest = cause?.command.from ?? (this.#firstReports.get(content) === change ? 0 : previous);
+    const reads = this.#reads.get(content) ?? [];
     return Math.min(
       change.observed,
-      confirmedAt(command),
+      confirmedAt(change.by),
       confirmedAt(reads[lastIndex(reads, earliest, confirmedAt) + 1]),
     );
   }
@@ -88,7 +94,7 @@ function contentOf({ key, value, cause }: ServerState): string {
   return isStreamEntry(key) ? key : `${key} ${value}`;
 }
 
-function contentsRead(command: Operation): string[] {
+function contentsRead(command: RunOperation): string[] {
   const { name, reply } = command;
   if (!reply) return [];
   if (name === 'rocketmq.receive') return [delivery(reply)];

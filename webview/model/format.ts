@@ -1,11 +1,12 @@
 /**
  * Language-independent formatting of operations, values and source lines. For durations, see `protocol/duration.ts`.
  */
-import { isStatement, verbOf } from '../../src/common/protocol/command-classification.ts';
+
 import type { SourceLine } from '../../src/common/protocol/history.ts';
-import { dialectOf } from '../../src/common/protocol/sql-statements.ts';
-import { parseRow } from './json-rows.ts';
-import type { Operation } from './run-types.ts';
+import { argumentsOf, asRow, parseRow, rowIdOf } from '../../src/common/run-model/json-rows.ts';
+import type { RunOperation } from '../../src/common/run-model/model-types.ts';
+import { type SqlCommand, sqlOf } from '../../src/common/run-model/sql-commands.ts';
+import { analyzeCommand } from '../../src/common/sql/analyze.ts';
 
 /** Formats a time as seconds with three decimals, so that the readout keeps a constant width. */
 export function formatTime(ns: number): string {
@@ -44,7 +45,7 @@ export interface RowField {
 export function rowFields(key: string, value: string): RowField[] | undefined {
   const row = parseRow(value);
   if (!row) return undefined;
-  const id = key.slice(key.indexOf('/') + 1).split(',');
+  const id = rowIdOf(key).split(',');
   // A quantity or a counter can equal a numeric ID by chance, so a number is hidden only if it is named like a key.
   const isKey = (name: string, field: unknown): boolean =>
     id.includes(String(field)) && (typeof field === 'string' || /^(id|number|version|step|partition)$/.test(name));
@@ -124,47 +125,50 @@ export function commandName(operation: string): string {
  * Formats a command as it would be typed, with long arguments shortened: 'SET lock:order-42 9f3a…e1 NX PX 2000',
  * 'UPDATE stock SET …' or 'call charge order-1'.
  */
-export function commandText(operation: Operation): string {
-  const args = Array.isArray(operation.args) ? operation.args : [];
+export function commandText(operation: RunOperation): string {
   const statement = statementOf(operation);
   if (statement !== undefined) return truncate(statement, longestStatement);
-  const id = idOf(operation.args);
-  if (id !== undefined) return `${commandName(operation.name)} ${argument(id)}`;
-  return [commandName(operation.name), ...args.map(argument)].join(' ');
+  const id = asRow(operation.args)?.['id'];
+  if (typeof id === 'string') return `${commandName(operation.name)} ${argument(id)}`;
+  return [commandName(operation.name), ...argumentsOf(operation).map(argument)].join(' ');
 }
 
 /** Returns a short description of a service's operation, such as 'charge', 'UPDATE stock SET …' or 'XADD'. */
-export function taskText(operation: Operation): string {
+export function taskText(operation: RunOperation): string {
   const { name } = operation;
   return statementOf(operation) ?? (name.startsWith('call ') ? name.slice('call '.length) : commandName(name));
 }
 
 /** Returns a query's SQL statement on one line. */
-function statementOf({ name, args }: Operation): string | undefined {
-  const [first] = Array.isArray(args) ? args : [];
-  return isStatement(name) && typeof first === 'string' ? first.trim().replace(/\s+/g, ' ') : undefined;
-}
+const statementOf = (command: RunOperation): string | undefined =>
+  sqlOf(command) && String(argumentsOf(command)[0]).trim().replace(/\s+/g, ' ');
 
-/** Returns a request's ID, if it has one. */
-function idOf(request: unknown): string | undefined {
-  if (typeof request !== 'object' || request === null || !('id' in request)) return undefined;
-  return typeof request.id === 'string' ? request.id : undefined;
+const maxLabelLength = 72;
+
+/** Returns a short name for a SQL command, such as 'UPDATE account' or 'XA PREPARE'. */
+export function statementLabel({ ends, verb, table, writes, words, calls, lock, onConflict }: SqlCommand): string {
+  if (ends) return verb;
+  const write = writes.at(-1);
+  const source = table ?? (verb === 'SELECT' ? calls[0] : undefined) ?? '';
+  const name = write
+    ? `${onConflict === 'update' ? 'UPSERT' : write.action.split(' ')[0]} ${write.table}`
+    : `${verb || 'SQL'} ${source}`.trim() + (lock === 'update' ? ' FOR UPDATE' : '');
+  const joins = write ? 0 : words.filter((word) => word === 'JOIN').length;
+  return name.length > maxLabelLength ? 'SQL' : joins > 0 ? `${name} + ${joins} JOIN` : name;
 }
 
 /** Maximum number of characters shown for a statement. */
 const longestStatement = 60;
 
 /** Returns a response's `state` field, if any, such as 'done' for `{"state":"done"}`. */
-export function replyState({ outcome, reply }: Operation): string | undefined {
-  if (outcome !== 'ok' || typeof reply !== 'object' || reply === null || !('state' in reply)) return undefined;
-  return typeof reply.state === 'string' ? reply.state : undefined;
+export function replyState({ outcome, reply }: RunOperation): string | undefined {
+  const state = asRow(reply)?.['state'];
+  return outcome === 'ok' && typeof state === 'string' ? state : undefined;
 }
 
 /** Returns a command's timeline label. A result of 0 is included ('EVAL → 0'), because it indicates a rejection. */
-export function markText(operation: Operation): string {
-  const [sql] = isStatement(operation.name) && Array.isArray(operation.args) ? operation.args : [];
-  const verb = typeof sql === 'string' ? verbOf(sql, dialectOf(operation.name)) : '';
-  const name = verb.replace(' TRANSACTION', '') || commandName(operation.name);
+export function markText(operation: RunOperation): string {
+  const name = analyzeCommand(operation.invoke).verb.replace(' TRANSACTION', '') || commandName(operation.name);
   return operation.outcome === 'ok' && operation.reply === 0 ? `${name} → 0` : name;
 }
 
@@ -172,7 +176,7 @@ export function markText(operation: Operation): string {
  * Formats an operation's response for display. If the response has a `state` field, only that field is shown. An error
  * takes priority over the response. Returns undefined if there is neither.
  */
-export function replyText(operation: Operation): string | undefined {
+export function replyText(operation: RunOperation): string | undefined {
   if (operation.error !== undefined) return operation.error;
   if (operation.outcome === 'pending' || operation.reply === undefined) return undefined;
   return operation.reply === null ? 'nil' : (replyState(operation) ?? argument(operation.reply));

@@ -51,7 +51,7 @@ function expiryOf({ leases, end }: Span): number {
 
 /** Shortens the leases that were running when time was skipped. */
 export function skipLeases(skip: FaultSpan, clients: readonly ClientLane[], services: readonly ServiceLane[]): void {
-  const { from, to = from, length = 0 } = skip;
+  const { from, to, length = 0 } = skip;
   for (const { spans } of services.flatMap(({ keys }) => keys)) {
     const span = spans.at(-1);
     const lease = span?.leases.at(-1);

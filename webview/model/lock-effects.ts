@@ -1,8 +1,8 @@
 /** Determines what a lock client's `release` and `write` calls did on the servers. */
 import { isDatabase } from '../../src/common/protocol/server-kinds.ts';
+import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { memoizeByRun } from './memoize.ts';
 import type { RunModel } from './run-model.ts';
-import type { Operation } from './run-types.ts';
 
 export type LockEffect =
   | { readonly kind: 'deleted-other'; readonly owner: string }
@@ -12,17 +12,20 @@ export function isLockRun({ clients }: RunModel): boolean {
   return clients.some(({ acquires }) => acquires.length > 0);
 }
 
-export function setsWatch({ args }: Operation): boolean {
+export function setsWatch({ args }: RunOperation): boolean {
   return Array.isArray(args) && args.includes('watch');
 }
 
 /** Returns undefined if the call had its usual effect, or if its effect is unknown. */
-export function lockEffect(model: RunModel, { name, op, process, reply, outcome }: Operation): LockEffect | undefined {
+export function lockEffect(
+  model: RunModel,
+  { name, op, process, reply, outcome }: RunOperation,
+): LockEffect | undefined {
   if (outcome !== 'ok' || (name !== 'release' && name !== 'write') || !isLockRun(model)) return undefined;
   const owner = name === 'release' ? deletedOwners(model).get(op) : undefined;
   if (owner) return owner === process ? undefined : { kind: 'deleted-other', owner };
   if (reply !== false) return undefined;
-  const commands = model.client(process)?.commands.filter(({ parent }) => parent === op) ?? [];
+  const commands = model.childrenOf(op);
   if (name === 'release')
     return commands.every((one) => one.outcome === 'ok' || one.outcome === 'fail')
       ? { kind: 'deleted-nothing' }

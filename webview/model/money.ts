@@ -4,7 +4,7 @@
  */
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import { formatMoney } from '../../src/common/protocol/money.ts';
-import { parseRow, tableOf } from './json-rows.ts';
+import { parseRow, tableOf } from '../../src/common/run-model/json-rows.ts';
 
 const originals = new WeakMap<object, unknown>();
 

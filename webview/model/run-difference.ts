@@ -1,9 +1,12 @@
 /** Finds the point at which two runs of a scene diverge. */
+
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
+import { fieldOf } from '../../src/common/run-model/json-rows.ts';
+import type { RunOperation } from '../../src/common/run-model/model-types.ts';
+import { endOf, isCall } from '../../src/common/run-model/operations.ts';
 import { replyState } from './format.ts';
 import { lockEffect } from './lock-effects.ts';
 import type { RunModel } from './run-model.ts';
-import type { Operation } from './run-types.ts';
 
 /**
  * A pair of events that differ between two runs. An event is undefined if the process had no further operations
@@ -40,11 +43,10 @@ function decisiveDifference(here: RunModel, there: RunModel): Difference | undef
 
 /** If a release deleted another client's lock, returns that release instead of the overlap that it led to. */
 function decisiveEvent(model: RunModel): HistoryEvent | undefined {
-  const { verdict, operations, events } = model;
-  const blamed = operations.get(operations.get(verdict?.guilty ?? -1)?.parent ?? -1);
+  const blamed = model.parentOf(model.operations.get(model.verdict?.guilty ?? -1));
   return blamed && lockEffect(model, blamed)?.kind === 'deleted-other'
-    ? events.find((event) => event.type === 'ok' && event.op === blamed.op)
-    : events.find(({ index }) => index === verdict?.summary?.decisive);
+    ? blamed.completion
+    : model.eventAt(model.verdict?.summary?.decisive);
 }
 
 /**
@@ -53,39 +55,29 @@ function decisiveEvent(model: RunModel): HistoryEvent | undefined {
  * implementations send different commands.
  */
 function compare(here: RunModel, there: RunModel): Difference | undefined {
-  const [ours, theirs] = [stepsOf(here), stepsOf(there)];
+  const [ours, theirs] = [completedByProcess(here), completedByProcess(there)];
   const differences = here.header.processes.flatMap((process): Difference[] => {
     const [own, other] = [ours.get(process) ?? [], theirs.get(process) ?? []];
     const at = Array.from({ length: Math.max(own.length, other.length) }).findIndex(
-      (_, i) => own[i]?.name !== other[i]?.name,
+      (_, i) => resultOf(own[i]) !== resultOf(other[i]),
     );
-    return at < 0 ? [] : [{ here: own[at]?.event, there: other[at]?.event }];
+    return at < 0 ? [] : [{ here: own[at]?.completion, there: other[at]?.completion }];
   });
   return differences.sort((a, b) => timeOf(a) - timeOf(b))[0];
 }
 
-interface Step {
-  readonly name: string;
-  readonly event: HistoryEvent;
+/** Returns each process's completed requests and calls, in order of completion. */
+function completedByProcess({ requests, commands }: RunModel): Map<string, RunOperation[]> {
+  const completed = [...requests, ...commands.filter(isCall)].filter(({ completion }) => completion);
+  completed.sort((a, b) => endOf(a) - endOf(b));
+  return Map.groupBy(completed, ({ process }) => process);
 }
 
-function stepsOf(model: RunModel): Map<string, Step[]> {
-  const steps = model.events.flatMap((event): (Step & { process: string })[] => {
-    if (event.type !== 'ok' && event.type !== 'fail' && event.type !== 'info') return [];
-    const isCall = event.operation.startsWith('call ');
-    if (event.parent !== undefined && !isCall) return [];
-    const result = resultOf(model.operations.get(event.op));
-    return [{ process: event.process, name: `${event.type} ${event.operation} ${result}`, event }];
-  });
-  return Map.groupBy(steps, ({ process }) => process);
-}
-
-/** Returns the result in a response, without the IDs and times that vary between runs. */
-function resultOf(operation: Operation | undefined): string {
-  const reply = operation?.reply;
-  if (!operation || typeof reply === 'boolean') return String(reply);
-  const { status } = (reply ?? {}) as { readonly status?: unknown };
-  return replyState(operation) ?? String(status ?? '');
+/** Describes an operation and its result, without the IDs and times that vary between runs. */
+function resultOf(operation: RunOperation | undefined): string {
+  if (!operation) return '';
+  const { outcome, name, reply } = operation;
+  return `${outcome} ${name} ${typeof reply === 'boolean' ? reply : (replyState(operation) ?? fieldOf(reply, 'status'))}`;
 }
 
 function timeOf({ here, there }: Difference): number {

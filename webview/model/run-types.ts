@@ -1,30 +1,9 @@
 /** Types for the data that the run model provides to the timeline. */
 
-import type { FaultKind } from '../../src/common/protocol/faults.ts';
-import type { CommandBoundary, Completion, Fault, SourceLine } from '../../src/common/protocol/history.ts';
+import type { FaultInterval, RunOperation } from '../../src/common/run-model/model-types.ts';
+import type { LaneChange } from './lane-change.ts';
 
-/** A client operation, from invocation to completion. All times are nanoseconds on the run's clock. */
-export interface Operation {
-  readonly op: number;
-  readonly parent: number | undefined;
-  readonly process: string;
-  /** 'acquire', 'release', 'work', or a command such as 'redis.set'. */
-  readonly name: string;
-  /** The server or process that receives the command or call. */
-  readonly service: string | undefined;
-  readonly key: string | undefined;
-  /** The invocation's value, such as a command's arguments. */
-  readonly args: unknown;
-  readonly line: SourceLine | undefined;
-  readonly from: number;
-  /** Completion time, or undefined while the operation is pending. */
-  to: number | undefined;
-  outcome: 'pending' | Completion['type'];
-  reply: unknown;
-  token: string | undefined;
-  fence: string | undefined;
-  error: string | undefined;
-}
+export type { RunOperation as Operation };
 
 /** A period during which a client believes that it holds a lock. */
 export interface Hold {
@@ -40,46 +19,19 @@ export interface Hold {
   leases: readonly Lease[];
   /** Whether the lock was lost because the session ended. */
   sessionEnded: boolean;
-  readonly acquire: Operation;
+  readonly acquire: RunOperation;
   /**
    * The time when the client called `release` or exited. Undefined while the client still believes that it holds the
    * lock.
    */
   until: number | undefined;
-  release: Operation | undefined;
+  release: RunOperation | undefined;
 }
 
-/** The interval of a fault, pause or outage. */
-export interface FaultSpan {
-  readonly id: number;
-  readonly kind: FaultKind | 'pause';
-  readonly target: string;
-  readonly by: Fault['by'] | undefined;
-  /** The crash point, if the client was stopped between two commands. */
-  readonly at?: CommandBoundary | undefined;
-  readonly error?: Fault['error'];
-  /** The time skipped, in nanoseconds. */
-  length?: number;
-  readonly from: number;
-  to: number | undefined;
-}
-
-/** A change that a server reported, and the command that caused it, if known. */
-export interface Change {
-  /** When the change took effect. Except for locks, this is the time of the command that caused it, if known. */
-  time: number;
-  /** When the observer reported the change. */
-  readonly observed: number;
-  readonly service: string;
-  readonly key: string;
-  /** The new value, or null if the key was removed. */
-  readonly value: string | null;
-  /** The previous value. */
-  readonly before: string | null;
-  readonly cause: string;
-  /** For a queue, the path of the znode whose deletion caused the change. */
-  readonly left: string | undefined;
-  by: Operation | undefined;
+/** The interval of a fault, or of a pause that was not injected. */
+export interface FaultSpan extends Omit<FaultInterval, 'kind' | 'by' | 'id' | 'begin' | 'end'> {
+  readonly kind: FaultInterval['kind'] | 'pause';
+  readonly by?: FaultInterval['by'];
 }
 
 /** An interval during which a server's key had one value. */
@@ -88,8 +40,8 @@ export interface Span {
   owner: string | null;
   from: number;
   to: number | undefined;
-  readonly begin: Change;
-  end: Change | undefined;
+  readonly begin: LaneChange;
+  end: LaneChange | undefined;
   /** The initial lease and every later change to it. */
   readonly leases: Lease[];
 }
@@ -115,13 +67,13 @@ export interface ClientLane {
    * again.
    */
   readonly deaths: { readonly time: number; readonly back: number }[];
-  readonly acquires: Operation[];
+  readonly acquires: RunOperation[];
   readonly holds: Hold[];
-  readonly works: Operation[];
-  readonly releases: Operation[];
-  readonly commands: Operation[];
+  readonly works: RunOperation[];
+  readonly releases: RunOperation[];
+  readonly commands: RunOperation[];
   readonly frozen: FaultSpan[];
-  readonly links: FaultSpan[];
+  readonly links: FaultInterval[];
 }
 
 export interface KeyLane {
@@ -137,5 +89,5 @@ export interface ServiceLane {
   readonly grouped: boolean;
   readonly keys: KeyLane[];
   /** Intervals during which the server was unavailable. */
-  readonly down: FaultSpan[];
+  readonly down: FaultInterval[];
 }

@@ -1,6 +1,7 @@
 /** The state of a service's process at a given time. */
+
+import { rowIdOf } from '../../src/common/run-model/json-rows.ts';
 import { isWaitKey } from './database-lanes.ts';
-import { rowIdOf } from './json-rows.ts';
 import type { RunModel } from './run-model.ts';
 import type { ClientLane } from './run-types.ts';
 import { clientAt, keyAt } from './state-at-time.ts';

@@ -1,7 +1,9 @@
 /** The client and server state of a run at a given time. */
+
+import type { FaultInterval } from '../../src/common/run-model/model-types.ts';
+import { lastIndex, latestAt, startTime } from '../../src/common/run-model/sorted-lists.ts';
 import type { RunModel } from './run-model.ts';
 import type { ClientLane, FaultSpan, Hold, KeyLane } from './run-types.ts';
-import { lastIndex, latestAt, startTime } from './sorted-lists.ts';
 
 /**
  * A client's state from its own point of view:
@@ -26,7 +28,7 @@ export interface ClientState {
   /** The client's current freeze or pause. */
   readonly frozen: FaultSpan | undefined;
   /** Active faults on the client's links. */
-  readonly links: readonly FaultSpan[];
+  readonly links: readonly FaultInterval[];
   /**
    * Present when the client believes that it holds a lock, but a majority of the servers report another owner. The `of`
    * field is the total number of servers of that kind, and the `service` field names the first such server.
@@ -52,7 +54,7 @@ export function clientAt(model: RunModel, lane: ClientLane, t: number): ClientSt
   const latest = latestAt(lane.holds, t);
   const hold = latest && (latest.until === undefined || t < latest.until) ? latest : undefined;
   const acquire = latestAt(lane.acquires, t);
-  const waiting = acquire && (acquire.to === undefined || t < acquire.to) ? acquire : undefined;
+  const waiting = acquire && covers(acquire, t) ? acquire : undefined;
   let belief: Belief = 'absent';
   if (lane.deaths.some(({ time, back }) => time <= t && t < back)) belief = 'killed';
   else if (lane.exit && t >= lane.exit.time) belief = lane.exit.killed ? 'killed' : 'done';
@@ -74,7 +76,7 @@ export function clientAt(model: RunModel, lane: ClientLane, t: number): ClientSt
 /** Returns a key's state at `t` nanoseconds, or undefined if the key does not exist at that time. */
 export function keyAt(lane: KeyLane, t: number): KeyState | undefined {
   const span = latestAt(lane.spans, t);
-  if (!span || (span.to !== undefined && t >= span.to)) return undefined;
+  if (!span || !covers(span, t)) return undefined;
   const lease = latestAt(span.leases, t);
   return {
     value: span.value,

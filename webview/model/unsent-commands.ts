@@ -1,10 +1,10 @@
 /** Recognizes commands that a driver rejected, without sending them, because it had lost its connection. */
 import { type Text, text } from '../../src/common/protocol/text.ts';
-import type { Operation } from './run-types.ts';
+import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 
 export const notSentText: Text = text('not sent: no connection', '未发送：连接已断开');
 
-export function wasNotSent({ outcome, error = '', service, name }: Operation): boolean {
+export function wasNotSent({ outcome, error = '', service, name }: RunOperation): boolean {
   // The error of a call to another process may quote an error from that process's own driver.
   if (service === undefined || name.startsWith('call ')) return false;
   return (

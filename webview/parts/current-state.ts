@@ -51,8 +51,7 @@ function clientLine(frame: Frame, model: RunModel, now: ClientState): TemplateRe
     notes.push(html`<span class="note">${now.frozen.at ? stopLabel(t, now.frozen.at) : t.frozen}</span>`);
   }
   for (const [kind, links] of Map.groupBy(now.links, (link) => link.kind)) {
-    if (kind !== 'pause')
-      notes.push(html`<span class="note warn">${t.linkFaults[kind]}${linksOf(model, links)}</span>`);
+    notes.push(html`<span class="note warn">${t.linkFaults[kind]}${linksOf(model, links)}</span>`);
   }
   if (now.contradicted)
     notes.push(

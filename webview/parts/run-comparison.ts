@@ -1,5 +1,7 @@
 /** The Compare tab, which shows two runs of a scene together and points out their first difference. */
+
 import { html, nothing, type TemplateResult } from 'lit';
+import { headlineOf } from '../../src/common/protocol/headline.ts';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import { differenceLabel, differenceText } from '../descriptions/difference-text.ts';
 import { formatTime } from '../model/format.ts';
@@ -23,7 +25,7 @@ export function comparison(frame: Frame, model: RunModel, other: RunModel): Temp
   const difference = firstDifference(model, other);
   const hasSequence = defaultTab(frame.view.lab) === 'sequence';
   const side = (run: RunModel, event: HistoryEvent | undefined): TemplateResult => {
-    const headline = run.verdict?.summary?.consequence ?? run.verdict?.sentence;
+    const headline = run.verdict && headlineOf(run.verdict);
     return html`<section class="compared ${run.verdict?.outcome}">
       <h4><b>${nameOf(frame, run)}</b> ${headline ? inline(say(frame, headline)) : nothing}</h4>
       ${difference ? differenceLine(frame, differenceLabel(frame.t, difference), run, event) : nothing}

@@ -39,7 +39,7 @@ function isDown(frame: Frame, { down }: ServiceLane): boolean {
 
 function outage(frame: Frame, { down }: ServiceLane): TemplateResult | typeof nothing {
   const now = down.findLast((stretch) => covers(stretch, frame.at));
-  return now && now.kind !== 'pause' ? html`<span class="warn">${frame.t.serverFaults[now.kind]}</span>` : nothing;
+  return now ? html`<span class="warn">${frame.t.serverFaults[now.kind]}</span>` : nothing;
 }
 
 function linesCard(frame: Frame, model: RunModel, alike: readonly ServiceLane[]): TemplateResult {

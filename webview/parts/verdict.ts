@@ -4,6 +4,7 @@ import { html, nothing, type TemplateResult } from 'lit';
 import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
 import { mine } from '../../src/common/protocol/catalogue.ts';
 import { diagnosisRows } from '../../src/common/protocol/diagnosis.ts';
+import { headlineOf } from '../../src/common/protocol/headline.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import { libraryIn } from '../../src/common/protocol/library-list.ts';
 import { isUntested } from '../../src/common/protocol/scene-evidence.ts';
@@ -43,7 +44,7 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
     <span class="sign" role="img" aria-label=${t.outcomes[shown]}>${outcomeIcons[shown]}</span>
     <div>
       ${resultNotice(frame)}
-      <h3>${format(say(frame, summary?.consequence ?? verdict.sentence))}</h3>
+      <h3>${format(say(frame, headlineOf(verdict)))}</h3>
       ${cause ? html`<p>${format(say(frame, cause))}</p>` : nothing}
       ${verdict.incomplete ? html`<p class="incomplete">${say(frame, verdict.incomplete.note)}</p>` : nothing}
       ${reason === undefined ? nothing : html`<p class="dim">${reason}</p>`}

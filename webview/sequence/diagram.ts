@@ -2,9 +2,9 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import { guard } from 'lit/directives/guard.js';
 import { repeat } from 'lit/directives/repeat.js';
+import { lastIndex, timeOf } from '../../src/common/run-model/sorted-lists.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan } from '../model/run-types.ts';
-import { lastIndex, timeOf } from '../model/sorted-lists.ts';
 import { moveSelection } from '../parts/arrow-keys.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { colourClass } from '../timeline/drawing-context.ts';
@@ -35,8 +35,17 @@ export function sequenceDiagram(frame: Frame, model: RunModel): TemplateResult {
   const { width, language, diagramHeight, live } = frame;
   // The playhead belongs to the displayed run, not to the run that it is compared with.
   const selected = live || model !== frame.model ? -1 : lastIndex(sequenceOf(model).rows, frame.at, timeOf);
-  const inputs = [model, model.size, width, language, diagramHeight, live, selected, frame.folds.isOpen(allRowsFold)];
-  return html`<div class="sequence ${live ? 'is-live' : ''}" data-events=${model.size} .style=${`--room:${diagramHeight}px`}>
+  const inputs = [
+    model,
+    model.received.length,
+    width,
+    language,
+    diagramHeight,
+    live,
+    selected,
+    frame.folds.isOpen(allRowsFold),
+  ];
+  return html`<div class="sequence ${live ? 'is-live' : ''}" data-events=${model.received.length} .style=${`--room:${diagramHeight}px`}>
     ${guard(inputs, () => content(frame, model, selected))}</div>`;
 }
 
@@ -116,7 +125,7 @@ function content(frame: Frame, model: RunModel, selected: number): TemplateResul
 /** Returns the faults that have a visible row. A mark on a lifeline would be unexplained without that row. */
 function shownFaults(model: RunModel, shown: readonly SequenceRow[]): FaultSpan[] {
   const indexes = new Set(shown.flatMap(({ kind, events }) => (kind === 'fault' ? events : [])));
-  return model.faults.filter(({ id }) => model.faultEvents.get(id)?.some(({ index }) => indexes.has(index)));
+  return model.faults.filter(({ begin, end }) => indexes.has(begin.index) || indexes.has(end?.index ?? -1));
 }
 
 /** Screen readers skip the headings, because each row names its participants. */

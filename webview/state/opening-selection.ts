@@ -17,7 +17,7 @@ export function openingSelection(model: RunModel, hasSequence: boolean): Selecti
   const { summary, interval, outcome, line } = model.verdict ?? {};
   const row = hasSequence ? decisiveRow(sequenceOf(model)) : undefined;
   if (row && (row.role !== 'cause' || isAppRun(model))) return { time: row.time, line: line ?? row.line };
-  const decisive = model.events.find(({ index }) => index === summary?.decisive)?.time;
+  const decisive = model.eventAt(summary?.decisive)?.time;
   const steps = storyOf(model);
   const step = steps.find(({ seen }) => decisive !== undefined && seen >= decisive);
   const violation = outcome === 'violated' ? interval?.to : undefined;

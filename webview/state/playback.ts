@@ -1,7 +1,7 @@
 /** The playhead. It follows the end of a live run. After the run, the user can move it or replay the run. */
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
+import { lastIndex } from '../../src/common/run-model/sorted-lists.ts';
 import type { RunModel } from '../model/run-model.ts';
-import { lastIndex } from '../model/sorted-lists.ts';
 
 export const speeds = [1, 0.5, 0.25, 0.1] as const;
 export type Speed = (typeof speeds)[number];

@@ -17,7 +17,7 @@ export function callArrows({ model, layout, scale }: Picture): SVGTemplateResult
   const [lines, tips] = [new Paths(), new Paths()];
   const last = new Map<string, number>();
   for (const handling of model.operations.values()) {
-    const call = handling.parent === undefined ? undefined : model.operations.get(handling.parent);
+    const call = model.parentOf(handling);
     if (call?.service !== handling.process || !scale.shows(call.from) || !scale.shows(handling.from)) continue;
     const [caller, called] = [rows.get(call.process), rows.get(handling.process)];
     const [from, to] = [scale.x(call.from), scale.x(handling.from)];

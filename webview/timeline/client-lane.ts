@@ -38,10 +38,12 @@ function chip({ layout, font }: Picture, { lane, bar, barHeight }: ClientRow): S
 /** Shades the whole lane while the client is paused at a breakpoint and the other clients keep running. */
 function breakpoints({ scale, frame, model }: Picture, { lane, top, bottom }: ClientRow): SVGTemplateResult[] {
   if (lane.process !== model.header.debugged) return [];
-  const pauses = lane.frozen.filter(({ kind, from, to }) => kind === 'pause' && scale.shows(from, to ?? frame.now));
+  const pauses = lane.frozen.filter(
+    ({ kind, from, to }) => kind === 'pause' && scale.shows(from, Math.min(to, frame.now)),
+  );
   return pauses.map((pause) => {
     const from = scale.x(pause.from);
-    const width = Math.max(2, scale.x(pause.to ?? frame.now) - from);
+    const width = Math.max(2, scale.x(Math.min(pause.to, frame.now)) - from);
     return svg`<rect class="pause-band" x=${from} y=${top + 1} width=${width} height=${bottom - top - 2}></rect>`;
   });
 }

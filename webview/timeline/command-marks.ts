@@ -1,10 +1,11 @@
 /** Draws the command markers and labels in a client's lane. A slow command also gets a line that shows its duration. */
 import { type SVGTemplateResult, svg } from 'lit';
+import type { RunOperation } from '../../src/common/run-model/model-types.ts';
+import { latestAt } from '../../src/common/run-model/sorted-lists.ts';
 import { refs } from '../descriptions/tooltip-content.ts';
 import { isPreparedKey } from '../model/database-lanes.ts';
 import { markText } from '../model/format.ts';
-import type { ClientLane, Operation } from '../model/run-types.ts';
-import { latestAt } from '../model/sorted-lists.ts';
+import type { ClientLane } from '../model/run-types.ts';
 import type { Picture } from './drawing-context.ts';
 import { type Label, stripLabels } from './fault-strips.ts';
 import { type Candidate, placeLabels } from './labels.ts';
@@ -23,7 +24,7 @@ const legible = 20;
  * Returns whether a command may have had an effect and therefore needs its own marker. Returns false for commands that
  * only read a lock queue.
  */
-export function isMajor({ name, outcome, reply }: Operation): boolean {
+export function isMajor({ name, outcome, reply }: RunOperation): boolean {
   if (outcome === 'fail' || name.endsWith('.exists') || name.endsWith('.children')) return false;
   return outcome !== 'ok' || reply !== null || name.endsWith('.delete');
 }
@@ -32,16 +33,16 @@ export function isMajor({ name, outcome, reply }: Operation): boolean {
  * Returns whether the server rejected a command by returning 0. In many scenes, this rejection is the most important
  * event.
  */
-function isRefused({ outcome, reply }: Operation): boolean {
+function isRefused({ outcome, reply }: RunOperation): boolean {
   return outcome === 'ok' && reply === 0;
 }
 
 export function commandMarks(picture: Picture, row: ClientRow): SVGTemplateResult {
-  const { scale, guilty, layout, mono, frame } = picture;
+  const { scale, blamedIds, layout, mono, frame } = picture;
   const { lane, bar, barHeight, strip } = row;
   const paths = new Paths();
   const labels = stripLabels(picture, row);
-  const put = (command: Operation, text: string, x: number, priority: number, style: string): void => {
+  const put = (command: RunOperation, text: string, x: number, priority: number, style: string): void => {
     const width = textWidth(text, mono);
     // Among dense marks, a label that moved to the left of its mark would seem to belong to an earlier command.
     const beside = x + 5 + width > layout.right && !layout.beside ? x - 5 - width : x + 5;
@@ -50,7 +51,7 @@ export function commandMarks(picture: Picture, row: ClientRow): SVGTemplateResul
   const decisive = twoPhaseCommands(picture);
   let last = Number.NEGATIVE_INFINITY;
   for (const command of lane.commands) {
-    const blamed = guilty.has(command.op);
+    const blamed = blamedIds.has(command.op);
     const x = scale.x(command.from);
     const until = command.to ?? lane.exit?.time ?? frame.now;
     if (scale.shows(command.from)) {
@@ -82,13 +83,13 @@ function texts({ layout }: Picture, row: ClientRow, labels: readonly Candidate<L
   );
 }
 
-function isWithinHold({ holds }: ClientLane, { from }: Operation): boolean {
+function isWithinHold({ holds }: ClientLane, { from }: RunOperation): boolean {
   const hold = latestAt(holds, from);
   return hold !== undefined && (hold.until === undefined || from < hold.until);
 }
 
 /** Returns the commands that prepare and end the visible prepared transactions. Their labels take priority. */
-function twoPhaseCommands({ layout }: Picture): Set<Operation | undefined> {
+function twoPhaseCommands({ layout }: Picture): Set<RunOperation | undefined> {
   const spans = layout.services.flatMap(({ rows }) =>
     rows.flatMap(({ lane }) => (lane && isPreparedKey(lane.key) ? lane.spans : [])),
   );

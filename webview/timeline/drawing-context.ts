@@ -15,7 +15,7 @@ export interface Picture {
   /** The scale of the scrubber, which covers the whole run at any zoom level. */
   readonly overview: Scale;
   /** The blamed operation and its commands. */
-  readonly guilty: ReadonlySet<number>;
+  readonly blamedIds: ReadonlySet<number>;
   /** CSS font values for measuring text. */
   readonly font: string;
   readonly bold: string;
@@ -33,10 +33,10 @@ export function colourClass(model: RunModel, process: string | null | undefined)
 
 /** Returns the operation that the verdict blames, and any commands that it issued. */
 export function blamedOps(model: RunModel): Set<number> {
-  const guilty = model.verdict?.guilty;
-  if (guilty === undefined) return new Set();
-  const commands = model.client(model.operations.get(guilty)?.process ?? '')?.commands ?? [];
-  return new Set([guilty, ...commands.filter(({ parent }) => parent === guilty).map(({ op }) => op)]);
+  const blamed = model.verdict?.guilty;
+  if (blamed === undefined) return new Set();
+  const commands = model.childrenOf(blamed).filter(({ process }) => process === model.operations.get(blamed)?.process);
+  return new Set([blamed, ...commands.map(({ op }) => op)]);
 }
 
 /** Returns whether a server's rows are colored by status instead of by writer. */

@@ -32,11 +32,11 @@ export function strips(picture: Picture, row: ClientRow): SVGTemplateResult[] {
   const { scale, frame } = picture;
   return stripsOf(picture, row).map(({ stretch, kind, ref }) => {
     const from = scale.x(stretch.from);
-    const to = Math.max(from + 2, scale.x(stretch.to ?? frame.now));
+    const to = Math.max(from + 2, scale.x(Math.min(stretch.to, frame.now)));
     const cap = (time: number, x: number): string =>
       scale.shows(time) ? vertical(x, row.strip - 1.5, row.strip + 6.5) : '';
     return svg`<rect class="strip ${kind}" x=${from} y=${row.strip} width=${to - from} height="5" data-ref=${ref}></rect>
-      <path class="strip-ends ${kind}" d=${cap(stretch.from, from) + cap(stretch.to ?? frame.now, to)}></path>`;
+      <path class="strip-ends ${kind}" d=${cap(stretch.from, from) + cap(Math.min(stretch.to, frame.now), to)}></path>`;
   });
 }
 
@@ -46,12 +46,12 @@ export function stripLabels(picture: Picture, row: ClientRow): Candidate<Label>[
   const all = stripsOf(picture, row);
   // If a client is stopped at a crash point only to be frozen, both faults cover the same interval. Label only the
   // freeze.
-  const isPrelude = ({ kind, from, to = frame.now }: FaultSpan): boolean =>
+  const isPrelude = ({ kind, from, to }: FaultSpan): boolean =>
     kind === 'stop' &&
     all.some(({ stretch }) => stretch.kind === 'freeze' && stretch.from >= from && stretch.from <= to);
   const named = all.filter(({ stretch }) => !isPrelude(stretch));
   return named.map(({ stretch, words, kind, ref }) => {
-    const to = stretch.to ?? frame.now;
+    const to = Math.min(stretch.to, frame.now);
     const length = to - stretch.from;
     const [left, right] = [scale.x(stretch.from), scale.x(to)];
     // Use a short label if the crash point's description does not fit. The tooltip still shows the full description.
@@ -86,10 +86,10 @@ function stripsOf({ frame, model, scale }: Picture, { lane }: ClientRow): Strip[
   const links = lane.links.map(
     (stretch, i): Strip => ({
       stretch,
-      words: stretch.kind === 'pause' ? '' : withErrorCode(t.linkFaults[stretch.kind], stretch),
+      words: withErrorCode(t.linkFaults[stretch.kind], stretch),
       kind: 'link',
       ref: refs.link(lane.process, i),
     }),
   );
-  return [...frozen, ...links].filter(({ stretch }) => scale.shows(stretch.from, stretch.to ?? frame.now));
+  return [...frozen, ...links].filter(({ stretch }) => scale.shows(stretch.from, Math.min(stretch.to, frame.now)));
 }

@@ -1,6 +1,7 @@
 /** Finds the timeline element under the pointer. */
+
+import { lastIndex, startTime } from '../../src/common/run-model/sorted-lists.ts';
 import { refs } from '../descriptions/tooltip-content.ts';
-import { lastIndex, startTime } from '../model/sorted-lists.ts';
 import type { Picture } from './drawing-context.ts';
 import type { ClientRow } from './layout.ts';
 

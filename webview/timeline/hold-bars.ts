@@ -3,7 +3,8 @@
  * After the lease expires, the bar is hatched until the client releases the lock or exits.
  */
 import { type SVGTemplateResult, svg } from 'lit';
-import type { Hold, Operation } from '../model/run-types.ts';
+import type { RunOperation } from '../../src/common/run-model/model-types.ts';
+import type { Hold } from '../model/run-types.ts';
 import { covers } from '../model/state-at-time.ts';
 import type { Picture } from './drawing-context.ts';
 import type { ClientRow } from './layout.ts';
@@ -64,7 +65,12 @@ function drawHold(picture: Picture, row: ClientRow, hold: Hold, from: number, un
 }
 
 /** Draws a client's work as a line inside its bar. */
-function drawWork({ scale, frame }: Picture, { lane, bar, barHeight }: ClientRow, work: Operation, paths: Paths): void {
+function drawWork(
+  { scale, frame }: Picture,
+  { lane, bar, barHeight }: ClientRow,
+  work: RunOperation,
+  paths: Paths,
+): void {
   const from = scale.x(work.from);
   const to = scale.x(work.to ?? lane.exit?.time ?? frame.now);
   if (to - from > minGap) paths.add('work', from, horizontal(bar + barHeight - 4, from + 1.5, to - 1.5));

@@ -2,10 +2,11 @@
  * Draws the elements that span several lanes: the violation band and the command arrows. Each arrow connects a command
  * to its effect on a server.
  */
+
 import { nothing, type SVGTemplateResult, svg } from 'lit';
 import { refs } from '../descriptions/tooltip-content.ts';
 import { isInViolation, isUnresolved, violationText } from '../descriptions/violation-label.ts';
-import type { Change } from '../model/run-types.ts';
+import type { LaneChange } from '../model/lane-change.ts';
 import { colourClass, type Picture } from './drawing-context.ts';
 import type { ClientRow, KeyRow } from './layout.ts';
 import { arrowGroup, arrowTip, Paths, vertical } from './svg-paths.ts';
@@ -19,7 +20,7 @@ const minGap = 5;
 
 /** Draws an arrow from each command to the change that it caused. */
 export function commandArrows(picture: Picture): SVGTemplateResult[] {
-  const { layout, scale, guilty, model } = picture;
+  const { layout, scale, blamedIds, model } = picture;
   const [lines, tips] = [new Paths(), new Paths()];
   for (const row of layout.services.flatMap((group) => group.rows)) {
     const last = new Map<string, number>();
@@ -30,7 +31,7 @@ export function commandArrows(picture: Picture): SVGTemplateResult[] {
       const start = layout.beside ? Math.min(by.to ?? by.from, change.time) : by.from;
       if (!scale.shows(start) || !scale.shows(change.time)) continue;
       const x = scale.x(start);
-      const blamed = guilty.has(by.op);
+      const blamed = blamedIds.has(by.op);
       if (!blamed && x - (last.get(by.process) ?? Number.NEGATIVE_INFINITY) < minGap) continue;
       const client = layout.clients.find((c) => c.lane.process === by.process);
       if (!client) continue;
@@ -50,7 +51,7 @@ export function commandArrows(picture: Picture): SVGTemplateResult[] {
   return styles.map((style) => arrowGroup(`thread ${style}`, lines.of(style), tips.of(style)));
 }
 
-function* changesOf({ lane }: KeyRow): Generator<Change> {
+function* changesOf({ lane }: KeyRow): Generator<LaneChange> {
   for (const span of lane?.spans ?? []) {
     yield span.begin;
     if (span.end) yield span.end;

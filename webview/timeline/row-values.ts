@@ -25,7 +25,8 @@ const versions = 32;
 
 const parsed = new Map<string, readonly RowField[] | undefined>();
 
-function fieldsOf({ begin: { key }, value }: Span): readonly RowField[] | undefined {
+function fieldsOf({ begin, value }: Span): readonly RowField[] | undefined {
+  const { key } = begin.state;
   const id = `${key} ${value}`;
   if (parsed.size > 5000) parsed.clear();
   if (!parsed.has(id)) parsed.set(id, rowFields(key, value));
@@ -34,9 +35,9 @@ function fieldsOf({ begin: { key }, value }: Span): readonly RowField[] | undefi
 
 /** Returns the status of a database row during a span. */
 export function statusOf(span: Span): RowStatus {
-  const { key, cause, before, by } = span.begin;
-  if (isPreparedKey(key)) return 'prepared';
-  if (isWaitKey(key)) return 'waiting';
+  const { state: observed, cause, before, by } = span.begin;
+  if (isPreparedKey(observed.key)) return 'prepared';
+  if (isWaitKey(observed.key)) return 'waiting';
   if (cause === 'seen' && before === null && !by) return 'initial';
   const state = fieldsOf(span)?.find(({ name }) => /^(state|status|outcome)$/.test(name))?.text ?? '';
   if (undone.test(state)) return 'undone';

@@ -15,6 +15,6 @@ export function timeOfSourceLine(model: RunModel, line: SourceLine, at: number):
     .sort((a, b) => a.from - b.from);
   const here = own.findIndex(({ from }) => from === at);
   if (here >= 0) return own[(here + 1) % own.length]?.from;
-  const guilty = blamedOps(model);
-  return (own.find(({ op }) => guilty.has(op)) ?? own[0])?.from;
+  const blamedIds = blamedOps(model);
+  return (own.find(({ op }) => blamedIds.has(op)) ?? own[0])?.from;
 }

@@ -2,7 +2,6 @@
 import { nothing, type SVGTemplateResult, svg } from 'lit';
 import { refs } from '../descriptions/tooltip-content.ts';
 import type { RunModel } from '../model/run-model.ts';
-import type { FaultSpan } from '../model/run-types.ts';
 import type { Picture } from './drawing-context.ts';
 import type { KeyRow } from './layout.ts';
 import { lineHeight, type RowLabel } from './row-labels.ts';
@@ -20,7 +19,7 @@ export function keyRow(picture: Picture, row: KeyRow, isFirst: boolean): SVGTemp
     ${row.shared ? shortName(service.service, bar + barHeight / 2) : isFirst && !layout.beside ? cylinder(10, bar + barHeight / 2) : nothing}
     ${keyName(picture, row)} ${rowLabel('row-name', row.name)} ${rowLabel('final-value', row.final)}
     ${drawn}
-    ${isFirst ? outages(picture, row, service.down, words) : nothing}
+    ${isFirst ? outages(picture, row, words) : nothing}
     ${words.map(({ text, style, x }) => svg`<text class=${style} x=${x} y=${bar + barHeight / 2} dy=".36em">${text}</text>`)}
   </g>`;
 }
@@ -45,15 +44,14 @@ function rowLabel(style: string, label: RowLabel | undefined): SVGTemplateResult
 function outages(
   { scale, frame, layout, font }: Picture,
   row: KeyRow,
-  down: readonly FaultSpan[],
   inBars: readonly BarLabel[],
 ): SVGTemplateResult[] {
   let written = Number.NEGATIVE_INFINITY;
-  return down.flatMap((stretch, i) => {
-    if (!scale.shows(stretch.from, stretch.to ?? frame.now)) return [];
+  return row.service.down.flatMap((stretch, i) => {
+    if (!scale.shows(stretch.from, Math.min(stretch.to, frame.now))) return [];
     const from = scale.x(stretch.from);
-    const to = Math.max(from + 2, scale.x(stretch.to ?? frame.now));
-    const words = stretch.kind === 'pause' ? '' : frame.t.serverFaults[stretch.kind];
+    const to = Math.max(from + 2, scale.x(Math.min(stretch.to, frame.now)));
+    const words = frame.t.serverFaults[stretch.kind];
     // Move the label to the right of any text that it would overlap. The bar may already contain text, and a server
     // that is both frozen and partitioned has two fault labels.
     const width = textWidth(words, font);

@@ -95,13 +95,13 @@ function textsOf({ frame, model }: Picture, lane: KeyLane, span: Span): string[]
 }
 
 /** Returns the label for a span's end: the command that ended it, or a cause such as expiration. */
-function endLabel({ guilty, frame }: Picture, span: Span): Label | undefined {
+function endLabel({ blamedIds, frame }: Picture, span: Span): Label | undefined {
   if (!span.end) return undefined;
   const { by, cause } = span.end;
   if (by) {
     const foreign = span.owner !== null && by.process !== span.owner;
     const text = foreign ? `${by.process}: ${commandName(by.name)}` : commandName(by.name);
-    return { text, style: guilty.has(by.op) ? 'guilty-text' : 'op-text' };
+    return { text, style: blamedIds.has(by.op) ? 'guilty-text' : 'op-text' };
   }
   return { text: frame.t.ends[cause] ?? cause.toUpperCase(), style: 'op-text' };
 }

@@ -13,7 +13,7 @@ import type { Change, RunOperation } from './model-types.ts';
 import { insertSorted, lastIndex, startTime } from './sorted-lists.ts';
 
 const writeCommand =
-  /\.(p?set\w*|getset|getdel|create|del\w*|unlink|eval\w*|fcall|xadd|xdel|hset\w*|hdel|incr\w*|put|register|cancel|prepare|commit|rollback|ack)$/;
+  /\.(p?set\w*|getset|getdel|create|del\w*|unlink|eval\w*|fcall|xadd|xdel|hset\w*|hdel|incr\w*|put|register|cancel|prepare|commit|rollback|ack)$/i;
 const brokerCommands = new Map([
   ['prepared', /\.prepare$/],
   ['ended', /\.(commit|rollback)$/],
@@ -71,7 +71,7 @@ export class KeyWrites {
 }
 
 const wasRejected = ({ name, outcome, reply }: RunOperation): boolean =>
-  outcome === 'fail' || reply === 0 || (reply === null && /\.(set|create)$/.test(name));
+  outcome === 'fail' || reply === 0 || (reply === null && /\.(set|create)$/i.test(name));
 
 /** Rates how badly a command fits a change: 0 for a perfect fit, or Infinity if it is not the cause. */
 function mismatchOf(
@@ -100,8 +100,10 @@ function mismatchOf(
   if (command.key !== key && !args.includes(isStreamEntry(key) ? tableOf(key) : key)) return Infinity;
   if (reply === rowIdOf(key)) return value === null ? Infinity : 0;
   if (name === 'redis.xadd' && outcome === 'ok') return Infinity;
-  if (/\.(set|create)$/.test(name)) return value === '' || args.includes(value) ? 0 : Infinity;
-  if (/\.(del|delete|unlink|getdel)$/.test(name) && !isStreamEntry(key)) return value === null ? 0.5 : Infinity;
+  if (/\.(set|create)$/i.test(name)) return value === '' || args.includes(value) ? 0 : Infinity;
+  if (/\.(del|delete|unlink|getdel)$/i.test(name) && !isStreamEntry(key)) return value === null ? 0.5 : Infinity;
+  // A script that returns the reply of its SET fits better than the cleanup script that follows it.
+  if (reply === 'OK' && args.includes(value)) return 0.5;
   // A release script removes the key or hands it to the next client. Another script may only have renewed the lease.
   if (before !== null && run.parentOf(command)?.name === 'release')
     return args.includes(before) ? 0 : value === null ? 0.5 : 2;

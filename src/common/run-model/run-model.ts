@@ -54,6 +54,8 @@ export class RunModel {
   readonly #byName = new Map<string, RunOperation[]>();
   readonly #statesByKey = new Map<string, ServerState[]>();
   readonly #activeFaults = new Map<string, FaultInterval>();
+  readonly #promotions: FaultInterval[] = [];
+  readonly #replicated = new Set<string | undefined>();
   readonly #causes = memoized((_service: string | undefined) => new ChangeCauses(this));
   readonly #byIndex = new Map<number, HistoryEvent>();
   #indexed = 0;
@@ -74,6 +76,7 @@ export class RunModel {
         return this.#fault(event);
       case 'state':
         this.states.push(event);
+        if (event.key === 'replication') this.#replicated.add(event.service);
         appendTo(this.#statesByKey, event.key, event);
         this.#causes(event.service).observed(event);
     }
@@ -159,7 +162,15 @@ export class RunModel {
 
   /** Returns the changes that a command made visible. */
   changesBy(command: Operation): Change[] {
-    return this.#causes(command.invoke.service).changesBy(command);
+    return this.#causesOf(command).changesBy(command);
+  }
+
+  #causesOf({ invoke }: Operation): ChangeCauses {
+    // Older histories name a command's server only in its operation, such as 'redis.set'.
+    const { time, operation, service = /^\w+(?=\.)/.exec(operation)?.[0] } = invoke;
+    // After a failover, the commands that are addressed to the primary reach the promoted replica.
+    const promotion = this.#promotions.findLast(({ from, to }) => from <= time && time < to);
+    return this.#causes(promotion && this.#replicated.has(service) ? promotion.target : service);
   }
 
   #invoke(invoke: Invoke): void {
@@ -188,9 +199,8 @@ export class RunModel {
     appendTo(this.#byName, name, operation);
     if (parent === undefined) this.requests.push(operation);
     else appendTo(this.#children, parent, operation);
-    if (service === undefined) return;
-    this.commands.push(operation);
-    this.#causes(service).sent(operation);
+    if (service !== undefined) this.commands.push(operation);
+    this.#causesOf(operation).sent(operation);
   }
 
   #complete(completion: Completion): void {
@@ -203,7 +213,7 @@ export class RunModel {
     operation.token = completion.token;
     operation.fence = completion.fence;
     operation.error = completion.error;
-    this.#causes(operation.service).completed(operation);
+    this.#causesOf(operation).completed(operation);
   }
 
   #fault(event: Fault): void {
@@ -215,6 +225,7 @@ export class RunModel {
     if (event.phase === 'end') return;
     const fault = { begin: event, end: undefined, id, kind, target, by, at, error, from: time, to: Infinity };
     this.faults.push(fault);
+    if (kind === 'promote') this.#promotions.push(fault);
     this.#activeFaults.set(key, fault);
   }
 }

@@ -100,7 +100,12 @@ describe("the sequence diagram of a user's service", () => {
       rowCount: 1,
       rows: [truncated],
     });
-    run.sql(request, ["UPDATE `p` SET `stock` = ? WHERE url = 'a.b?' AND x = ?", 2, '$&'], sqlResult([]));
+    run.command(
+      request,
+      'mariadb.query',
+      ["UPDATE `p` SET `stock` = ? WHERE url = 'a.b?' AND x = ?", 2, '$&'],
+      sqlResult([]),
+    );
     run.command(
       request,
       'redis.eval',

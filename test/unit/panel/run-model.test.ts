@@ -101,7 +101,7 @@ describe('RunModel', () => {
     assert.deepEqual([link(99), link(150), link(200)], [[], ['cut'], []]);
     assert.deepEqual(
       model.services[0]?.down.map((s) => [s.kind, s.from / ms, s.to]),
-      [['kill', 300, undefined]],
+      [['kill', 300, Infinity]],
     );
   });
 
@@ -125,7 +125,7 @@ describe('the cause of a key change', () => {
       s.keys.flatMap((k) =>
         k.spans.flatMap((span) =>
           [span.begin, span.end].map((c) =>
-            c ? `${c.value ?? 'free'}: ${c.by ? `${c.by.process} ${c.by.name}` : c.cause}` : 'open',
+            c ? `${c.state.value ?? 'free'}: ${c.by ? `${c.by.process} ${c.by.name}` : c.cause}` : 'open',
           ),
         ),
       ),
@@ -197,8 +197,10 @@ function subject(event: History['events'][number]): string {
 
 /** Returns the data that the timeline draws. Counters that depend on the order of event arrival are excluded. */
 function timelineOf(model: RunModel): unknown {
+  const spans = model.services.flatMap(({ keys }) => keys.flatMap((key) => key.spans));
+  const causes = spans.map(({ begin, end }) => [begin.by, end?.by]);
   return JSON.parse(
-    JSON.stringify([model.clients, model.services, model.faults, model.end, model.events.map((e) => e.time)]),
+    JSON.stringify([model.clients, model.services, causes, model.faults, model.end, model.events.map((e) => e.time)]),
   );
 }
 

@@ -1,17 +1,19 @@
 /** Builds the rows for the workload's requests and for calls between services. */
+
 import { formatMoney } from '../../../src/common/protocol/money.ts';
 import { type Text, text } from '../../../src/common/protocol/text.ts';
-import { asRow, fieldOf } from '../../model/json-rows.ts';
+import { asRow, fieldOf } from '../../../src/common/run-model/json-rows.ts';
+import type { RunOperation } from '../../../src/common/run-model/model-types.ts';
+import { isCall } from '../../../src/common/run-model/operations.ts';
+import { sqlOf, wroteRows } from '../../../src/common/run-model/sql-commands.ts';
 import { formatAmounts } from '../../model/money.ts';
-import { isWrite, sqlOf } from '../../model/parsed-sql.ts';
-import type { Operation } from '../../model/run-types.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { errorText, responseRows, statusOf, wasInterrupted } from './outcomes.ts';
 import { phrase, responseText, scalarText } from './phrases.ts';
-import { isCall, type RunIndex } from './run-index.ts';
+import type { RunIndex } from './run-index.ts';
 
 /** Returns whether an operation is a service's main loop rather than a request. */
-export const isBackground = (operation: Operation | undefined): boolean => operation?.name === 'run';
+export const isBackground = (operation: RunOperation | undefined): boolean => operation?.name === 'run';
 
 /** Describes which update a request or message carries, such as '#2 paid'. */
 export function versionText(request: unknown): Text {
@@ -30,7 +32,7 @@ export function versionText(request: unknown): Text {
 }
 
 /** Names a request or call, such as 'charge order-1'. */
-export function requestLabel(run: RunIndex, { name, op, args }: Operation): Text {
+export function requestLabel(run: RunIndex, { name, op, args }: RunOperation): Text {
   const verb = scalarText(name.replace(/^call /, ''));
   const id = run.requests.of(op);
   return phrase(
@@ -41,7 +43,7 @@ export function requestLabel(run: RunIndex, { name, op, args }: Operation): Text
   );
 }
 
-function amountOf(run: RunIndex, { args }: Operation): string | undefined {
+function amountOf(run: RunIndex, { args }: RunOperation): string | undefined {
   const request = asRow(args)?.['request'] ?? args;
   const amount = run.model.annotations.money?.map((name) => scalarText(fieldOf(request, name))).find(Boolean);
   return amount && `(${amount})`;
@@ -65,7 +67,7 @@ export function callRows(run: RunIndex): DraftRow[] {
   });
 }
 
-function requestRows(run: RunIndex, request: Operation): DraftRow[] {
+function requestRows(run: RunIndex, request: RunOperation): DraftRow[] {
   const { op, process, from } = request;
   const requestId = run.requests.of(op);
   const start = draftRow({
@@ -80,7 +82,7 @@ function requestRows(run: RunIndex, request: Operation): DraftRow[] {
           amountOf(run, request),
         ),
     events: run.startOf(request),
-    line: run.childrenOf(request)[0]?.line,
+    line: run.model.childrenOf(request)[0]?.line,
     requestId,
     weight: weights.request,
   });
@@ -91,13 +93,13 @@ function requestRows(run: RunIndex, request: Operation): DraftRow[] {
 }
 
 /** Returns whether a request's guarded writes, such as `INSERT … ON CONFLICT DO NOTHING`, all affected no rows. */
-function skippedWrites(run: RunIndex, request: Operation): boolean {
-  const writes = run.childrenOf(request).filter((command) => sqlOf(command)?.writes.length);
-  return writes.length > 0 && writes.every((write) => write.outcome === 'ok' && !isWrite(write));
+function skippedWrites(run: RunIndex, request: RunOperation): boolean {
+  const writes = run.model.childrenOf(request).filter((command) => sqlOf(command)?.writes.length);
+  return writes.length > 0 && writes.every((write) => write.outcome === 'ok' && !wroteRows(write));
 }
 
 /** Returns the row in which a process finishes a request, unless the process died first. */
-function resultRows(run: RunIndex, request: Operation, origin: DraftRow): DraftRow[] {
+function resultRows(run: RunIndex, request: RunOperation, origin: DraftRow): DraftRow[] {
   const { op, process, to, outcome, reply } = request;
   if (to === undefined || wasInterrupted(run, request)) return [];
   // A response may repeat the request's amount under another name.
@@ -122,7 +124,7 @@ function resultRows(run: RunIndex, request: Operation, origin: DraftRow): DraftR
       reply: result.en ? result : undefined,
       status: statusOf(run, request),
       events: run.endOf(request),
-      line: run.childrenOf(request).at(-1)?.line,
+      line: run.model.childrenOf(request).at(-1)?.line,
       weight: outcome !== 'ok' ? weights.problem : result.en ? weights.result : weights.detail,
       origin,
     }),
@@ -136,7 +138,7 @@ const expectedStates = new Map([
   ['call cancel', 'cancelled'],
 ]);
 
-function rowsOfCall(run: RunIndex, call: Operation, showsAmount: boolean): DraftRow[] {
+function rowsOfCall(run: RunIndex, call: RunOperation, showsAmount: boolean): DraftRow[] {
   const { op, process, service = '', from, line, outcome, reply } = call;
   const name = requestLabel(run, call);
   const request = draftRow({
@@ -154,7 +156,7 @@ function rowsOfCall(run: RunIndex, call: Operation, showsAmount: boolean): Draft
   });
   const isAcknowledgment =
     reply === true || Array.isArray(reply) || ['done', expectedStates.get(call.name)].includes(fieldOf(reply, 'state'));
-  const [first] = run.childrenOf(call);
+  const [first] = run.model.childrenOf(call);
   const acknowledgment = first && skippedWrites(run, first) ? text('nothing changed', '未做改动') : undefined;
   const responses = responseRows(
     run,
@@ -163,7 +165,7 @@ function rowsOfCall(run: RunIndex, call: Operation, showsAmount: boolean): Draft
     isAcknowledgment ? acknowledgment : responseText(reply, request.requestId),
   );
   for (const response of responses) response.label = name;
-  const handling = run.childrenOf(call).flatMap((handler, attempt) => {
+  const handling = run.model.childrenOf(call).flatMap((handler, attempt) => {
     const arrival = draftRow({
       id: `op-${handler.op}`,
       time: Math.max(handler.from, from),

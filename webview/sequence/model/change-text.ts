@@ -1,8 +1,15 @@
 /** Describes changes to rows, keys and messages, such as 'ann: balance 100.00 → 75.00'. */
 import { isDatabase } from '../../../src/common/protocol/server-kinds.ts';
 import { type Text, text } from '../../../src/common/protocol/text.ts';
-import type { ObservedChange } from '../../model/cause-matching.ts';
-import { fieldOf, isStreamEntry, parseRow, type Row, rowIdOf, tableOf } from '../../model/json-rows.ts';
+import {
+  fieldOf,
+  isStreamEntry,
+  parseRow,
+  type Row,
+  rowIdOf,
+  tableOf,
+} from '../../../src/common/run-model/json-rows.ts';
+import type { Change } from '../../../src/common/run-model/model-types.ts';
 import { weights } from './draft-row.ts';
 import { listOf, phrase, responseText, scalarText, statusFields, verbatim, withColon } from './phrases.ts';
 import type { RunIndex } from './run-index.ts';
@@ -26,8 +33,7 @@ const internalTables = new Set(['saga_step', 'tcc_fence', 'outbox_key', 'queue_k
 const retryColumns = new Set(['tries', 'problem', 'error', 'next_try', 'until', 'claimed_until', 'epoch']);
 
 const isPatternTable = (table: string): boolean => logTables.has(table) || internalTables.has(table);
-const inDatabase = (run: RunIndex, { event }: ObservedChange): boolean =>
-  isDatabase(run.model.service(event.service)?.kind);
+const inDatabase = (run: RunIndex, { state }: Change): boolean => isDatabase(run.model.service(state.service)?.kind);
 
 function changedColumns(before: Row | undefined, after: Row): string[] {
   const differs = (a: unknown, b: unknown): boolean =>
@@ -36,32 +42,32 @@ function changedColumns(before: Row | undefined, after: Row): string[] {
 }
 
 /** Returns whether a change only counts another attempt or renews a lease. */
-export function isRetryUpdate({ event, before }: ObservedChange): boolean {
-  if (!isPatternTable(tableOf(event.key))) return false;
-  const [old, row] = [parseRow(before ?? ''), parseRow(event.value ?? '')];
+export function isRetryUpdate({ state, before }: Change): boolean {
+  if (!isPatternTable(tableOf(state.key))) return false;
+  const [old, row] = [parseRow(before ?? ''), parseRow(state.value ?? '')];
   return !!old && !!row && changedColumns(old, row).every((name) => retryColumns.has(name));
 }
 
-export function weightOfChange(run: RunIndex, change: ObservedChange): number {
-  const table = tableOf(change.event.key);
+export function weightOfChange(run: RunIndex, change: Change): number {
+  const table = tableOf(change.state.key);
   if (!inDatabase(run, change)) return weights.message;
   if (!isPatternTable(table) || table === 'decisions') return weights.dataChange;
   return internalTables.has(table) || isRetryUpdate(change) ? weights.detail : weights.bookkeeping;
 }
 
 /** Returns the changes to display for one row. Successive changes to the same key are combined. */
-export function displayedChanges(run: RunIndex, changes: readonly ObservedChange[]): ObservedChange[] {
-  const combined = new Map<string, ObservedChange>();
-  const isInternal = ({ event }: ObservedChange): boolean => internalTables.has(tableOf(event.key));
-  const changedData = new Set(changes.filter((change) => !isInternal(change)).map(({ event }) => event.service));
+export function displayedChanges(run: RunIndex, changes: readonly Change[]): Change[] {
+  const combined = new Map<string, Change>();
+  const isInternal = ({ state }: Change): boolean => internalTables.has(tableOf(state.key));
+  const changedData = new Set(changes.filter((change) => !isInternal(change)).map(({ state }) => state.service));
   for (const change of changes) {
-    const { event } = change;
-    if (isInternal(change) && changedData.has(event.service) && !run.cited.has(event.index)) continue;
+    const { state } = change;
+    if (isInternal(change) && changedData.has(state.service) && !run.cited.has(state.index)) continue;
     // The command's label already says that it prepares, commits or acknowledges.
-    if (tableOf(event.key) === 'prepared' || event.cause === 'acknowledged') continue;
-    if (run.isHalfMessage(event.key) && event.value === null) continue;
-    const id = `${event.service} ${event.key}`;
-    combined.set(id, { event, before: (combined.get(id) ?? change).before });
+    if (tableOf(state.key) === 'prepared' || state.cause === 'acknowledged') continue;
+    if (run.isHalfMessage(state.key) && state.value === null) continue;
+    const id = `${state.service} ${state.key}`;
+    combined.set(id, { state, before: (combined.get(id) ?? change).before });
   }
   return [...combined.values()];
 }
@@ -70,9 +76,9 @@ export function displayedChanges(run: RunIndex, changes: readonly ObservedChange
  * @param requestId the request that the row's label already names
  * @param namesServer whether to say which server of a cluster stores the key
  */
-export function changeText(run: RunIndex, change: ObservedChange, requestId = '', namesServer = false): Text {
-  const { event, before } = change;
-  const { key, value, cause, service } = event;
+export function changeText(run: RunIndex, change: Change, requestId = '', namesServer = false): Text {
+  const { state, before } = change;
+  const { key, value, cause, service } = state;
   const kind = run.model.service(service)?.kind;
   const row = parseRow(value ?? before ?? '');
   if (isStreamEntry(key) || kind === 'rocketmq') {
@@ -83,7 +89,7 @@ export function changeText(run: RunIndex, change: ObservedChange, requestId = ''
     if (!value) return text('unparked', '已解除搁置');
     return withColon(text('no longer checked', '不再回查'), responseText(Object.values((value && row) || {})));
   }
-  if ((row || event.by) && inDatabase(run, change)) return rowChangeText(run, change, row ?? {}, requestId);
+  if ((row || state.by) && inDatabase(run, change)) return rowChangeText(run, change, row ?? {}, requestId);
   const short = kind === 'zookeeper' ? key.slice(key.lastIndexOf('/') + 1) : keyName(key);
   const name = namesServer ? text(`${short} on ${service}`, `${service} 上的 ${short}`) : short;
   if (cause === 'expired') return phrase(name, text('expires', '过期'));
@@ -97,17 +103,17 @@ export function keyName(key: unknown): string {
   return typeof key === 'string' ? scalarText(key.replace(/"",|["[\]{}]/g, '')) : '';
 }
 
-function rowChangeText(run: RunIndex, { event, before }: ObservedChange, row: Row, namedId: string): Text {
-  const table = tableOf(event.key);
-  const id = scalarText(rowIdOf(event.key));
+function rowChangeText(run: RunIndex, { state, before }: Change, row: Row, namedId: string): Text {
+  const table = tableOf(state.key);
+  const id = scalarText(rowIdOf(state.key));
   const isPattern = isPatternTable(table);
   const requestId = scalarText(fieldOf(row, 'order_id'));
-  const subject = table === 'outbox' ? run.requests.mentionedIn(event.value ?? '') : isPattern ? '' : requestId || id;
+  const subject = table === 'outbox' ? run.requests.mentionedIn(state.value ?? '') : isPattern ? '' : requestId || id;
   // An ID such as 'order-1' already names its table.
   const name = id.startsWith(`${table.replace(/s$/, '')}-`)
     ? id
     : `${table} ${subject === namedId ? '' : subject}`.trim();
-  if (event.value === null)
+  if (state.value === null)
     return withColon(
       name,
       before === null ? text('inserted, then deleted', '插入后又删除') : text('deleted', '已删除'),
@@ -130,7 +136,7 @@ function rowChangeText(run: RunIndex, { event, before }: ObservedChange, row: Ro
     // A versioned row with an empty column is a tombstone.
     const empty = !isPattern && 'version' in row ? changed.filter((column) => row[column] === null) : [];
     const shown = statuses.length > 0 ? statuses : [...empty, ...quantities].slice(0, 3);
-    return withColon(event.cause === 'seen' ? name : `+ ${name}`, listOf(shown.map(describe)));
+    return withColon(state.cause === 'seen' ? name : `+ ${name}`, listOf(shown.map(describe)));
   }
   const notices = run.model.annotations.notices?.find((one) => one.table === table);
   const progress = readable.filter((column) =>

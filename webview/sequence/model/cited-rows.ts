@@ -22,7 +22,7 @@ export function citedRows(run: RunIndex, drafts: readonly DraftRow[]): DraftRow[
   return run.model.events
     .filter(({ index }) => remaining.has(index))
     .flatMap((event) => {
-      if (event.type === 'state') return stateRows(run, { event, before: null });
+      if (event.type === 'state') return stateRows(run, { state: event, before: null });
       const { index, time } = event;
       const from =
         'process' in event ? event.process : 'of' in event ? event.of : (run.columns.participants[0]?.id ?? '');
@@ -49,7 +49,7 @@ function labelOf(event: HistoryEvent): Text {
 export function withMissingCalls({ model }: RunIndex, rows: readonly DraftRow[]): DraftRow[] {
   const result = [...rows];
   for (const [i, { from, to, label, after }] of (model.verdict?.summary?.missing ?? []).entries()) {
-    const due = model.events.find(({ index }) => index === after)?.time ?? model.end;
+    const due = model.eventAt(after)?.time ?? model.end;
     let position =
       result.findIndex(({ events }) => events.includes(after)) + 1 ||
       result.findLastIndex(({ time }) => time <= due) + 1;

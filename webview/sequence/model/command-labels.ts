@@ -1,9 +1,9 @@
 /** Decides which commands to brokers, registries and Redis get a row, and labels them. */
 import { isPreparation } from '../../../src/common/protocol/command-classification.ts';
 import { type Text, text } from '../../../src/common/protocol/text.ts';
+import { addressOf, argumentsOf, entryIdsIn, fieldOf, parseRow } from '../../../src/common/run-model/json-rows.ts';
+import type { RunOperation } from '../../../src/common/run-model/model-types.ts';
 import { commandName } from '../../model/format.ts';
-import { addressOf, argumentsOf, entryIdsIn, fieldOf, parseRow } from '../../model/json-rows.ts';
-import type { Operation } from '../../model/run-types.ts';
 import { isBackground, requestLabel, versionText } from './call-rows.ts';
 import { keyName } from './change-text.ts';
 import { weights } from './draft-row.ts';
@@ -23,7 +23,7 @@ export interface CommandLabel {
   readonly requestId?: string;
 }
 
-export function commandLabel(run: RunIndex, command: Operation): CommandLabel {
+export function commandLabel(run: RunIndex, command: RunOperation): CommandLabel {
   const [server, verb = ''] = command.name.split('.');
   if (server === 'rocketmq') return brokerLabel(run, command, verb);
   if (server !== 'redis') return registryLabel(run, command, verb);
@@ -36,7 +36,7 @@ function messageList(messages: readonly Text[]): Text {
     : listOf(messages);
 }
 
-function delivery({ deliveries }: RunIndex, messages: readonly Text[], { process, op }: Operation): CommandLabel {
+function delivery({ deliveries }: RunIndex, messages: readonly Text[], { process, op }: RunOperation): CommandLabel {
   const described = messages.map((message, i) => {
     const [key, occurrence] = [`${process} ${message.en}`, `${op} ${i}`];
     if (!deliveries.has(key)) deliveries.set(key, occurrence);
@@ -46,7 +46,7 @@ function delivery({ deliveries }: RunIndex, messages: readonly Text[], { process
   return { label: phrase(text('deliver', '投递'), messageList(described)), weight: weights.message, isDelivery: true };
 }
 
-function brokerLabel(run: RunIndex, command: Operation, verb: string): CommandLabel {
+function brokerLabel(run: RunIndex, command: RunOperation, verb: string): CommandLabel {
   const key = scalarText(fieldOf(command.args, 'key') || fieldOf(command.reply, 'key'));
   const weight = weights.message;
   switch (verb) {
@@ -69,7 +69,7 @@ function brokerLabel(run: RunIndex, command: Operation, verb: string): CommandLa
   }
 }
 
-function streamLabel(run: RunIndex, command: Operation, verb: string): CommandLabel {
+function streamLabel(run: RunIndex, command: RunOperation, verb: string): CommandLabel {
   const args = argumentsOf(command);
   const label = phrase(commandName(command.name));
   const messageText = (payload: unknown): Text => phrase(requestIdIn(payload), versionText(payload));
@@ -90,7 +90,7 @@ function streamLabel(run: RunIndex, command: Operation, verb: string): CommandLa
   return messages.length > 0 ? delivery(run, messages, command) : { label, reply: text('no messages', '没有消息') };
 }
 
-function redisLabel(run: RunIndex, command: Operation, verb: string): CommandLabel {
+function redisLabel(run: RunIndex, command: RunOperation, verb: string): CommandLabel {
   const { name, reply, op } = command;
   const args = argumentsOf(command);
   const key = args[/^(eval|fcall)/.test(verb) ? 2 : 0];
@@ -103,7 +103,7 @@ function redisLabel(run: RunIndex, command: Operation, verb: string): CommandLab
     return { label: phrase(decision, run.requests.of(op)) };
   }
   const isConditional = args.includes('NX');
-  const isRoutine = isPreparation(name) || isBackground(run.parentOf(command)) || verb === 'hgetall';
+  const isRoutine = isPreparation(name) || isBackground(run.model.parentOf(command)) || verb === 'hgetall';
   return {
     label: phrase(commandName(name), keyName(key), isConditional && 'NX'),
     reply:
@@ -119,12 +119,12 @@ function redisLabel(run: RunIndex, command: Operation, verb: string): CommandLab
   };
 }
 
-function registryLabel(run: RunIndex, command: Operation, verb: string): CommandLabel {
+function registryLabel(run: RunIndex, command: RunOperation, verb: string): CommandLabel {
   const { name, reply } = command;
   const [target, value] = argumentsOf(command);
   const [path = '', query] = typeof target === 'string' ? target.split('?') : [];
   const subject = scalarText(path.slice(path.lastIndexOf('/') + 1));
-  const request = run.parentOf(command);
+  const request = run.model.parentOf(command);
   const weight = weights.message;
   if (verb === 'renew') return { label: text('heartbeat', '心跳'), weight: weights.detail };
   if (verb === 'cancel') return { label: text('deregister', '注销'), weight };

@@ -1,16 +1,17 @@
 /** Builds the rows for commands sent to servers, with the changes that they caused. */
+
 import { text } from '../../../src/common/protocol/text.ts';
-import type { ObservedChange } from '../../model/cause-matching.ts';
-import { argumentsOf } from '../../model/json-rows.ts';
-import { sqlOf } from '../../model/parsed-sql.ts';
-import type { Operation } from '../../model/run-types.ts';
+import { argumentsOf } from '../../../src/common/run-model/json-rows.ts';
+import type { Change, RunOperation } from '../../../src/common/run-model/model-types.ts';
+import { isCall } from '../../../src/common/run-model/operations.ts';
+import { sqlOf } from '../../../src/common/run-model/sql-commands.ts';
 import { isBackground, requestLabel } from './call-rows.ts';
 import { weightOfChange } from './change-text.ts';
 import { commandLabel } from './command-labels.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { responseRows, statusOf, wasInterrupted } from './outcomes.ts';
 import { phrase } from './phrases.ts';
-import { isCall, type RunIndex } from './run-index.ts';
+import type { RunIndex } from './run-index.ts';
 import { sqlLabel } from './sql-labels.ts';
 
 /** @param calls the rows of requests and calls, by ID */
@@ -19,11 +20,8 @@ export function commandRows(run: RunIndex, calls: ReadonlyMap<string, DraftRow>)
     const { op, process, service, from, to, line, outcome } = command;
     if (service === undefined || isCall(command)) return [];
     const sql = sqlOf(command);
-    const causes = run.model.causes.get(service);
-    const changes = causes?.changesBy(command) ?? [];
-    const described = sql
-      ? sqlLabel(run, command, sql, causes?.transactions?.of(command), changes.length > 0)
-      : commandLabel(run, command);
+    const changes = run.model.changesBy(command);
+    const described = sql ? sqlLabel(run, command, sql) : commandLabel(run, command);
     const hasFailed =
       (outcome === 'fail' || outcome === 'info') && !described.ignoresErrors && !wasInterrupted(run, command);
     const wait = run.wasBlocked(command);
@@ -55,13 +53,13 @@ export function commandRows(run: RunIndex, calls: ReadonlyMap<string, DraftRow>)
       ];
 
     // A background loop can commit its work on several requests at once.
-    if (sql?.label === 'COMMIT' && isBackground(run.parentOf(command))) {
-      const ids = [...new Set(changes.map(({ event }) => run.requests.mentionedIn(event.value ?? '')))].filter(Boolean);
-      if (ids[0]) [row.label, row.requestId] = [phrase(sql.label, ids.length === 1 && ids[0]), ids[0]];
+    if (sql?.verb === 'COMMIT' && isBackground(run.model.parentOf(command))) {
+      const ids = [...new Set(changes.map(({ state }) => run.requests.mentionedIn(state.value ?? '')))].filter(Boolean);
+      if (ids[0]) [row.label, row.requestId] = [phrase(sql.verb, ids.length === 1 && ids[0]), ids[0]];
     }
 
     // A commit to the callee's own storage is part of the call that it handles.
-    const handler = run.parentOf(command);
+    const handler = run.model.parentOf(command);
     const isPrivate =
       run.columns.of(service, process) === process || argumentsOf(command).some((one) => run.isHalfMessage(one));
     if (handler?.parent !== undefined) {
@@ -80,9 +78,9 @@ export function commandRows(run: RunIndex, calls: ReadonlyMap<string, DraftRow>)
 /** Commands whose label already describes their effect. */
 const selfExplanatory = /^(redis\.(xadd|set|del)|rocketmq\.(prepare|ack))$/;
 
-function effectRow(run: RunIndex, command: Operation, origin: DraftRow, changes: readonly ObservedChange[]): DraftRow {
+function effectRow(run: RunIndex, command: RunOperation, origin: DraftRow, changes: readonly Change[]): DraftRow {
   const { op, process, service = '', from, outcome } = command;
-  const { time: observed = from, since = from } = changes[0]?.event ?? {};
+  const { time: observed = from, since = from } = changes[0]?.state ?? {};
   const latest = Math.min(observed, outcome === 'ok' ? (command.to ?? observed) : observed);
   // A command takes effect when it is sent, unless it waits for a lock, a blocked link or a frozen server.
   let time = sqlOf(command)?.ends ? from : since;
@@ -91,13 +89,13 @@ function effectRow(run: RunIndex, command: Operation, origin: DraftRow, changes:
       fault.kind === 'cut'
         ? fault.target === `${process}>${service}`
         : fault.kind === 'freeze' && fault.target === service;
-    if (blocks && fault.from <= from) time = Math.max(time, fault.to ?? from);
+    if (blocks && fault.from <= from && fault.end) time = Math.max(time, fault.to);
   }
-  const isObvious = ({ event, before }: ObservedChange): boolean =>
+  const isObvious = ({ state, before }: Change): boolean =>
     outcome === 'ok' &&
     !origin.adds &&
-    !event.by &&
-    (selfExplanatory.test(command.name) || (before === null && origin.label.en.endsWith(` ${event.value}`)));
+    !state.by &&
+    (selfExplanatory.test(command.name) || (before === null && origin.label.en.endsWith(` ${state.value}`)));
   const shown = changes.filter((change) => !isObvious(change));
   return draftRow({
     id: `effect-${op}`,
@@ -105,7 +103,7 @@ function effectRow(run: RunIndex, command: Operation, origin: DraftRow, changes:
     from: run.columns.of(service, process) === process ? process : service,
     label: origin.adds ? origin.label : phrase(origin.label, text('takes effect', '生效')),
     changes: shown,
-    events: changes.map(({ event }) => event.index),
+    events: changes.map(({ state }) => state.index),
     line: origin.line,
     weight: shown.reduce((weight, change) => Math.max(weight, weightOfChange(run, change)), 0),
     origin,

@@ -1,7 +1,7 @@
 /** A row under construction. Each request, effect and response starts as its own draft, and drafts are then merged. */
 import type { SourceLine } from '../../../src/common/protocol/history.ts';
 import type { Text } from '../../../src/common/protocol/text.ts';
-import type { ObservedChange } from '../../model/cause-matching.ts';
+import type { Change } from '../../../src/common/run-model/model-types.ts';
 import type { SequenceRow } from './sequence-types.ts';
 
 export interface DraftRow {
@@ -14,7 +14,7 @@ export interface DraftRow {
   label: Text;
   reply: Text | undefined;
   status: SequenceRow['status'];
-  changes: ObservedChange[];
+  changes: Change[];
   count: number;
   events: number[];
   line: SourceLine | undefined;

@@ -1,11 +1,12 @@
 /** Describes the start and the end of a fault. */
-import { isStatement } from '../../../src/common/protocol/command-classification.ts';
+
 import { formatDuration } from '../../../src/common/protocol/duration.ts';
 import { faultBehavior, faults } from '../../../src/common/protocol/faults.ts';
 import type { CommandBoundary } from '../../../src/common/protocol/history.ts';
 import { type Text, text } from '../../../src/common/protocol/text.ts';
-import { commandName } from '../../model/format.ts';
-import { parseSql } from '../../model/parsed-sql.ts';
+import { asCommand } from '../../../src/common/run-model/sql-commands.ts';
+import { analyze, dialectOf, isStatement } from '../../../src/common/sql/analyze.ts';
+import { commandName, statementLabel } from '../../model/format.ts';
 import type { FaultSpan } from '../../model/run-types.ts';
 import { phrase } from './phrases.ts';
 import type { RunIndex } from './run-index.ts';
@@ -21,7 +22,9 @@ const commandNames = new Map([
 function atCrashPoint(what: Text, point: CommandBoundary | undefined): Text {
   if (!point || point.words === 'BEGIN') return what;
   const { side, operation, words } = point;
-  const name = isStatement(operation) ? parseSql(words, operation).label : commandName(operation);
+  const name = isStatement(operation)
+    ? statementLabel(asCommand(analyze(words, dialectOf(operation))))
+    : commandName(operation);
   const command =
     commandNames.get(operation) ?? text(name.replace(/^call /, 'calling '), ` ${name} `.replace(/^ call /, '调用 '));
   return text(
@@ -61,7 +64,7 @@ export function faultLabelsOf(
     return about(columns.of(receiver, source) === source && text('database', '数据库'), severed || start);
   }
   const elapsed =
-    (known === 'stop' || known === 'freeze') && Number.isFinite(to) && !lastsToEnd && formatDuration(Number(to) - from);
+    (known === 'stop' || known === 'freeze') && Number.isFinite(to) && !lastsToEnd && formatDuration(to - from);
   const lasting = phrase(start, elapsed && text(`for ${elapsed}`, elapsed));
   if (known !== 'stop')
     return [phrase(atCrashPoint(lasting, point), requestId && text(`(${requestId})`, `（${requestId}）`)), end];

@@ -1,7 +1,8 @@
 /** Builds the rows for faults and recoveries. */
+
 import { isAppRun } from '../../../src/common/protocol/app/lab-info.ts';
-import type { FaultSpan } from '../../model/run-types.ts';
-import { lastIndex } from '../../model/sorted-lists.ts';
+import type { FaultInterval } from '../../../src/common/run-model/model-types.ts';
+import { lastIndex } from '../../../src/common/run-model/sorted-lists.ts';
 import { covers } from '../../model/state-at-time.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { faultLabelsOf } from './fault-labels.ts';
@@ -14,16 +15,13 @@ const negligibleStop = 2e6;
 
 /** Returns the fault that `fault` only helps to inject, if any. */
 function mainFault(
-  { kind, target, from, to = Infinity }: FaultSpan,
-  nearby: readonly FaultSpan[],
-): FaultSpan | undefined {
+  { kind, target, from, to }: FaultInterval,
+  nearby: readonly FaultInterval[],
+): FaultInterval | undefined {
   if (kind === 'sever') {
     return nearby.find(
       (other) =>
-        ['cut', 'hold'].includes(other.kind) &&
-        other.target === target &&
-        other.from <= from &&
-        (other.to ?? from) >= from,
+        ['cut', 'hold'].includes(other.kind) && other.target === target && other.from <= from && other.to >= from,
     );
   }
   if (kind !== 'stop') return undefined;
@@ -44,10 +42,8 @@ export function faultRows(run: RunIndex): DraftRow[] {
     events.findLast((event) => 'op' in event || (event.type === 'state' && event.cause !== 'seen'))?.time ?? 0;
   // Faults that are still active when a scene ends are healed as part of its cleanup.
   const isCleanup = (time: number): boolean => run.model.verdict !== undefined && time > lastActivity;
-  const indexesOf = ({ id }: FaultSpan, phase?: string): number[] =>
-    (run.model.faultEvents.get(id) ?? [])
-      .filter((event) => event.phase === (phase ?? event.phase))
-      .map(({ index }) => index);
+  const indexesOf = ({ begin, end }: FaultInterval, phase?: string): number[] =>
+    [begin, end].flatMap((event) => (event && event.phase === (phase ?? event.phase) ? event.index : []));
   const groups = Map.groupBy(faults, (fault) => {
     const main = mainFault(fault, faults);
     return main ? (mainFault(main, faults) ?? main) : fault;
@@ -61,12 +57,12 @@ export function faultRows(run: RunIndex): DraftRow[] {
       group,
       point: receiver === undefined ? point : undefined,
       requestId: run.requests.of(request?.op),
-      lastsToEnd: isCleanup(to ?? Infinity),
+      lastsToEnd: isCleanup(to),
     });
-    const commands = request ? run.childrenOf(request) : [];
+    const commands = run.model.childrenOf(request);
     const previous = commands.findLast(({ from }) => from <= fault.from);
     const next = commands.find(({ from }) => from > fault.from);
-    const isUnnoticed = kind === 'stop' && to !== undefined && to - fault.from < negligibleStop && !isAppRun(run.model);
+    const isUnnoticed = kind === 'stop' && to - fault.from < negligibleStop && !isAppRun(run.model);
     if (isUnnoticed && !indexesOf(fault).some((index) => run.cited.has(index))) return [];
     const row = draftRow({
       id: `fault-${id}`,
@@ -82,12 +78,9 @@ export function faultRows(run: RunIndex): DraftRow[] {
     });
     const restart = kind === 'kill' && run.model.client(target) ? addExit(run, row) : undefined;
     // The end of a pause can be recorded after the process has already sent its next command.
-    const resumed =
-      to !== undefined && receiver === undefined && next && to - next.from < briefStop
-        ? Math.min(to, next.from - 1)
-        : to;
+    const resumed = receiver === undefined && next && to - next.from < briefStop ? Math.min(to, next.from - 1) : to;
     const time = kind === 'kill' ? (restart?.time ?? to) : resumed;
-    if (!recovery || time === undefined) return [row];
+    if (!recovery || time === Infinity) return [row];
     if (kind !== 'kill' && isCleanup(time) && !indexesOf(fault, 'end').some((index) => run.cited.has(index)))
       return [row];
     const ends = [...indexesOf(fault, 'end'), ...(restart ? [restart.index] : [])];

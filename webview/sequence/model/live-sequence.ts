@@ -2,10 +2,10 @@
  * Maintains the last rows of a live run's sequence diagram. Each update rebuilds only those rows and the rows for recent
  * events, so its cost does not grow with the run. Events that have no row, such as idle polls, displace nothing.
  */
-import { type ObservedChange, reportDelay } from '../../model/cause-matching.ts';
-import { isWrite } from '../../model/parsed-sql.ts';
+import { reportDelay } from '../../../src/common/run-model/cause-matching.ts';
+import type { Change, RunOperation } from '../../../src/common/run-model/model-types.ts';
+import { wroteRows } from '../../../src/common/run-model/sql-commands.ts';
 import type { RunModel } from '../../model/run-model.ts';
-import type { Operation } from '../../model/run-types.ts';
 import type { DraftRow } from './draft-row.ts';
 import { type Iteration, mergeRepeats } from './merge-rows.ts';
 import { RunIndex } from './run-index.ts';
@@ -36,7 +36,7 @@ class LiveSequence {
   #horizon = 0;
   #discarded = 0;
   /** The retries that are only counted instead of being rebuilt, by the ID of the row that represents them. */
-  readonly #retries = new Map<string, { readonly count: number; readonly change: ObservedChange | undefined }>();
+  readonly #retries = new Map<string, { readonly count: number; readonly change: Change | undefined }>();
   readonly #countedEvents = new Set<number>();
 
   constructor(model: RunModel) {
@@ -45,11 +45,11 @@ class LiveSequence {
 
   update(): Sequence {
     const run = this.#run;
-    const { received, size } = run.model;
-    if (this.#sequence && size === this.#size) return this.#sequence;
-    const needed = this.#needed.flatMap((index) => run.eventAt(index) ?? []);
+    const { received } = run.model;
+    if (this.#sequence && received.length === this.#size) return this.#sequence;
+    const needed = this.#needed.flatMap((index) => run.model.eventAt(index) ?? []);
     run.select(new Set([...needed, ...received.slice(Math.max(0, this.#size - recentEvents))]));
-    this.#size = size;
+    this.#size = received.length;
 
     const drafts = draftsOf(run).filter(
       ({ time, events }) => time >= this.#horizon && !this.#countedEvents.has(events[0] ?? -1),
@@ -73,12 +73,12 @@ class LiveSequence {
   }
 
   /** A pending command gets a row if it is blocked, and an uncommitted write gets one if a fault interrupts it. */
-  #mayGetRow(command: Operation): boolean {
+  #mayGetRow(command: RunOperation): boolean {
     if (command.from < this.#horizon) return false;
     if (command.outcome === 'pending') return true;
-    const transaction = this.#run.model.causes.get(command.service)?.transactions?.of(command);
+    const transaction = this.#run.model.transactionOf(command);
     return (
-      !!transaction && transaction.ended < transaction.begun && transaction.statements.findLast(isWrite) === command
+      !!transaction && transaction.ended < transaction.begun && transaction.statements.findLast(wroteRows) === command
     );
   }
 
@@ -86,7 +86,7 @@ class LiveSequence {
     const { count = 0, change } = this.#retries.get(row.id) ?? {};
     row.count += count;
     // The only change that a retry can have is an update of its counter.
-    if (change && row.changes[0]) row.changes[0] = { ...row.changes[0], event: change.event };
+    if (change && row.changes[0]) row.changes[0] = { ...row.changes[0], state: change.state };
   }
 
   /** Replaces the iterations that can no longer change with a count. */
@@ -99,7 +99,7 @@ class LiveSequence {
       ...rows.flatMap(({ adds, origin }) => (adds && origin ? origin.events.slice(0, 1) : [])),
     ]);
     // A command may look like a retry only because its changes have not been reported yet.
-    const isRecent = (index: number): boolean => run.model.end - (run.eventAt(index)?.time ?? 0) <= reportDelay;
+    const isRecent = (index: number): boolean => run.model.end - (run.model.eventAt(index)?.time ?? 0) <= reportDelay;
     for (const iteration of iterations) {
       const events = iteration.flatMap(({ repeat }) => repeat.events);
       const isSettled = !events.some((index) => unsettled.has(index) || isRecent(index));

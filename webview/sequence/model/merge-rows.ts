@@ -1,11 +1,11 @@
 /** Merges drafts into as few rows as possible without showing an effect before its cause. */
-import { lastIndex } from '../../model/sorted-lists.ts';
+import { lastIndex } from '../../../src/common/run-model/sorted-lists.ts';
 import { isRetryUpdate } from './change-text.ts';
 import { absorb, type DraftRow, rowFor } from './draft-row.ts';
 import type { RunIndex } from './run-index.ts';
 
 const isFault = ({ kind }: DraftRow): boolean => kind === 'fault' || kind === 'recovery';
-const keysOf = ({ changes }: DraftRow): string[] => changes.map(({ event }) => `${event.service} ${event.key}`);
+const keysOf = ({ changes }: DraftRow): string[] => changes.map(({ state }) => `${state.service} ${state.key}`);
 
 /** The maximum number of rows in one iteration of a retry loop. */
 const maxLoopLength = 6;
@@ -169,7 +169,7 @@ function mergeFanOut(run: RunIndex, rows: readonly DraftRow[]): DraftRow[] {
       signatureOf(previous) === signatureOf(row) &&
       ![previous, row].some(
         (one) =>
-          one.changes.some(({ event }) => event.by) && (isDecisive(run, one) || one.events.includes(run.blamed ?? -1)),
+          one.changes.some(({ state }) => state.by) && (isDecisive(run, one) || one.events.includes(run.blamed ?? -1)),
       );
     if (isSame && isArrow(row) && isArrow(previous) && !row.to.some((name) => previous.to.includes(name))) {
       absorb(previous, row);

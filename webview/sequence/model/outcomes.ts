@@ -1,52 +1,54 @@
 /** Determines how a call or command ended, and builds the row for its response. */
+
 import { type Text, text } from '../../../src/common/protocol/text.ts';
-import type { Operation } from '../../model/run-types.ts';
+import type { RunOperation } from '../../../src/common/run-model/model-types.ts';
+import { isCall } from '../../../src/common/run-model/operations.ts';
 import { covers } from '../../model/state-at-time.ts';
 import { wasNotSent } from '../../model/unsent-commands.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { isRefusal, reasonText, withColon } from './phrases.ts';
-import { isCall, type RunIndex } from './run-index.ts';
+import type { RunIndex } from './run-index.ts';
 
 /** Returns when the process that started an operation next exited, if it did. */
-function exitAfter({ model }: RunIndex, { process, from }: Operation): number | undefined {
+function exitAfter({ model }: RunIndex, { process, from }: RunOperation): number | undefined {
   const { deaths = [], exit } = model.client(process) ?? {};
   return (deaths.find(({ time }) => time >= from) ?? exit)?.time;
 }
 
-export function statusOf(run: RunIndex, operation: Operation): DraftRow['status'] {
+export function statusOf(run: RunIndex, operation: RunOperation): DraftRow['status'] {
   const { outcome, reply, service } = operation;
   if (outcome === 'ok') return isRefusal(reply) ? 'refused' : 'ok';
   if (outcome === 'pending') return exitAfter(run, operation) === undefined ? 'pending' : 'unanswered';
   if (service === undefined) return 'failed';
   if (isCall(operation))
-    return outcome === 'fail' ? 'failed' : run.childrenOf(operation).length > 0 ? 'unanswered' : 'undelivered';
+    return outcome === 'fail' ? 'failed' : run.model.childrenOf(operation).length > 0 ? 'unanswered' : 'undelivered';
   if (wasNotSent(operation) || wasCutOff(run, operation)) return 'undelivered';
   return outcome === 'fail' ? 'failed' : 'unanswered';
 }
 
 /** Returns whether a command's link was cut from before it was sent until its sender gave up, and it had no effect. */
-function wasCutOff({ model }: RunIndex, command: Operation): boolean {
+function wasCutOff({ model }: RunIndex, command: RunOperation): boolean {
   const { process, service, from, to = Infinity } = command;
   const isCut = model.faults.some(
     (fault) =>
       fault.kind === 'cut' && fault.target === `${process}>${service}` && covers(fault, from) && covers(fault, to),
   );
-  return isCut && !model.causes.get(service)?.changesBy(command).length;
+  return isCut && !model.changesBy(command).length;
 }
 
 /** Returns whether an operation ended only because its process exited. */
-export function wasInterrupted(run: RunIndex, operation: Operation): boolean {
+export function wasInterrupted(run: RunIndex, operation: RunOperation): boolean {
   return operation.outcome === 'info' && (operation.to ?? 0) >= (exitAfter(run, operation) ?? Infinity);
 }
 
 /** Describes why an operation did not succeed. */
-export function errorText(run: RunIndex, operation: Operation): Text {
+export function errorText(run: RunIndex, operation: RunOperation): Text {
   const reason = reasonText(operation.error ?? '');
   const status = statusOf(run, operation);
   if (status === 'failed') return operation.service === undefined ? reason : withColon(text('error', '出错'), reason);
   if (status === 'undelivered' && /ECONN|EPIPE|hang up/.test(operation.error ?? ''))
     return text('cannot connect', '无法连接');
-  const wasHandled = run
+  const wasHandled = run.model
     .childrenOf(operation)
     .some(({ outcome, to = Infinity }) => outcome === 'ok' && to < (operation.to ?? 0));
   if (wasHandled) return text('response lost', '响应丢失');
@@ -60,7 +62,7 @@ export function errorText(run: RunIndex, operation: Operation): Text {
  */
 export function responseRows(
   run: RunIndex,
-  operation: Operation,
+  operation: RunOperation,
   request: DraftRow,
   result: Text | undefined,
 ): DraftRow[] {

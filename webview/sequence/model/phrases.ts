@@ -1,6 +1,6 @@
 /** Short bilingual phrases for the values, responses and errors in a sequence diagram. */
 import { type Text, text } from '../../../src/common/protocol/text.ts';
-import { asRow, fieldOf, parseRow } from '../../model/json-rows.ts';
+import { asRow, fieldOf, parseRow } from '../../../src/common/run-model/json-rows.ts';
 
 type Part = Text | string | undefined | false;
 

@@ -1,27 +1,27 @@
 /** Recognizes the queries with which a scene checks the system. A reader could mistake them for the code under test. */
-import { sqlOf } from '../../model/parsed-sql.ts';
-import type { Operation } from '../../model/run-types.ts';
+
+import type { RunOperation } from '../../../src/common/run-model/model-types.ts';
+import { sqlOf } from '../../../src/common/run-model/sql-commands.ts';
 import type { RunIndex } from './run-index.ts';
+import { isAdministrative } from './sql-labels.ts';
 
 /**
  * Returns the `index` of each event of a probe: a request to another process than the tested ones that only reads from
  * a server. A probe that fails, is blocked or is cited says something about the run, so it does not count.
  */
 export function probeEvents(run: RunIndex, testedProcesses: ReadonlySet<string>): Set<number> {
-  const isRead = (command: Operation): boolean => {
+  const isRead = (command: RunOperation): boolean => {
     const sql = sqlOf(command);
     const onlyReads = sql
-      ? sql.writes.length === 0 && !sql.isAdministrative && !sql.isTwoPhase
+      ? sql.writes.length === 0 && !isAdministrative(command) && !sql.isTwoPhase
       : /\.(get|sync)$/.test(command.name);
-    return (
-      onlyReads && !run.wasBlocked(command) && run.model.causes.get(command.service)?.changesBy(command).length === 0
-    );
+    return onlyReads && !run.wasBlocked(command) && run.model.changesBy(command).length === 0;
   };
   const probes = run.operations.flatMap((request) => {
     const { op, parent, process } = request;
     if (parent !== undefined || testedProcesses.size === 0 || testedProcesses.has(process) || run.requests.of(op))
       return [];
-    const commands = run.childrenOf(request);
+    const commands = run.model.childrenOf(request);
     const all = [request, ...commands];
     return commands.length > 0 &&
       commands.every(isRead) &&

@@ -1,7 +1,14 @@
 /** Determines which order or request each operation works on. */
 import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
-import { argumentsOf, asRow, fieldOf, isStreamEntry, parseRow, rowIdOf } from '../../model/json-rows.ts';
-import type { Operation } from '../../model/run-types.ts';
+import {
+  argumentsOf,
+  asRow,
+  fieldOf,
+  isStreamEntry,
+  parseRow,
+  rowIdOf,
+} from '../../../src/common/run-model/json-rows.ts';
+import type { RunOperation } from '../../../src/common/run-model/model-types.ts';
 
 /** Returns the order or request ID in a request or message, or '' if it has none. */
 export function requestIdIn(request: unknown): string {
@@ -17,7 +24,7 @@ export class RequestIds {
   readonly #payloads = new Map<string, string>();
   readonly #ids = new Map<number | undefined, string>();
 
-  add(event: HistoryEvent, operation: Operation | undefined): void {
+  add(event: HistoryEvent, operation: RunOperation | undefined): void {
     if (event.type === 'invoke' && event.parent === undefined) {
       const id = requestIdIn(event.value);
       if (id) this.#known.add(id);
@@ -33,7 +40,7 @@ export class RequestIds {
    * Finds an operation's request. A background loop works on one request after another, so a command without an ID
    * continues the `previous` command's request.
    */
-  assign({ op, parent, args, reply }: Operation, previous: Operation | undefined): void {
+  assign({ op, parent, args, reply }: RunOperation, previous: RunOperation | undefined): void {
     if (this.#known.size === 0) return;
     const own = requestIdIn(args);
     const isOwn = parent === undefined || this.#known.has(own);

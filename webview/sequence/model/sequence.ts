@@ -82,10 +82,10 @@ export function draftsOf(run: RunIndex): DraftRow[] {
 
 /** Delays effects where necessary, so that concurrent writes to a row appear in the order in which they committed. */
 function keepJournalOrder(drafts: readonly DraftRow[]): void {
-  const writes = drafts.flatMap((draft) => draft.changes.flatMap(({ event }) => (event.by ? { draft, event } : [])));
+  const writes = drafts.flatMap((draft) => draft.changes.flatMap(({ state }) => (state.by ? { draft, state } : [])));
   const latest = new Map<string, DraftRow>();
-  for (const { draft, event } of writes.sort((a, b) => a.event.index - b.event.index)) {
-    const key = `${event.service} ${event.key}`;
+  for (const { draft, state } of writes.sort((a, b) => a.state.index - b.state.index)) {
+    const key = `${state.service} ${state.key}`;
     const previous = latest.get(key);
     if (previous && previous !== draft) draft.time = Math.max(draft.time, previous.time + 1);
     latest.set(key, draft);
@@ -113,12 +113,12 @@ const maxInsertsLength = 42;
 function changesOf(run: RunIndex, { changes, label, requestId }: DraftRow): StateChange[] {
   if (changes.length === 0) return [];
   const all = displayedChanges(run, changes);
-  const listed = all.filter(({ event }, i) => i < maxChanges || run.cited.has(event.index));
+  const listed = all.filter(({ state }, i) => i < maxChanges || run.cited.has(state.index));
   const lines: StateChange[] = [];
   for (const change of listed) {
-    const at = run.columns.of(change.event.service, change.event.by);
+    const at = run.columns.of(change.state.service, change.state.by);
     // A wide label covers the lifelines of servers that may not have received the change.
-    const isReplicated = run.model.service(change.event.service)?.grouped;
+    const isReplicated = run.model.service(change.state.service)?.grouped;
     const added = changeText(run, change, label.en.includes(requestId) ? requestId : '', isReplicated);
     const i = lines.findIndex((line) => line.at === at && line.text.en.startsWith('+'));
     const both = listOf([lines[i]?.text, added]);
@@ -133,7 +133,7 @@ function changesOf(run: RunIndex, { changes, label, requestId }: DraftRow): Stat
 /** Finds a row's source line. It prefers the code under test to the lab's other services. */
 function lineOf(run: RunIndex, { events, line, origin }: DraftRow): SourceLine | undefined {
   const invoked = events
-    .map((index) => run.eventAt(index))
+    .map((index) => run.model.eventAt(index))
     .map((event) => (event?.type === 'invoke' ? event.line : undefined));
   return [line, ...invoked, origin?.line].find((one) => one && one.file === run.testedFile) ?? line;
 }

@@ -3,8 +3,8 @@
 import * as v from 'valibot';
 import type { ServerState } from '../../../src/common/protocol/history.ts';
 import { type Text, text } from '../../../src/common/protocol/text.ts';
-import type { ObservedChange } from '../../model/cause-matching.ts';
-import { fieldOf, isStreamSummary, parseRow, rowIdOf, tableOf } from '../../model/json-rows.ts';
+import { fieldOf, isStreamSummary, parseRow, rowIdOf, tableOf } from '../../../src/common/run-model/json-rows.ts';
+import type { Change } from '../../../src/common/run-model/model-types.ts';
 import { changeText, weightOfChange } from './change-text.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { phrase, scalarText, withColon } from './phrases.ts';
@@ -24,8 +24,8 @@ const roles = new Map([
 ]);
 
 /** Returns the row for a change or a reading. The list is empty if the event is routine and not cited. */
-export function stateRows(run: RunIndex, change: ObservedChange): DraftRow[] {
-  const { index, time, service, key, value, by } = change.event;
+export function stateRows(run: RunIndex, change: Change): DraftRow[] {
+  const { index, time, service, key, value, by } = change.state;
   const requestId = run.requests.mentionedIn(`${key} ${value ?? change.before}`);
   const [label, weight] = describe(run, change, requestId);
   if (weight === undefined && !run.cited.has(index)) return [];
@@ -41,12 +41,12 @@ export function stateRows(run: RunIndex, change: ObservedChange): DraftRow[] {
   if (by) return [{ ...row, label: text('commits', '提交'), changes: [change] }];
   if (tableOf(key) !== 'waiting' || !run.model.client(rowIdOf(key))) return [row];
   // A wait may already be over when it is reported, so use the server's own timestamp.
-  const { since = time, cause } = change.event;
+  const { since = time, cause } = change.state;
   return [{ ...row, from: rowIdOf(key), time: cause === 'waiting' ? Math.min(since, time) : time }];
 }
 
-function describe(run: RunIndex, change: ObservedChange, requestId: string): readonly [label: Text, weight?: number] {
-  const { key, value, cause, by } = change.event;
+function describe(run: RunIndex, change: Change, requestId: string): readonly [label: Text, weight?: number] {
+  const { key, value, cause, by } = change.state;
   if (key === 'standing')
     return [
       roles.get(value ?? '') ?? text('is unreachable', '无法访问'),
@@ -107,19 +107,16 @@ function waitText(value: string, isStillWaiting: boolean): Text {
  * a write that another member accepted, the event is added to that write's row instead.
  */
 export function unattributedRows(run: RunIndex, commands: readonly DraftRow[]): DraftRow[] {
-  const changes = run.states.flatMap((event) => {
-    const causes = run.model.causes.get(event.service);
-    return (!causes?.causeOf(event) && causes?.changeOf(event)) || [];
-  });
+  const changes = run.states.flatMap((state) => (!run.model.causeOf(state) && run.model.changeOf(state)) || []);
   const valueId = ({ service, key, value }: ServerState): string =>
     `${run.model.service(service)?.kind} ${key} ${value}`;
   const values = new Map(
-    run.states.filter(({ service }) => run.clusterMembers.has(service)).map((event) => [event.index, valueId(event)]),
+    run.states.filter(({ service }) => run.clusterMembers.has(service)).map((state) => [state.index, valueId(state)]),
   );
   const writes = Map.groupBy(commands, ({ events }) => values.get(events[0] ?? -1));
   return changes.flatMap((change) => {
-    const { service, time, index } = change.event;
-    const write = writes.get(valueId(change.event))?.findLast((row) => row.time <= time);
+    const { service, time, index } = change.state;
+    const write = writes.get(valueId(change.state))?.findLast((row) => row.time <= time);
     if (!write || run.model.faults.some(({ target, from }) => target === service && from < time))
       return stateRows(run, change);
     write.events.push(index);

@@ -1,13 +1,14 @@
 /** Derives a lock-protected row's value and the outcome of each attempted write from a history. */
-import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
-import { parseRow } from '../../model/json-rows.ts';
+
+import type { ServerState } from '../../../src/common/protocol/history.ts';
+import { parseRow } from '../../../src/common/run-model/json-rows.ts';
+import type { RunOperation } from '../../../src/common/run-model/model-types.ts';
+import { latestAt } from '../../../src/common/run-model/sorted-lists.ts';
 import { memoizeByRun } from '../../model/memoize.ts';
 import type { RunModel } from '../../model/run-model.ts';
-import type { Operation } from '../../model/run-types.ts';
 
 /** A version of the row that the store reported. Times are nanoseconds on the run's clock. */
-interface Version {
-  readonly time: number;
+interface Version extends ServerState {
   readonly values: readonly string[];
   readonly fence: number;
 }
@@ -15,12 +16,12 @@ interface Version {
 export interface Row {
   readonly service: string;
   readonly key: string;
-  readonly words: readonly Version[];
+  readonly versions: readonly Version[];
   readonly writes: readonly Write[];
 }
 
 interface Write {
-  readonly operation: Operation;
+  readonly operation: RunOperation;
   /** The fencing token that the client received with the lock. */
   readonly token: string | undefined;
   /** Whether the client sent anything to the store. */
@@ -64,8 +65,8 @@ export function rowsAt(model: RunModel, t: number): RowState[] {
   return modelOf(model).map((row) => momentOf(model, row, t));
 }
 
-function momentOf(model: RunModel, { service, key, words, writes }: Row, t: number): RowState {
-  const version = words.findLast(({ time }) => time <= t);
+function momentOf(model: RunModel, { service, key, versions, writes }: Row, t: number): RowState {
+  const version = versions.findLast(({ time }) => time <= t);
   // Verdicts in older histories have no name.
   const { outcome: result, name = 'stale-write', operations } = model.verdict ?? {};
   const cited = result === 'violated' ? operations?.at(-1) : undefined;
@@ -94,44 +95,33 @@ function outcomeOf(
 }
 
 function rowsOf(model: RunModel): Row[] {
-  const words = new Map<string, { service: string; words: Version[] }>();
-  for (const event of model.events) {
-    const version = event.type === 'state' && event.value !== null ? versionOf(event.value, event.time) : undefined;
-    if (!version || event.type !== 'state') continue;
-    const row = words.get(event.key) ?? { service: event.service, words: [] };
-    words.set(event.key, row);
-    row.words.push(version);
-  }
-  return [...words].map(([key, row]) => ({ key, ...row, writes: writesTo(model, key, row.words, row.service) }));
+  const rows = Map.groupBy(model.states.flatMap(versionIn), ({ key }) => key);
+  return [...rows].map(([key, versions]) => {
+    const service = versions[0]?.service ?? '';
+    return { key, service, versions, writes: writesTo(model, key, versions, service) };
+  });
 }
 
 /** Parses a row that stores a fencing token alongside its values. */
-function versionOf(value: string, time: number): Version | undefined {
-  if (!value.includes('"fence"')) return undefined;
-  const { fence, ...values } = parseRow(value) ?? {};
-  return typeof fence === 'number' ? { time, fence, values: Object.values(values).map(String) } : undefined;
+function versionIn(state: ServerState): Version | [] {
+  if (!state.value?.includes('"fence"')) return [];
+  const { fence, ...values } = parseRow(state.value) ?? {};
+  return typeof fence === 'number' ? { ...state, fence, values: Object.values(values).map(String) } : [];
 }
 
 /**
  * Returns the writes to a row. Writes are matched to rows by lock name. For example, the lock 'order-42' protects the
  * row 'orders/order-42'.
  */
-function writesTo(model: RunModel, row: string, words: readonly Version[], service: string): Write[] {
-  const sent = new Set<number>();
-  const tokens = new Map<string, string | undefined>();
-  const writes: Write[] = [];
-  for (const event of model.events as readonly HistoryEvent[]) {
-    if (event.type === 'invoke' && event.parent !== undefined && event.service === service) sent.add(event.parent);
-    if (event.type === 'ok' && event.operation === 'acquire') tokens.set(event.process, event.fence);
-    if (event.type !== 'invoke' || event.operation !== 'write' || event.parent !== undefined) continue;
-    const operation = model.operations.get(event.op);
-    if (!operation || (event.key !== undefined && !row.endsWith(lastPart(event.key)))) continue;
-    const value = String(event.value);
+function writesTo(model: RunModel, row: string, versions: readonly Version[], service: string): Write[] {
+  return model.named('write').flatMap((operation) => {
+    const { parent, key, process, from, args } = operation;
+    if (parent !== undefined || (key !== undefined && !row.endsWith(lastPart(key)))) return [];
     // Use the first report of the value, because later samples only repeat it.
-    const taken = words.find((version) => version.time >= event.time && version.values.includes(value))?.time;
-    writes.push({ operation, token: tokens.get(event.process), sent: false, taken });
-  }
-  return writes.map((write) => ({ ...write, sent: sent.has(write.operation.op) }));
+    const taken = versions.find(({ time, values }) => time >= from && values.includes(String(args)))?.time;
+    const token = latestAt(model.client(process)?.holds ?? [], from)?.acquire.fence;
+    return { operation, token, taken, sent: model.childrenOf(operation).some((one) => one.service === service) };
+  });
 }
 
 function lastPart(key: string): string {

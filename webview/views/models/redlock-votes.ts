@@ -65,16 +65,16 @@ function masterAt(model: RunModel, lane: ServiceLane, key: string, t: number): M
   const now = row && keyAt(row, t);
   // A master that is down cannot report that a lease has expired.
   const ballot = now && (now.lease === undefined || now.lease.left > 0) ? now : undefined;
-  const emptied = lane.down.findLast(({ kind, to }) => kind === 'restart-empty' && to !== undefined && to <= t);
+  const emptied = lane.down.findLast(({ kind, to }) => kind === 'restart-empty' && to <= t);
   const voted = row?.spans.findLast(({ from }) => from <= t);
   return {
     service: lane.service,
     ballot,
     down: lane.down.findLast((stretch) => covers(stretch, t)),
-    forgot: emptied !== undefined && (voted === undefined || voted.from < (emptied.to ?? 0)),
+    forgot: emptied !== undefined && (voted === undefined || voted.from < emptied.to),
     unheard: model.clients.flatMap(({ process, links }) =>
       links.flatMap(({ kind, target, ...stretch }) =>
-        kind !== 'pause' && target === `${process}>${lane.service}` && covers(stretch, t) ? [{ process, kind }] : [],
+        target === `${process}>${lane.service}` && covers(stretch, t) ? [{ process, kind }] : [],
       ),
     ),
   };

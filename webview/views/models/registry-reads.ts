@@ -1,5 +1,8 @@
 /** Derives each registry server's role, its lookup responses and their staleness from a history. */
+
 import type { FaultKind } from '../../../src/common/protocol/faults.ts';
+import { fieldOf } from '../../../src/common/run-model/json-rows.ts';
+import { endOf } from '../../../src/common/run-model/operations.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { covers } from '../../model/state-at-time.ts';
 
@@ -39,39 +42,34 @@ export interface RegistryState {
 /** Returns the lookups and server states up to `t` nanoseconds, or undefined if no server reports a cluster role. */
 export function readsAt(model: RunModel, t: number): RegistryState | undefined {
   if (model.services.length < 2) return undefined;
-  const roles = new Map<string, string>();
+  const standings = model.statesOf('standing');
+  if (!standings.some(({ time }) => time <= t)) return undefined;
+  const roleAt = (service: string, at: number): string | undefined => {
+    const state = standings.findLast((one) => one.service === service && one.time <= at);
+    return state && (state.value ?? '');
+  };
   const values = new Map<string, string>();
   /** Maps each value to the earliest time that any server reported it. */
   const first = new Map<string, number>();
-  const answers: RegistryRead[] = [];
-  const lookups = new Map<number, Pick<RegistryRead, 'service' | 'role' | 'time'>>();
-  for (const event of model.events) {
-    if (event.time > t) break;
-    if (event.type === 'state' && event.key === 'standing') {
-      roles.set(event.service, event.value ?? '');
-    } else if (event.type === 'state' && event.value) {
-      values.set(event.service, event.value);
-      if (!first.has(event.value)) first.set(event.value, event.time);
-    } else if (event.type === 'invoke' && event.operation === 'lookup') {
-      const service = model.linksOf(event.process)[0]?.split('>')[1] ?? '';
-      lookups.set(event.op, { service, role: roles.get(service), time: event.time });
-    } else if (event.type === 'ok' || event.type === 'fail' || event.type === 'info') {
-      const lookup = lookups.get(event.op);
-      if (!lookup) continue;
-      const value = event.type === 'ok' ? addressIn(event.value) : undefined;
-      const newer = [...first].find(([other, since]) => {
-        return value !== undefined && other !== value && since < lookup.time && since > (first.get(value) ?? -1);
-      });
-      const outdated = newer && event.time - newer[1];
-      add(answers, { ...lookup, process: event.process, value, outdated, times: 1 });
-    }
+  for (const { service, key, value, time } of model.states) {
+    if (time > t || key === 'standing' || !value) continue;
+    values.set(service, value);
+    first.set(value, Math.min(time, first.get(value) ?? time));
   }
-  if (roles.size === 0) return undefined;
+  const answers: RegistryRead[] = [];
+  const lookups = model.named('lookup').filter((lookup) => endOf(lookup) <= t);
+  for (const { process, from, to = from, outcome, reply } of lookups.sort((a, b) => endOf(a) - endOf(b))) {
+    const service = model.linksOf(process)[0]?.split('>')[1] ?? '';
+    const value = (outcome === 'ok' && fieldOf(reply, 'address')) || undefined;
+    const newer = [...first.values()].find((since) => value && since < from && since > (first.get(value) ?? -1));
+    const outdated = newer === undefined ? undefined : to - newer;
+    add(answers, { service, role: roleAt(service, from), time: from, process, value, outdated, times: 1 });
+  }
   const members = model.services.flatMap(({ service }): Member[] => {
     // Peer-to-peer servers have no role.
-    const role = roles.get(service) ?? (values.has(service) ? '' : undefined);
+    const role = roleAt(service, t) ?? (values.has(service) ? '' : undefined);
     const faults = model.faults.filter((fault) => fault.target === service && covers(fault, t));
-    const kinds = faults.map(({ kind }) => kind).filter((kind) => kind !== 'pause');
+    const kinds = faults.map(({ kind }) => kind);
     return role === undefined ? [] : [{ service, role, value: values.get(service), faults: kinds }];
   });
   return { members, answers };
@@ -86,9 +84,4 @@ function add(answers: RegistryRead[], answer: RegistryRead): void {
   } else {
     answers.push(answer);
   }
-}
-
-function addressIn(reply: unknown): string | undefined {
-  const { address } = (reply ?? {}) as { address?: unknown };
-  return typeof address === 'string' ? address : undefined;
 }

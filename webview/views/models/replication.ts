@@ -1,6 +1,6 @@
 /** Derives replication roles, replica lag and promotions from a history. */
 
-import { parseRow } from '../../model/json-rows.ts';
+import { parseRow } from '../../../src/common/run-model/json-rows.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { covers } from '../../model/state-at-time.ts';
 
@@ -27,9 +27,8 @@ export interface MemberState {
 export function membersAt(model: RunModel, t: number): MemberState[] {
   if (model.services.length < 2) return [];
   const reports = new Map<string, Pick<MemberState, 'role' | 'offset'>>();
-  for (const event of model.events) {
-    if (event.time > t) break;
-    if (event.type !== 'state' || event.key !== 'replication' || event.value === null) continue;
+  for (const event of model.statesOf('replication')) {
+    if (event.time > t || event.value === null) continue;
     const { role, offset } = parseRow(event.value) ?? {};
     const isRole = role === 'primary' || role === 'replica';
     if (isRole && typeof offset === 'number') reports.set(event.service, { role, offset });

@@ -1,5 +1,5 @@
 /** Derives znode queues, watches and expiring sessions from a history. */
-import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
+import type { ServerState } from '../../../src/common/protocol/history.ts';
 import { memoizeByRun } from '../../model/memoize.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { covers } from '../../model/state-at-time.ts';
@@ -13,13 +13,14 @@ interface Lasting {
 export interface Node extends Lasting {
   readonly path: string;
   readonly owner: string | null;
+  deletion?: ServerState;
 }
 
 export interface Watch extends Lasting {
   readonly process: string;
   readonly path: string;
   /** Whether the client received a notification for this watch. */
-  told: boolean;
+  hasFired: boolean;
 }
 
 interface Queue {
@@ -54,8 +55,8 @@ export function queuesAt(model: RunModel, t: number): QueueState[] {
     for (const watch of watches) if (covers(watch, t)) set.set(watch.process, watch);
     const last = ends.findLast(({ time }) => time <= t);
     const woken = watches.filter(
-      ({ told, to }) =>
-        told && last !== undefined && to !== undefined && to <= t && to >= last.earliest && to < last.time + wave,
+      ({ hasFired, to }) =>
+        hasFired && last !== undefined && to !== undefined && to <= t && to >= last.earliest && to < last.time + wave,
     );
     return {
       service,
@@ -74,9 +75,7 @@ function queuesOf(model: RunModel): Queue[] {
     queues.set(key, queue);
     return queue;
   };
-  const hasZooKeeper = model.services.some(({ kind }) => kind === 'zookeeper');
-  for (const event of hasZooKeeper ? model.events : []) {
-    if (event.type !== 'state') continue;
+  for (const event of model.states) {
     if (event.queue !== undefined) place(queueOf(event.service, event.queue), event);
     // A single-znode lock is treated as a queue of length one.
     else if (typeof event.session === 'string' && !event.value?.startsWith(`${event.key}/`))
@@ -89,10 +88,12 @@ function queuesOf(model: RunModel): Queue[] {
   return [...queues.values()];
 }
 
-function place(queue: Queue, { key: path, value, owner, time }: Extract<HistoryEvent, { type: 'state' }>): void {
+function place(queue: Queue, state: ServerState): void {
+  const { key: path, value, owner, time } = state;
   const existing = queue.nodes.findLast((node) => node.path === path && node.to === undefined);
   if (value === null && existing) {
     existing.to = time;
+    existing.deletion = state;
   } else if (value !== null && !existing) {
     queue.nodes.push({ path, owner, from: time, to: undefined });
   }
@@ -102,17 +103,17 @@ function place(queue: Queue, { key: path, value, owner, time }: Extract<HistoryE
  * Adds the watches that clients set on a queue and its znodes. A watch ends when it fires or its client stops waiting.
  */
 function addWatches(model: RunModel, queue: Queue): void {
-  const told = new Map<number, number>();
-  for (const event of model.events) if (event.type === 'watch') told.set(event.setBy, event.time);
+  const firedAt = new Map<number, number>();
+  for (const event of model.events) if (event.type === 'watch') firedAt.set(event.setBy, event.time);
   for (const { process, commands, exit, acquires } of model.clients) {
     for (const { op, parent, key, args, reply, outcome, from } of commands) {
       if (key !== queue.key && !key?.startsWith(`${queue.key}/`)) continue;
       if (outcome !== 'ok' || reply === null || !Array.isArray(args) || !args.includes('watch')) continue;
       // Treat the watch as ended once the `acquire` call completes, even if the watch never fired.
-      const ends = [told.get(op), exit?.time, acquires.find((acquire) => acquire.op === parent)?.to];
+      const ends = [firedAt.get(op), exit?.time, acquires.find((acquire) => acquire.op === parent)?.to];
       const to = Math.min(...ends.map((end) => end ?? Number.POSITIVE_INFINITY));
       const over = Number.isFinite(to) ? to : undefined;
-      queue.watches.push({ process, path: key, from, to: over, told: told.get(op) !== undefined });
+      queue.watches.push({ process, path: key, from, to: over, hasFired: firedAt.get(op) !== undefined });
     }
   }
   queue.watches.sort((a, b) => a.from - b.from);
@@ -124,22 +125,15 @@ function addWatches(model: RunModel, queue: Queue): void {
  */
 function addDeletions(model: RunModel, { key, nodes, watches, ends }: Queue): void {
   const notified = Map.groupBy(
-    watches.filter(({ told, path }) => told && path !== key),
+    watches.filter(({ hasFired, path }) => hasFired && path !== key),
     ({ path }) => path,
   );
   for (const node of nodes) {
-    const reported = node.to;
-    if (reported === undefined) continue;
-    const command = model
-      .client(node.owner ?? '')
-      ?.commands.findLast(
-        ({ name, key: path, outcome, from }) =>
-          name === 'zookeeper.delete' &&
-          path === node.path &&
-          outcome === 'ok' &&
-          from <= reported &&
-          from > reported - wave,
-      );
+    const { deletion } = node;
+    if (!deletion) continue;
+    const reported = deletion.time;
+    const cause = model.reliableCauseOf(deletion);
+    const command = cause?.outcome === 'ok' && cause.from > reported - wave ? cause : undefined;
     const notifications = (notified.get(node.path) ?? []).flatMap(({ to = 0 }) => (to > reported - wave ? to : []));
     node.to = Math.max(node.from, command?.from ?? Math.min(reported, ...notifications));
     ends.push({ time: node.to, earliest: command?.from ?? node.to - wave / 4 });
@@ -185,8 +179,8 @@ function sessionEnds(model: RunModel, t: number): ReadonlySet<string> {
   const ended = new Set<string>();
   const queued = modelOf(model).flatMap(({ key, nodes }) => nodes.filter(({ path }) => path !== key));
   const deletions = new Map(queued.map(({ path, to }) => [path, to]));
-  for (const event of model.events) {
-    if (event.type !== 'state' || typeof event.session !== 'string') continue;
+  for (const event of model.states) {
+    if (typeof event.session !== 'string') continue;
     const deleted = event.value === null ? deletions.get(event.key) : undefined;
     if (Math.min(event.time, deleted ?? event.time) > t) continue;
     if (event.owner !== null) {

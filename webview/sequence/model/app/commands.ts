@@ -1,10 +1,13 @@
 /** Describes a command from its text and response alone, because a service's history has no state changes. */
+
 import { isPreparation, isZnodeCommand } from '../../../../src/common/protocol/command-classification.ts';
 import { type Text, text } from '../../../../src/common/protocol/text.ts';
+import { argumentsOf, asRow, fieldOf } from '../../../../src/common/run-model/json-rows.ts';
+import type { RunOperation } from '../../../../src/common/run-model/model-types.ts';
+import { type SqlCommand, sqlOf, wroteRows } from '../../../../src/common/run-model/sql-commands.ts';
+import type { Statement } from '../../../../src/common/sql/analyze.ts';
+import { lockFunctionOf } from '../../../../src/common/sql/predicates.ts';
 import { commandName, truncate } from '../../../model/format.ts';
-import { argumentsOf, asRow, fieldOf } from '../../../model/json-rows.ts';
-import { isWrite, type ParsedSql, sqlOf } from '../../../model/parsed-sql.ts';
-import type { Operation } from '../../../model/run-types.ts';
 import { phrase, reasonText, rowCount, verbatim } from '../phrases.ts';
 import { fieldsText, valueText } from './values.ts';
 
@@ -21,12 +24,11 @@ export interface AppCommand {
 
 const maxStatementLength = 100;
 const lockingClause = /\b(?:for (?:no key |key )?(?:update|share)|lock in share mode)\b.{0,30}$/i;
-const lockFunction = /\b(?:pg_\w*advisory\w*|get_lock|release_lock) ?\(|^(?:un)?lock\b/i;
 const keyRead =
   /\.(?:h?m?get|hgetall|h?exists|p?ttl|type|children|\w*(?:len|card|range|rangebyscore|members?|scan|score))$/;
 
 /** Returns a statement on one line, without comments, identifier quotes and the table names before columns. */
-function plainSql(command: Operation): string {
+function plainSql(command: RunOperation): string {
   return String(argumentsOf(command)[0])
     .slice(0, 4000)
     .replace(/('[^']*')|\/\*[\s\S]*?\*\/|--\s.*|["`]?\b[a-z_]\w*["`]?\.(?=["`a-z_*])|["`]/gi, '$1')
@@ -35,13 +37,13 @@ function plainSql(command: Operation): string {
 }
 
 /** Returns the columns that a statement updates. */
-export function updatedColumns(command: Operation): string[] {
+export function updatedColumns(command: RunOperation): string[] {
   const assignments = sqlOf(command)?.writes.length ? / set (.*?)(?: where |$)/i.exec(plainSql(command))?.[1] : '';
   return assignments?.match(/\b\w+(?= ?=)/g) ?? [];
 }
 
 /** @param updated the columns that the run updates, which are the most useful part of a query's result */
-export function describeCommand(command: Operation, updated: ReadonlySet<string>): AppCommand {
+export function describeCommand(command: RunOperation, updated: ReadonlySet<string>): AppCommand {
   const sql = sqlOf(command);
   const described = sql ? describeSql(command, sql, updated) : describeKeyCommand(command);
   const { outcome, error = '' } = command;
@@ -50,29 +52,31 @@ export function describeCommand(command: Operation, updated: ReadonlySet<string>
   return { ...described, reply: outcome !== 'fail' ? undefined : reason.en ? reason : verbatim(valueText(error, 60)) };
 }
 
-function describeSql(command: Operation, sql: ParsedSql, updated: ReadonlySet<string>): AppCommand {
+function describeSql(command: RunOperation, sql: SqlCommand, updated: ReadonlySet<string>): AppCommand {
   const statement = plainSql(command);
-  const read = Array.from(statement.matchAll(/\b(?:from|join) ([\p{L}\w]+)/giu), ([, table = '']) => table);
+  const read = sql.statements.flatMap(({ reads, tableFunctions }) => [...reads, ...tableFunctions]);
   const subjects = [...sql.writes.map(({ table }) => table), ...read].map((table) => table.toLowerCase());
-  const kind = sqlKind(sql, statement);
+  const kind = sqlKind(sql);
   const rows = asRow(command.reply)?.['rows'];
   const count = Number(fieldOf(command.reply, 'rowCount'));
-  const only = count === 1 && !/^insert/i.test(statement) && Array.isArray(rows) ? fieldsText(rows[0], updated) : '';
+  const only = count === 1 && sql.verb !== 'INSERT' && Array.isArray(rows) ? fieldsText(rows[0], updated) : '';
   return {
     label: verbatim(statementText(statement, argumentsOf(command).slice(1).flat())),
     reply: only ? verbatim(only) : subjects.length > 0 ? rowCount(count) : undefined,
     kind,
     subjects,
-    isIdle: command.outcome !== 'info' && !isWrite(command) && !(kind === 'lock' && subjects.length > 0 && count > 0),
+    isIdle: command.outcome !== 'info' && !wroteRows(command) && !(kind === 'lock' && subjects.length > 0 && count > 0),
   };
 }
 
-function sqlKind({ ends, steps, writes }: ParsedSql, statement: string): AppCommand['kind'] {
+function sqlKind({ ends, steps, writes, statements }: SqlCommand): AppCommand['kind'] {
   if (writes.length > 0) return 'write';
   if (ends || steps.includes('rollback-to-savepoint')) return 'end';
   if (steps.includes('begin')) return 'begin';
-  if (lockingClause.test(statement) || lockFunction.test(statement)) return 'lock';
-  return /^(?:$|(?:set|show|discard|deallocate|savepoint|release)\b|select 1;?$)/i.test(statement) ? 'setup' : 'read';
+  if (statements.some((one) => one.lock || one.kind === 'lock' || lockFunctionOf(one))) return 'lock';
+  const isSetup = ({ kind, step, words }: Statement): boolean =>
+    kind === 'session' || step !== undefined || words.join(' ') === 'SELECT ?';
+  return statements.every(isSetup) ? 'setup' : 'read';
 }
 
 /** Inserts the parameters. A long statement loses its column list first, and never its locking clause. */
@@ -93,7 +97,7 @@ function statementText(statement: string, parameters: readonly unknown[]): strin
   return `${truncate(short.slice(0, short.length - clause.length).trim(), maxStatementLength)} ${clause}`.trim();
 }
 
-function describeKeyCommand(command: Operation): AppCommand {
+function describeKeyCommand(command: RunOperation): AppCommand {
   const { name, key, reply, outcome, error } = command;
   const all = argumentsOf(command);
   const isScript = /\.(?:eval|fcall)/.test(name);

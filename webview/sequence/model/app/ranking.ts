@@ -1,12 +1,12 @@
 /** Ranks a service's commands by how much they help to explain the verdict. */
-import type { Operation } from '../../../model/run-types.ts';
+import type { RunOperation } from '../../../../src/common/run-model/model-types.ts';
 import type { DraftRow } from '../draft-row.ts';
 import type { RunIndex } from '../run-index.ts';
 import { essential } from '../sequence-types.ts';
 import type { AppCommand } from './commands.ts';
 
 export interface CommandRow extends AppCommand {
-  readonly operation: Operation;
+  readonly operation: RunOperation;
   readonly row: DraftRow;
   /** Identifies the request, or the process if the command is background work. */
   readonly task: string;

@@ -1,10 +1,10 @@
 /** Builds the rows for a run of the user's service: its requests, commands and faults. */
 import { backgroundOperation } from '../../../../src/common/protocol/app/evidence.ts';
 import { text } from '../../../../src/common/protocol/text.ts';
-import { argumentsOf, asRow, fieldOf } from '../../../model/json-rows.ts';
-import { sqlOf } from '../../../model/parsed-sql.ts';
-import type { Operation } from '../../../model/run-types.ts';
-import { lastIndex } from '../../../model/sorted-lists.ts';
+import { argumentsOf, asRow, fieldOf } from '../../../../src/common/run-model/json-rows.ts';
+import type { RunOperation } from '../../../../src/common/run-model/model-types.ts';
+import { lastIndex } from '../../../../src/common/run-model/sorted-lists.ts';
+import { sqlOf } from '../../../../src/common/run-model/sql-commands.ts';
 import { absorb, type DraftRow, draftRow } from '../draft-row.ts';
 import { faultRows } from '../fault-rows.ts';
 import { phrase, verbatim, withColon } from '../phrases.ts';
@@ -40,7 +40,7 @@ export function appRows(run: RunIndex): DraftRow[] {
   ].sort((a, b) => a.time - b.time);
 }
 
-function requestRows(run: RunIndex, request: Operation): DraftRow[] {
+function requestRows(run: RunIndex, request: RunOperation): DraftRow[] {
   const { op, name, process, args, reply, from, to, outcome } = request;
   const common = { from: process, weight: essential };
   const label = phrase(valueText(name, 60), valueText(args ?? ''));
@@ -69,7 +69,7 @@ function commandRows(run: RunIndex): CommandRow[] {
   return commands.map((operation) => {
     const { op, parent, process, service = '', from, outcome, line } = operation;
     const described = describeCommand(operation, updated);
-    const isBackground = (run.parentOf(operation)?.name ?? backgroundOperation) === backgroundOperation;
+    const isBackground = (run.model.parentOf(operation)?.name ?? backgroundOperation) === backgroundOperation;
     const task = isBackground ? process : `${process} ${parent}`;
     if (!described.isIdle) active.add(task);
     const isIdle = described.kind === 'end' ? !active.delete(task) && isBackground : described.isIdle;

@@ -1,6 +1,6 @@
 /** Turns a lab's explanation of a run into the verdict's summary. A summary explains the verdict and never changes it. */
 import * as v from 'valibot';
-import type { HistoryEvent, Unrecorded, Verdict } from '../common/protocol/history.ts';
+import type { HistoryEvent, ServerState, Unrecorded, Verdict } from '../common/protocol/history.ts';
 import { type ComparedValue, type MissingCall, type RunSummary, runSummary } from '../common/protocol/run-summary.ts';
 import type { Text } from '../common/protocol/text.ts';
 import type { Operation } from '../common/run-model/model-types.ts';
@@ -59,6 +59,10 @@ export function firstMatch<Run, Subject>(
 
 /** The checker's own explanation, for results that no rule recognizes. */
 export const checkerCause = ({ verdict }: CheckedRun): Text => verdict.cause ?? verdict.sentence;
+
+/** Returns the reports that a process was waiting for a database lock between two times, in nanoseconds. */
+export const lockWaits = ({ model }: CheckedRun, process: string, from = 0, to = Infinity): ServerState[] =>
+  model.statesOf(`waiting/${process}`).filter(({ value, time }) => value && time > from && time < to);
 
 const indexOf = (cited: Evidence): number | undefined => cited && ('invoke' in cited ? cited.invoke : cited).index;
 

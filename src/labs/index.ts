@@ -3,13 +3,15 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { labsFolder } from '../common/platform/package-paths.ts';
 import type { Lab } from '../course/lab.ts';
+import { lockSummarizer } from '../course/workloads/locks/summary/lock-summarizer.ts';
 
 async function labIn(folder: string): Promise<Lab> {
   // The bundler includes every file that matches this path pattern.
   const exported: Record<string, Lab | undefined> = await import(`./${folder}/lab.ts`);
   const lab = Object.values(exported).find((one) => one?.id === folder);
   if (!lab) throw new Error(`${folder}/lab.ts does not export a lab with the ID '${folder}'.`);
-  if (!existsSync(join(labsFolder, folder, 'summary.ts'))) return lab;
+  if (!existsSync(join(labsFolder, folder, 'summary.ts')))
+    return lab.track === 'locks' ? { ...lab, summarize: lockSummarizer() } : lab;
   const { summarize }: Required<Pick<Lab, 'summarize'>> = await import(`./${folder}/summary.ts`);
   return { ...lab, summarize };
 }

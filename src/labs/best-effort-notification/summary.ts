@@ -75,20 +75,16 @@ function consequenceOf(payment: PaymentTrace, { lucky }: Explanation): Text {
 function summarizeRetries(run: CheckedRun, payment: PaymentTrace): Explanation | undefined {
   const last = payment.calls.find(({ invoke }) => invoke.time === run.verdict.interval?.to);
   if (!last) return undefined;
-  const attempts = payment.calls.filter(
-    ({ invoke }) => JSON.stringify(invoke.value) === JSON.stringify(last.invoke.value),
-  );
+  const attempts = payment.calls.filter(({ args }) => JSON.stringify(args) === JSON.stringify(last.args));
   const count = attempts.length;
   const limit = text(`at most ${maxAttempts}`, `最多 ${maxAttempts}`);
   const isEndless = count > maxAttempts;
+  const [constant, growing] = [text('not growing', '没有变长'), text('growing', '逐次变长')];
   const values = [
     paymentValue(payment),
     compared(text('Notification attempts', '通知次数'), 0, count, limit, isEndless),
+    isEndless ? undefined : compared(text('Retry intervals', '重试间隔'), none, constant, growing),
   ];
-  if (!isEndless)
-    values.push(
-      compared(text('Retry intervals', '重试间隔'), none, text('not growing', '没有变长'), text('growing', '逐次变长')),
-    );
   const { en, 'zh-cn': zh } = orderName(payment);
   const consequence = text(
     `One notification for ${en} was sent ${count} times without ${isEndless ? 'giving up' : 'backoff'}.`,

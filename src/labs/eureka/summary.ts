@@ -1,9 +1,8 @@
 /** Summarizes the payment that failed, or the last payment that succeeded despite a failed command. */
 
-import type { HistoryEvent } from '../../common/protocol/history.ts';
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import { activeFaults, statesByService } from '../../common/run-model/history-indexes.ts';
+import { activeFaults } from '../../common/run-model/history-indexes.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { endOf, succeeded } from '../../common/run-model/operations.ts';
 import {
@@ -31,7 +30,7 @@ interface Payment {
 }
 
 export const summarize: Summarizer = (run) => {
-  const { events, model, verdict } = run;
+  const { model, verdict } = run;
   const payments = model.named('pay').flatMap((request): Payment[] => {
     if (!request.completion) return [];
     const commands = model.childrenOf(request);
@@ -52,12 +51,12 @@ export const summarize: Summarizer = (run) => {
     const list = payment.lists.find(
       (one) => Array.isArray(one.reply) && one.reply.includes(service) && endOf(one) <= charge.from,
     );
-    const reason = [...explainFailure(events, payment), claim(explainRecovery(payment, charge, list), list)];
-    return { consequence, reason, decisive: charge.completion, values: valuesOf(events, payment, 1) };
+    const reason = [...explainFailure(run, payment), claim(explainRecovery(payment, charge, list), list)];
+    return { consequence, reason, decisive: charge.completion, values: valuesOf(run, payment, 1) };
   }
   const payment = payments.find(({ request }) => verdict.operations.includes(request.invoke.op));
   if (payment && verdict.name === 'needless-refusal')
-    return { ...explainUnpaid(run, payment), values: valuesOf(events, payment, 0) };
+    return { ...explainUnpaid(run, payment), values: valuesOf(run, payment, 0) };
   const charges = payment?.calls.filter(succeeded) ?? [];
   if (!payment || verdict.name !== 'duplicate-effect' || charges.length < 2) return undefined;
   const { en, 'zh-cn': zh } = formatList(charges.map(({ invoke }) => invoke.service ?? ''));
@@ -65,7 +64,7 @@ export const summarize: Summarizer = (run) => {
     `checkout sent the payment to ${en}, and each call charged it.`,
     `checkout 把这笔付款发给了 ${zh}，每次调用都扣了款。`,
   );
-  const values = valuesOf(events, payment, charges.length);
+  const values = valuesOf(run, payment, charges.length);
   return { reason: claim(sentence, charges[0]), decisive: charges[1]?.completion, values };
 };
 
@@ -77,7 +76,7 @@ const tradeOffs: Partial<Record<Failure['kind'], Text>> = {
   ),
 };
 
-function explainFailure(events: readonly HistoryEvent[], { failed, lists }: Payment): (Claim | undefined)[] {
+function explainFailure({ events }: CheckedRun, { failed, lists }: Payment): (Claim | undefined)[] {
   if (!failed) return [];
   const { kind, cause, state } = failureExplainer(events)(failed);
   const { process, service = '', time } = failed.invoke;
@@ -108,18 +107,19 @@ function explainRecovery({ failed }: Payment, { service }: RunOperation, list: R
   );
 }
 
+const listAt = ({ model }: CheckedRun, server: string, at: number): string | null | undefined =>
+  model.statesOf('payments').findLast(({ service, time }) => service === server && time <= at)?.value;
+
 function explainUnpaid(run: CheckedRun, payment: Payment): Explanation {
-  const { events } = run;
   const { id, request, calls, failed } = payment;
   const decisive = request.completion;
-  const faultAt = activeFaults(events);
-  const listed = statesByService(events, 'payments');
+  const faultAt = activeFaults(run.events);
   const { process, time } = request.invoke;
   const untried = instances.find(
     (one) =>
       !faultAt(one, decisive?.time ?? time) &&
       calls.every(({ invoke }) => invoke.service !== one) &&
-      servers.some((server) => listed(server).findLast({ to: time })?.value?.includes(one)),
+      servers.some((server) => listAt(run, server, time)?.includes(one)),
   );
   if (!untried || !failed || (calls.length === 0 && payment.lists.length > 0))
     return { reason: checkerCause(run), decisive };
@@ -135,21 +135,15 @@ function explainUnpaid(run: CheckedRun, payment: Payment): Explanation {
         );
   const after = (failed.completion ?? failed.invoke).index;
   const missing = [{ from: process, to: untried, label: text(`charge ${id}`, `为 ${id} 扣款`), after }];
-  return { reason: [...explainFailure(events, payment), reaction], decisive, missing };
+  return { reason: [...explainFailure(run, payment), reaction], decisive, missing };
 }
 
-function valuesOf(events: readonly HistoryEvent[], { id, request }: Payment, charges: number): ComparedValue[] {
-  const listed = statesByService(events, 'payments');
-  const start = events.find((event) => event.type === 'invoke' && event.operation === 'pay') ?? request.invoke;
+function valuesOf(run: CheckedRun, { id, request }: Payment, charges: number): ComparedValue[] {
+  const [first = request] = run.model.named('pay');
   const lists = servers.map((server) => {
-    const at = ({ time }: HistoryEvent): Text | string => listed(server).findLast({ to: time })?.value || none;
-    return compared(
-      text(`${server}'s list for ${id}`, `支付 ${id} 时 ${server} 的列表`),
-      at(start),
-      at(request.invoke),
-      text('may be stale', '允许过时'),
-      false,
-    );
+    const label = text(`${server}'s list for ${id}`, `支付 ${id} 时 ${server} 的列表`);
+    const [before, after] = [first, request].map(({ from }) => listAt(run, server, from));
+    return compared(label, before || none, after || none, text('may be stale', '允许过时'), false);
   });
   return [compared(text(`Confirmed charges for ${id}`, `${id} 已确认的扣款次数`), 0, charges, 1), ...lists];
 }

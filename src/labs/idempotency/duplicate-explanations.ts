@@ -2,10 +2,10 @@
 
 import { formatMoney } from '../../common/protocol/money.ts';
 import { text } from '../../common/protocol/text.ts';
-import { type Operation, statesOf, succeeded } from '../../common/run-model/operations.ts';
+import { endOf, type Operation, succeeded } from '../../common/run-model/operations.ts';
 import { writtenAt } from '../../common/run-model/row-changes.ts';
 import { sqlOf } from '../../common/run-model/sql-commands.ts';
-import { type Claim, claim, type Explanation } from '../../course/summarize-run.ts';
+import { type Claim, claim, type Explanation, lockWaits } from '../../course/summarize-run.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import type { Payment } from './charge.ts';
 import { answerOf, type ChargedKey, crashOf, dataLossBefore, keyCommands } from './charged-keys.ts';
@@ -154,12 +154,8 @@ function describeInterim(charged: ChargedKey, duplicate: Operation): Claim | und
       `${process} returned 409 (in progress), and the request was retried.`,
       `${process} 返回 409（处理中），请求随后被重试。`,
     );
-  const wait = statesOf(charged.events, `waiting/${process}`).find(
-    (state) =>
-      state.value?.includes(charged.original.invoke.process) &&
-      state.time > time &&
-      state.time < (duplicate.completion?.time ?? 0),
-  );
+  const holder = charged.original.invoke.process;
+  const wait = lockWaits(charged, process, time, endOf(duplicate)).find(({ value }) => value?.includes(holder));
   if (wait)
     return claim(
       text(

@@ -2,8 +2,8 @@
 
 import type { HistoryEvent, ServerState, Unrecorded } from '../../common/protocol/history.ts';
 import type { Operation, Operations } from '../../common/run-model/operations.ts';
-import { childrenOf } from '../../common/run-model/operations.ts';
 import { changesOf } from '../../common/run-model/row-changes.ts';
+import { modelOf } from '../../common/run-model/run-model.ts';
 import type { Answer, Payment } from './charge.ts';
 import { balancerName } from './instances.ts';
 
@@ -48,12 +48,11 @@ export function chargesOf(events: readonly HistoryEvent[]): Charge[] {
 
 /** Returns all requests that the load balancer responded to, in arrival order. */
 export function completedRequests(operations: Operations): CompletedRequest[] {
-  return [...operations.values()].flatMap(({ invoke, completion }) => {
-    if (invoke.process !== balancerName || invoke.parent !== undefined || completion?.type !== 'ok') return [];
-    const { op, value } = invoke;
-    const call = childrenOf(operations, op).at(-1);
-    const [served] = childrenOf(operations, call?.invoke.op);
-    return [{ op, payment: value as Payment, answer: completion.value as Answer, served }];
+  const model = modelOf(operations);
+  return model.requests.flatMap(({ op, process, outcome, args, reply }) => {
+    if (process !== balancerName || outcome !== 'ok') return [];
+    const [served] = model.childrenOf(model.childrenOf(op).at(-1));
+    return [{ op, payment: args as Payment, answer: reply as Answer, served }];
   });
 }
 

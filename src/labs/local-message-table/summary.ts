@@ -1,10 +1,9 @@
 /** Summarizes runs with a poison message, and leaves other runs to the shared rules. */
 
-import type { Completion } from '../../common/protocol/history.ts';
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
-import type { Explanation, Summarizer } from '../../course/summarize-run.ts';
+import type { Evidence, Explanation, Summarizer } from '../../course/summarize-run.ts';
 import { redisBroker } from '../../course/workloads/messaging/redis-broker.ts';
 import {
   consumer,
@@ -37,10 +36,8 @@ export const summarize: Summarizer = (checked) => {
 };
 
 /** Returns the attempts that failed because the order's item is not in the inventory. */
-function rejectionsOf({ statements }: OrderTrace): Completion[] {
-  return statements.flatMap(({ completion }) =>
-    completion?.error?.includes('withdrawal_item_fkey') ? completion : [],
-  );
+function rejectionsOf({ statements }: OrderTrace): Evidence[] {
+  return statements.filter(({ error }) => error?.includes('withdrawal_item_fkey')).map(({ completion }) => completion);
 }
 
 function summarizePoison({ events, orders, verdict }: TracedRun, poison: OrderTrace): Explanation | undefined {

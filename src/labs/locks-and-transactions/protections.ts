@@ -33,9 +33,7 @@ function conditionalUpdate(_: Sales, { invoke, commands }: Request): Explanation
 }
 
 function failedStatement({ orders }: Sales, { commands, purchase }: Request): Explanation | undefined {
-  const failed = commands.find(
-    ({ invoke, completion }) => invoke.service === 'postgres' && completion?.type === 'fail',
-  );
+  const failed = commands.find(({ service, outcome }) => service === 'postgres' && outcome === 'fail');
   if (!failed) return undefined;
   const [{ process }, { order }] = [failed.invoke, purchase];
   const result = orders.has(order)

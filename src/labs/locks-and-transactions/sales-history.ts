@@ -1,10 +1,13 @@
 /** Reads the purchase requests, the orders and the stock changes from a history. */
 
-import { isStatement } from '../../common/protocol/command-classification.ts';
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
-import { matchesPhrase } from '../../common/protocol/sql-statements.ts';
-import { childrenOf, type Operation, type Operations, operationsOf } from '../../common/run-model/operations.ts';
+import type { RunOperation } from '../../common/run-model/model-types.ts';
+import { type Operation, type Operations, succeeded } from '../../common/run-model/operations.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
+import { rowCountOf } from '../../common/run-model/sql-commands.ts';
+import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
+import { matchesPhrase } from '../../common/sql/predicates.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { resultField } from '../../engine/checkers/core/contract.ts';
 import type { Purchase } from './purchase.ts';
@@ -14,7 +17,7 @@ export interface Request extends Operation {
   readonly purchase: Purchase;
   /** The status that the code returned, or undefined if it did not return. */
   readonly status: unknown;
-  readonly commands: readonly Operation[];
+  readonly commands: readonly RunOperation[];
 }
 
 export interface Order extends Omit<Purchase, 'order'> {
@@ -49,16 +52,15 @@ export interface Sales {
 }
 
 export function salesOf(events: readonly HistoryEvent[]): Sales {
-  const operations = operationsOf(events);
-  const requests = childrenOf(operations, undefined)
-    .filter(({ invoke }) => invoke.operation === 'buy')
-    .map((one) => ({
-      ...one,
-      purchase: one.invoke.value as Purchase,
-      status: resultField(one, 'status'),
-      commands: childrenOf(operations, one.invoke.op),
-    }));
-  const rows = events.filter((event): event is ServerState => event.type === 'state' && event.service === 'postgres');
+  const model = runModelOf(events);
+  const { operations } = model;
+  const requests = model.named('buy').map((one) => ({
+    ...one,
+    purchase: one.args as Purchase,
+    status: resultField(one, 'status'),
+    commands: model.childrenOf(one),
+  }));
+  const rows = model.states.filter(({ service }) => service === 'postgres');
   const orders = lastStates(rows).flatMap((state) => {
     const row = rowOf<Omit<Order, 'state'>>('orders', state);
     return row ? { ...row, state } : [];
@@ -88,10 +90,9 @@ export function sqlOf({ invoke }: Operation): string {
   return isStatement(invoke.operation) ? String([invoke.value].flat()[0]) : '';
 }
 
-export const isCommit = (command: Operation): boolean => matchesPhrase(sqlOf(command), 'commit') === true;
-export const writesStock = (command: Operation): boolean => matchesPhrase(sqlOf(command), 'update product') === true;
-export const readsStock = (command: Operation): boolean => /^\s*select\b.*\bproduct\b/is.test(sqlOf(command));
-
-export function changedNoRows({ completion }: Operation): boolean {
-  return completion?.type === 'ok' && (completion.value as { rowCount?: unknown } | null)?.rowCount === 0;
-}
+export const isCommit = ({ invoke }: Operation): boolean => !!matchesPhrase(analyzeCommand(invoke), 'commit');
+export const writesStock = ({ invoke }: Operation): boolean =>
+  !!matchesPhrase(analyzeCommand(invoke), 'update product');
+export const readsStock = ({ invoke }: Operation): boolean =>
+  analyzeCommand(invoke).statements.some(({ kind, reads }) => kind === 'query' && reads.includes('product'));
+export const changedNoRows = (command: Operation): boolean => succeeded(command) && rowCountOf(command) === 0;

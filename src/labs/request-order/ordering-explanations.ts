@@ -8,7 +8,7 @@ import { writtenAt } from '../../common/run-model/row-changes.ts';
 import { rowCountOf, sqlOf } from '../../common/run-model/sql-commands.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
 import { mentionsTable } from '../../common/sql/predicates.ts';
-import { type Claim, claim, type Explanation } from '../../course/summarize-run.ts';
+import { type Claim, claim, type Explanation, lockWaits } from '../../course/summarize-run.ts';
 import { commandPhrase } from '../../engine/checkers/core/message-formatting.ts';
 import { type ChangePair, describeDelay, isQueued, resendOf, sentAt, versionIn } from './change-pair.ts';
 
@@ -128,17 +128,14 @@ function explainQueue(pair: ChangePair): Explanation | undefined {
 }
 
 function explainInOrder(pair: ChangePair): Explanation | undefined {
-  const { events, older, newer } = pair;
+  const { older, newer } = pair;
   const decisive = newer.write;
   if (!older.write || !decisive) return undefined;
   const evidence = [...deliveriesOf(pair), older.write];
   const { en, 'zh-cn': zh } = newer.name;
-  const wait =
-    newer.commands.find((one) => isLockCommand(one) && wasRefused(one) && one.invoke.time < writtenAt(decisive))
-      ?.invoke ??
-    statesOf(events, `waiting/${decisive.by}`).find(
-      ({ value, time }) => value && time > sentAt(newer) && time < writtenAt(decisive),
-    );
+  const written = writtenAt(decisive);
+  const refused = newer.commands.find((one) => isLockCommand(one) && wasRefused(one) && one.invoke.time < written);
+  const wait = refused ?? lockWaits(pair, decisive.by ?? '', sentAt(newer), written)[0];
   if (wait) {
     const sentence = text(
       `A lock made ${en} wait until change ${older.version} was written, so they were applied in order.`,

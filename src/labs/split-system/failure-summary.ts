@@ -2,26 +2,19 @@
 
 import { text } from '../../common/protocol/text.ts';
 import { statesOf } from '../../common/run-model/operations.ts';
-import { type CheckedRun, checkerCause, claim, type Explanation } from '../../course/summarize-run.ts';
+import { type CheckedRun, checkerCause, claim, type Explanation, type Rule } from '../../course/summarize-run.ts';
 import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { findWrongCell } from './report-content-checker.ts';
 import { type ComparedReport, callsOf, callsRow, describeOutage, linesRow, splitBefore } from './report-facts.ts';
 import { deniedTable, ownerOf } from './report-history.ts';
 
-export function summarizeFailure(run: CheckedRun, report: ComparedReport): Explanation | undefined {
-  switch (run.verdict.name) {
-    case 'permission-denied':
-      return deniedQuery(run, report);
-    case 'call-for-each-line':
-      return tooManyCalls(run, report);
-    case 'failed-as-a-whole':
-      return cascadingFailure(run, report);
-    case 'wrong-line':
-      return wrongValue(run, report);
-    default:
-      return undefined;
-  }
-}
+/** The rule that explains each verdict. */
+export const failureRules: Readonly<Record<string, Rule<CheckedRun, ComparedReport>>> = {
+  'permission-denied': deniedQuery,
+  'call-for-each-line': tooManyCalls,
+  'failed-as-a-whole': cascadingFailure,
+  'wrong-line': wrongValue,
+};
 
 function deniedQuery({ events }: CheckedRun, report: ComparedReport): Explanation | undefined {
   const query = report.commands.findLast(deniedTable);

@@ -3,21 +3,29 @@
 import type { Completion, HistoryEvent, Invoke } from '../../common/protocol/history.ts';
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { isCall } from '../../common/run-model/operations.ts';
 import type { RunModel } from '../../common/run-model/run-model.ts';
 import { type Claim, claim } from '../../course/summarize-run.ts';
 import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { maxCalls } from './checker.ts';
 import { linesOf } from './report-content-checker.ts';
-import { isCall, type Report } from './report-history.ts';
+import type { Report } from './report-history.ts';
 
 /** A report, with the earlier report that provides the table's "before" values. */
 export interface ComparedReport extends Report {
   readonly earlier: Report | undefined;
 }
 
-export const noLimit: Text = text('no limit', '不限');
+type Counter = (report: Report) => number;
+
+const noLimit: Text = text('no limit', '不限');
 
 export const callsOf = ({ commands }: Report): Invoke[] => commands.filter(isCall).map(({ invoke }) => invoke);
+
+/** Compares a report with the earlier one by a count. The row is not marked as wrong. */
+export function countRow(label: Text, report: ComparedReport, count: Counter, expected = noLimit): ComparedValue {
+  return compared(label, report.earlier ? count(report.earlier) : none, count(report), expected, false);
+}
 
 export function linesRow(report: ComparedReport): ComparedValue {
   const lines = (one: Report): Cell =>

@@ -1,8 +1,10 @@
 /** Reads a run's reports from its history, each with the expected result that `dba` computed right afterward. */
 
-import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
-import { IntervalIndex, memoized } from '../../common/run-model/interval-index.ts';
-import { childrenOf, type Operation, type Operations, operationsOf } from '../../common/run-model/operations.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { indexIntervals, memoized } from '../../common/run-model/interval-index.ts';
+import type { FaultInterval, RunOperation } from '../../common/run-model/model-types.ts';
+import { endOf, isCall, type Operation, statesOf, succeeded } from '../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import type { Line } from './naive.ts';
 import type { Owner } from './tables.ts';
 
@@ -27,56 +29,44 @@ export const columnOwners: Readonly<Record<keyof Line, Owner>> = {
   arriving: 'purchasing',
 };
 
-export function isCall({ invoke }: Operation): boolean {
-  return invoke.operation.startsWith('call ');
-}
+export { isCall };
 
 /**
  * Returns the reports for which an expected result was recorded. The result belongs to the latest report, unless its
  * request names another. Reports that failed after a crash or a database fault are omitted, because no code can avoid that.
  */
 export function reportsOf(events: readonly HistoryEvent[]): Report[] {
-  const operations = operationsOf(events);
-  const freezesOf = memoized((process: string) => longFreezes(events, process));
-  const faults = events.filter((event) => event.type === 'fault');
-  const firstFaultsOf = memoized((process: string) => ({
-    crash: faults.find(({ fault, target }) => fault === 'kill' && target === process),
-    databaseFault: faults.find(({ target }) => target === `${process}>postgres`),
+  const model = runModelOf(events);
+  const faultsOf = memoized((process: string) => ({
+    crash: model.faults.find(({ kind, target }) => kind === 'kill' && target === process),
+    databaseFault: model.faults.find(({ target }) => target === `${process}>postgres`),
+    freezes: indexIntervals(model.faults.filter((one) => one.target === process && isLongFreeze(one))),
   }));
-  let latest: Operation | undefined;
-  return childrenOf(operations, undefined).flatMap((asked) => {
-    const { invoke, completion } = asked;
-    if (invoke.operation === 'report') latest = asked;
-    if (invoke.process !== 'dba' || invoke.operation !== 'truth' || completion?.type !== 'ok') return [];
-    const named = operations.get((invoke.value as { report?: number } | null)?.report ?? -1);
+  let latest: RunOperation | undefined;
+  return model.requests.flatMap((asked) => {
+    if (asked.name === 'report') latest = asked;
+    if (asked.process !== 'dba' || asked.name !== 'truth' || !succeeded(asked)) return [];
+    const named = model.operations.get(Object(asked.args).report);
     const operation = named ?? latest;
     if (!operation) return [];
-    const { process } = operation.invoke;
-    const { crash, databaseFault } = firstFaultsOf(process);
-    const mayFail = [crash, databaseFault].some((fault) => fault && fault.time < invoke.time);
+    const { crash, databaseFault, freezes } = faultsOf(operation.process);
+    const mayFail = [crash, databaseFault].some((fault) => fault && fault.from < asked.from);
     if (mayFail && operation.completion?.type !== 'ok') return [];
-    const commands = childrenOf(operations, operation.invoke.op);
-    const usable = named ? commandsDuring(operations, named) : commands;
-    const frozen = freezesOf(process).findLast({ to: operation.completion?.time });
-    const silent = silentOf(usable, frozen ?? -1);
+    const commands = model.childrenOf(operation);
+    const usable = named ? commandsDuring(model, named) : commands;
+    const silent = silentOf(usable, freezes.findLast({ to: operation.to })?.from ?? -1);
     // Until the second split, prices come from the database.
     if (databaseFault && usable.some((one) => !isCall(one) && !isAnswered(one))) silent.push('price');
-    return [{ operation, commands, truth: completion.value as Line[], silent }];
+    return [{ operation, commands, truth: asked.reply as Line[], silent }];
   });
 }
 
 /** Returns the commands of a report and of the reports that overlap it, because concurrent reports may share results. */
-function commandsDuring(operations: Operations, report: Operation): Operation[] {
-  const endOf = ({ completion }: Operation): number => completion?.time ?? Number.POSITIVE_INFINITY;
-  return childrenOf(operations, undefined)
-    .filter(
-      (one) =>
-        one.invoke.operation === 'report' &&
-        one.invoke.process === report.invoke.process &&
-        one.invoke.time <= endOf(report) &&
-        endOf(one) >= report.invoke.time,
-    )
-    .flatMap(({ invoke }) => childrenOf(operations, invoke.op));
+function commandsDuring(model: RunModel, report: RunOperation): Operation[] {
+  return model
+    .named('report')
+    .filter((one) => one.process === report.process && one.from <= endOf(report) && endOf(one) >= report.from)
+    .flatMap((one) => model.childrenOf(one));
 }
 
 function isAnswered({ invoke, completion }: Operation): boolean {
@@ -89,18 +79,9 @@ function isAnswered({ invoke, completion }: Operation): boolean {
  */
 const timeout = 1e9;
 
-/** Returns the start times, in nanoseconds, of a process's freezes that lasted longer than {@link timeout}. */
-function longFreezes(events: readonly HistoryEvent[], process: string): IntervalIndex<number> {
-  const freezes = events.flatMap((event) =>
-    event.type === 'fault' && event.fault === 'freeze' && event.target === process ? [event] : [],
-  );
-  const ends = new Map(freezes.map(({ id, time }) => [id, time]));
-  const long = freezes.filter(({ phase, id, time }) => phase === 'begin' && (ends.get(id) ?? time) - time > timeout);
-  return new IntervalIndex(
-    long.map(({ time }) => time),
-    (time) => time,
-  );
-}
+/** Returns whether a fault is a freeze that ended after more than {@link timeout}. */
+const isLongFreeze = ({ kind, from, end }: FaultInterval): boolean =>
+  kind === 'freeze' && (end?.time ?? from) - from > timeout;
 
 /**
  * Returns the services whose calls failed or timed out.
@@ -116,10 +97,7 @@ function silentOf(commands: readonly Operation[], frozen: number): string[] {
 
 /** Returns a table's owner at `time` (in nanoseconds), as reported by Postgres. */
 export function ownerOf(events: readonly HistoryEvent[], table: string, time: number): string | undefined {
-  const state = events.findLast(
-    (event): event is ServerState => event.type === 'state' && event.key === `owner/${table}` && event.time <= time,
-  );
-  return state?.value ?? undefined;
+  return statesOf(events, `owner/${table}`).findLast((state) => state.time <= time)?.value ?? undefined;
 }
 
 /** Returns the table name if the statement failed with "permission denied for table". */

@@ -2,19 +2,19 @@
 
 import { text } from '../../common/protocol/text.ts';
 import { type CheckedRun, type Claim, claim, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
-import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
+import { compared } from '../../course/workloads/summaries/compared-values.ts';
 import { formatCount, formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { maxCalls } from './checker.ts';
-import { summarizeFailure } from './failure-summary.ts';
+import { failureRules } from './failure-summary.ts';
 import { monolithOperations, operations } from './operations.ts';
 import { linesOf } from './report-content-checker.ts';
 import {
   type ComparedReport,
   callsOf,
   callsRow,
+  countRow,
   describeOutage,
   linesRow,
-  noLimit,
   splitBefore,
 } from './report-facts.ts';
 import { type Report, reportsOf } from './report-history.ts';
@@ -27,7 +27,7 @@ export const summarize: Summarizer = (run) => {
     const report = reports.find(({ operation, commands }) =>
       [operation, ...commands].some(({ invoke }) => invoke.op === verdict.operations[0]),
     );
-    return report && summarizeFailure(run, report);
+    return report && failureRules[verdict.name ?? '']?.(run, report);
   }
   const partial = reports.find((report) => report.silent.length > 0 && incompleteLines(report) > 0);
   if (partial) return partialReport(run, partial);
@@ -40,7 +40,7 @@ function incompleteLines(report: Report): number {
 }
 
 function partialReport({ model }: CheckedRun, report: ComparedReport): Explanation {
-  const { silent, earlier, truth, operation } = report;
+  const { silent, truth, operation } = report;
   const { en, 'zh-cn': zh } = formatList(silent);
   const sentence = text(
     'The orders service fell back to `null` for the missing values and returned everything else (graceful degradation).',
@@ -54,16 +54,7 @@ function partialReport({ model }: CheckedRun, report: ComparedReport): Explanati
     ),
     reason: [describeOutage(model, report, silent[0] ?? ''), claim(sentence, ...callsOf(report).slice(0, 4))],
     decisive: operation.completion,
-    values: [
-      linesRow(report),
-      compared(
-        label,
-        earlier ? incompleteLines(earlier) : none,
-        incompleteLines(report),
-        text('allowed in an outage', '故障期间允许'),
-        false,
-      ),
-    ],
+    values: [linesRow(report), countRow(label, report, incompleteLines, text('allowed in an outage', '故障期间允许'))],
   };
 }
 
@@ -110,7 +101,7 @@ function containedChange({ events, verdict }: CheckedRun, report: ComparedReport
 }
 
 function correctReport({ events }: CheckedRun, report: ComparedReport): Explanation {
-  const { truth, operation, earlier } = report;
+  const { truth, operation } = report;
   const split = splitBefore(events, report);
   const setting = split
     ? text('After the split, each service can read only its own tables.', '拆分后，每个服务只能读自己的表。')
@@ -126,13 +117,7 @@ function correctReport({ events }: CheckedRun, report: ComparedReport): Explanat
     values: [
       linesRow(report),
       callsRow(report, split !== undefined && callsOf(report).length <= maxCalls),
-      compared(
-        text('SQL statements', 'SQL 语句数'),
-        earlier ? statements(earlier) : none,
-        statements(report),
-        noLimit,
-        false,
-      ),
+      countRow(text('SQL statements', 'SQL 语句数'), report, statements),
     ],
   };
 }

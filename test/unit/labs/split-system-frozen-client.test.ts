@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
+import { isCall } from '../../../src/common/run-model/operations.ts';
 import { checkReports } from '../../../src/labs/split-system/checker.ts';
-import { isCall, reportsOf } from '../../../src/labs/split-system/report-history.ts';
+import { reportsOf } from '../../../src/labs/split-system/report-history.ts';
 import { recorded, recordedNames } from '../../support/read-recording.ts';
 
 /**

@@ -1,6 +1,8 @@
 /** The fault search for two-phase commit. The coordinator places orders, and a standby runs recovery. */
 
 import type { HistoryEvent, Unrecorded } from '../../../common/protocol/history.ts';
+import { analyzeCommand } from '../../../common/sql/analyze.ts';
+import { matchesPhrase } from '../../../common/sql/predicates.ts';
 import { findIncompleteRecovery, recoveryLimit } from '../../../engine/checkers/transactions/recovery-passes.ts';
 import type { FaultCase } from '../../../engine/search/fault-case-plan.ts';
 import { hasEffect } from '../../../engine/search/injection-points.ts';
@@ -79,7 +81,9 @@ function start({ stage }: RunContext, branches: number): Driver<ShopOrder> {
       const begun = turn.then(() => stage.client('coordinator').ask('order', order));
       turn = begun.then((ordering) => {
         const prepares = (event: Unrecorded): boolean =>
-          event.type === 'invoke' && event.parent === ordering.op && /\bprepare\b/i.test(String(event.value));
+          event.type === 'invoke' &&
+          event.parent === ordering.op &&
+          matchesPhrase(analyzeCommand(event), 'prepare') === true;
         return Promise.race([succeeds(ordering), waitForEvent(stage, prepares, branches)]);
       });
       return (await begun).done;

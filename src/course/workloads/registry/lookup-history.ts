@@ -1,8 +1,9 @@
 /** Reads the history of a registry lab: the servers' addresses and roles, and the response to each lookup. */
 
-import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import type { Fault, HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { activeFaults, type FaultAt, statesByService } from '../../../common/run-model/history-indexes.ts';
-import { type Operation, operationsOf, statesOf } from '../../../common/run-model/operations.ts';
+import { type Operation, statesOf } from '../../../common/run-model/operations.ts';
+import { runModelOf } from '../../../common/run-model/run-model.ts';
 import { clientOf, hasAddress, type Registry, roleKey } from './registry.ts';
 
 /** A completed lookup. */
@@ -28,11 +29,11 @@ export function lookupsOf(
   events: readonly HistoryEvent[],
   { servers, registered }: Omit<Registry, 'hasSessions'>,
 ): Lookup[] {
-  const replacedAt = replacementTimes(statesOf(events, registered));
-  return [...operationsOf(events).values()].flatMap((operation) => {
-    const { invoke, completion } = operation;
-    if (invoke.operation !== 'lookup' || !completion) return [];
-    const { op, process: client, time: from } = invoke;
+  const model = runModelOf(events);
+  const replacedAt = replacementTimes(model.statesOf(registered));
+  return model.named('lookup').flatMap((operation) => {
+    const { op, process: client, from, completion } = operation;
+    if (!completion) return [];
     const address = completion.type === 'ok' && hasAddress(completion.value) ? completion.value.address : undefined;
     const since = address === undefined ? undefined : replacedAt(address);
     const outdated = since !== undefined && since < from ? since : undefined;
@@ -95,13 +96,13 @@ export function electionOf(
   events: readonly HistoryEvent[],
 ): { readonly leader: string; readonly length: number } | undefined {
   const { roleAt } = clusterOf(events);
-  for (const cut of events) {
-    if (cut.type !== 'fault' || cut.fault !== 'cut' || cut.phase !== 'begin') continue;
-    if (roleAt(cut.target, cut.time) !== 'leader') continue;
-    const isNew = (state: ServerState): boolean =>
-      state.value === 'leader' && state.service !== cut.target && state.time > cut.time;
-    const next = statesOf(events, roleKey).find(isNew);
-    return next && { leader: next.service, length: next.time - cut.time };
-  }
-  return undefined;
+  const { faults } = runModelOf(events);
+  const cut = faults.find(({ kind, target, from }) => kind === 'cut' && roleAt(target, from) === 'leader')?.begin;
+  const next = cut && leaderAfter(events, cut);
+  return cut && next && { leader: next.service, length: next.time - cut.time };
+}
+
+/** Finds the first report of a leader other than the server that a partition isolated. */
+export function leaderAfter(events: readonly HistoryEvent[], { target, time }: Fault): ServerState | undefined {
+  return statesOf(events, roleKey).find((one) => one.value === 'leader' && one.service !== target && one.time > time);
 }

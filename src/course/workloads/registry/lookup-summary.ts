@@ -16,7 +16,7 @@ import {
   noTradeOff,
   readOf,
 } from './lookup-context.ts';
-import { clusterOf } from './lookup-history.ts';
+import { clusterOf, leaderAfter } from './lookup-history.ts';
 import { roleKey } from './registry.ts';
 
 /** @param lab a lab whose scenes come from `registryScenes` */
@@ -70,11 +70,8 @@ function consequenceOf({ verdict }: CheckedRun, { client, address, outdated }: L
 /** Finds the event in which another server succeeded the lookup's partitioned server as leader. */
 function successorOf(run: CheckedRun, { server, partition, to }: LookupContext): ServerState | undefined {
   if (!partition || clusterOf(run.events).roleAt(server, partition.time) !== 'leader') return undefined;
-  return run.model
-    .statesOf(roleKey)
-    .find(
-      ({ service, value, time }) => service !== server && value === 'leader' && time > partition.time && time <= to,
-    );
+  const next = leaderAfter(run.events, partition);
+  return next && next.time <= to ? next : undefined;
 }
 
 function describePartition(run: CheckedRun, lookup: LookupContext): Claim {
@@ -90,13 +87,15 @@ function describePartition(run: CheckedRun, lookup: LookupContext): Claim {
   return claim(sentence, partition, successor, move);
 }
 
+const tradeOff = (chosen: Text, other: Text): Text =>
+  text(
+    `This lookup chose ${chosen.en} over ${other.en}.`,
+    `这次查询选择了 ${chosen['zh-cn']}，而不是 ${other['zh-cn']}。`,
+  );
+
 function explainStaleRead(run: CheckedRun, lookup: LookupContext): Claim[] | undefined {
   if (!lookup.outdated || !lookup.partition) return undefined;
-  const tradeOff = text(
-    `This lookup chose ${ap.en} over ${cp.en}.`,
-    `这次查询选择了 ${ap['zh-cn']}，而不是 ${cp['zh-cn']}。`,
-  );
-  return [describePartition(run, lookup), staleSource(run, lookup), tradeOff];
+  return [describePartition(run, lookup), staleSource(run, lookup), tradeOff(ap, cp)];
 }
 
 function staleSource(run: CheckedRun, lookup: LookupContext): Claim {
@@ -129,11 +128,7 @@ function explainPass(run: CheckedRun, lookup: LookupContext, all: readonly Looku
     return [claim(noTradeOff, lookup.current)];
   const [blocked] = lookup.unanswered;
   if (lookup.address !== undefined || !lookup.partition || !blocked) return undefined;
-  const tradeOff = text(
-    `This lookup chose ${cp.en} over ${ap.en}.`,
-    `这次查询选择了 ${cp['zh-cn']}，而不是 ${ap['zh-cn']}。`,
-  );
-  return [describePartition(run, lookup), claim(describeBlocked(blocked), blocked), tradeOff];
+  return [describePartition(run, lookup), claim(describeBlocked(blocked), blocked), tradeOff(cp, ap)];
 }
 
 function describeBlocked(command: Operation): Text {

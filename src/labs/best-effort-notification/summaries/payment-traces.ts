@@ -2,6 +2,7 @@
 
 import type { ServerState } from '../../../common/protocol/history.ts';
 import { text } from '../../../common/protocol/text.ts';
+import type { RunOperation } from '../../../common/run-model/model-types.ts';
 import { type Operation, succeeded } from '../../../common/run-model/operations.ts';
 import { changesOf, operationOf } from '../../../common/run-model/row-changes.ts';
 import { type CheckedRun, type Claim, claim } from '../../../course/summarize-run.ts';
@@ -24,7 +25,7 @@ export interface PaymentTrace {
   /** The changes to the payment's rows in the `notification` table. */
   readonly stored: readonly ServerState[];
   /** All notification calls, and those that carry the payment's final state. */
-  readonly calls: readonly Operation[];
+  readonly calls: readonly RunOperation[];
   readonly attempts: readonly Operation[];
   /** The receiver's queries for the payment's state. */
   readonly queries: readonly Operation[];
@@ -43,7 +44,7 @@ export function paymentsOf({ events, model }: CheckedRun): PaymentTrace[] {
     const row = rows('payment').at(-1);
     const payment = row && paymentIn(row);
     if (!row || !payment) return [];
-    const named = (name: string): Operation[] => commands.get(payment.id)?.filter((one) => one.name === name) ?? [];
+    const named = (name: string): RunOperation[] => commands.get(payment.id)?.filter((one) => one.name === name) ?? [];
     const [updates, calls] = [rows('orders').filter(({ cause }) => cause !== 'insert'), named(notifyCall)];
     const last = updates.at(-1);
     return {

@@ -3,6 +3,7 @@
 import { text } from '../../../common/protocol/text.ts';
 import { endOf, type Operation, succeeded } from '../../../common/run-model/operations.ts';
 import { analyzeCommand } from '../../../common/sql/analyze.ts';
+import { lockWaits } from '../../../course/summarize-run.ts';
 import { resultField } from '../../../engine/checkers/core/contract.ts';
 import { explainRepeat, raceEvidence, requestsOf, type TccRule } from './tcc-run.ts';
 
@@ -31,9 +32,7 @@ function updatesAccount({ invoke }: Operation): boolean {
 const concurrentCancel: TccRule = (run, order) => {
   const [attempt, cancel] = ['Try', 'Cancel'].map((phase) => requestsOf(order, phase).find(({ effect }) => effect));
   if (!attempt || !cancel || endOf(attempt) < cancel.invoke.time) return undefined;
-  const wait = run.model
-    .statesOf(`waiting/${cancel.invoke.process}`)
-    .find(({ value, time }) => value && time > cancel.invoke.time && time < endOf(cancel));
+  const [wait] = lockWaits(run, cancel.invoke.process, cancel.invoke.time, endOf(cancel));
   const events = { decisive: cancel.effect, evidence: [...raceEvidence(run, attempt, cancel), wait, attempt.effect] };
   if (wait) {
     const reason = text(

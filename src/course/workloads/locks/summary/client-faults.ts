@@ -124,17 +124,13 @@ export function stoppedInTime(run: LockRun): Explanation | undefined {
   };
 }
 
-export function survivingSession(run: LockRun): Explanation | undefined {
-  const written = run.model.named('write')[0]?.completion;
-  const drop = run.model.faults.find(
-    ({ kind, target }) => kind === 'sever' && target.startsWith(`${written?.process}>`),
-  );
-  if (run.verdict.name !== 'kept-its-lock' || !written || !drop) return undefined;
+export function survivingSession({ model, verdict }: LockRun): Explanation | undefined {
+  const written = model.named('write')[0]?.completion;
+  const drop = model.faults.find(({ kind, target }) => kind === 'sever' && target.startsWith(`${written?.process}>`));
+  if (verdict.name !== 'kept-its-lock' || !written || !drop) return undefined;
   const a = written.process;
   // An update before the drop can only have recorded the fencing token.
-  const stored = run.model.states.find(
-    ({ owner, cause, time }) => owner === a && cause === 'update' && time > drop.from,
-  );
+  const stored = model.states.find(({ owner, cause, time }) => owner === a && cause === 'update' && time > drop.from);
   return {
     consequence: text(
       `${a} kept the lock through a dropped connection and finished its write.`,

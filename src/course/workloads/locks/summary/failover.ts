@@ -27,19 +27,16 @@ export function unacknowledgedLock({ model }: LockRun): Explanation | undefined 
 
 /** The promoted replica already had the holder's lock. */
 export function replicatedLock(run: LockRun): Explanation | undefined {
-  const promotion = run.model.faults.find(({ kind }) => kind === 'promote')?.begin;
-  if (!promotion || run.takeovers.length > 0) return undefined;
-  const holder = run.holders.find(
-    ({ completion, until }) => completion.time < promotion.time && promotion.time < until,
-  );
-  const copy = run.model
-    .statesOf(run.key)
+  const { model, takeovers, holders, key } = run;
+  const promotion = model.faults.find(({ kind }) => kind === 'promote')?.begin;
+  if (!promotion || takeovers.length > 0) return undefined;
+  const holder = holders.find(({ completion, until }) => completion.time < promotion.time && promotion.time < until);
+  const copy = model
+    .statesOf(key)
     .findLast(({ service, time }) => service === promotion.target && time < promotion.time);
   if (!holder || copy?.owner !== holder.name) return undefined;
   const a = holder.name;
-  const isConfirmed = run.model
-    .childrenOf(holder)
-    .some(({ name, reply }) => name === 'redis.wait' && Number(reply) > 0);
+  const isConfirmed = model.childrenOf(holder).some(({ name, reply }) => name === 'redis.wait' && Number(reply) > 0);
   const lucky = !isConfirmed && !registeredWithStore(run, holder);
   const flaw = text(
     `Replication is asynchronous and ${a} did not wait for it, so an earlier crash would have lost the lock.`,

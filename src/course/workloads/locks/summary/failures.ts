@@ -10,25 +10,22 @@ import type { Explanation } from '../../../summarize-run.ts';
 import { acquiredEvent, holderOf, type LockRun } from './lock-run.ts';
 import { explainTakeover, isUnfenced, sentWrite } from './takeovers.ts';
 
-/** The first and last operation that the verdict cites. They can be the same. */
-type Cited = Readonly<Record<'first' | 'last', RunOperation>>;
-
 export function failure(run: LockRun): Explanation | undefined {
   const { verdict, model } = run;
   const all = verdict.operations.flatMap((op) => model.operations.get(op) ?? []);
+  // The first and last operation that the verdict cites can be the same.
   const [first, last] = [all[0], all.at(-1)];
   if (!first || !last) return undefined;
-  const cited = { first, last };
   return {
-    reason: [verdict.cause ?? causeOf(run, cited)],
-    decisive: damageOf(run, cited) ?? last.completion ?? last.invoke,
+    reason: [verdict.cause ?? causeOf(run, first, last)],
+    decisive: damageOf(run, first, last) ?? last.completion ?? last.invoke,
     evidence: [...all, model.operations.get(verdict.guilty ?? -1)].map((one) => one?.completion),
     ...(verdict.name === 'overtaken' ? { evidence: [first, last] } : {}),
-    ...(verdict.name === 'stale-write' ? staleWrite(run, cited) : {}),
+    ...(verdict.name === 'stale-write' ? staleWrite(run, first, last) : {}),
   };
 }
 
-function damageOf(run: LockRun, { first, last }: Cited): HistoryEvent | undefined {
+function damageOf(run: LockRun, first: RunOperation, last: RunOperation): HistoryEvent | undefined {
   const { events, model, verdict } = run;
   const { from, to } = verdict.interval ?? {};
   const holder = holderOf(run, last.op);
@@ -56,7 +53,7 @@ function damageOf(run: LockRun, { first, last }: Cited): HistoryEvent | undefine
   }
 }
 
-function causeOf(run: LockRun, { first, last }: Cited): Text | undefined {
+function causeOf(run: LockRun, first: RunOperation, last: RunOperation): Text | undefined {
   const [a, b] = [first.process, last.process];
   switch (run.verdict.name) {
     case 'waited-for-itself':
@@ -101,7 +98,7 @@ function causeOf(run: LockRun, { first, last }: Cited): Text | undefined {
 }
 
 /** Adds how the stale writer lost the lock. The verdict explains only why the store accepted the write. */
-function staleWrite(run: LockRun, { first: newer, last: late }: Cited): Partial<Explanation> {
+function staleWrite(run: LockRun, newer: RunOperation, late: RunOperation): Partial<Explanation> {
   const [a, b] = [late.process, newer.process];
   const consequence = text(`${a}'s stale write overwrote ${b}'s write.`, `${a} 的过期写入覆盖了 ${b} 的写入。`);
   const { time } = late.invoke;

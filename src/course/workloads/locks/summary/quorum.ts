@@ -39,14 +39,14 @@ export function noQuorum(run: LockRun): Explanation | undefined {
 }
 
 /** The first holder's release also reached the masters whose responses to `acquire` were lost. */
-export function releasedEverywhere(run: LockRun): Explanation | undefined {
-  const [holder] = run.holders;
+export function releasedEverywhere({ holders, model, masters, key }: LockRun): Explanation | undefined {
+  const [holder] = holders;
   const released = holder?.release?.completion;
   if (!holder || !released) return undefined;
-  const lost = run.model.childrenOf(holder).filter(({ completion }) => completion?.type === 'info');
-  const silent = run.masters.filter((master) => lost.some(({ invoke }) => invoke.service === master));
+  const lost = model.childrenOf(holder).filter(({ completion }) => completion?.type === 'info');
+  const silent = masters.filter((master) => lost.some(({ invoke }) => invoke.service === master));
   const deletions = silent.flatMap((master) => {
-    const states = run.model.statesOf(run.key).filter(({ service }) => service === master);
+    const states = model.statesOf(key).filter(({ service }) => service === master);
     const i = states.findIndex(({ time, value }) => time > holder.until && value === null);
     const gone = states[i];
     return states[i - 1]?.owner === holder.name && gone?.cause === 'del' && gone.time < released.time + observerLag
@@ -70,19 +70,19 @@ export function releasedEverywhere(run: LockRun): Explanation | undefined {
 }
 
 /** A client abandoned an attempt in which a majority of the masters were slow, and succeeded in a later one. */
-export function discardedAttempt(run: LockRun): Explanation | undefined {
-  const [holder] = run.holders;
-  const first = run.model.named('acquire').find(({ invoke }) => invoke.process === holder?.name);
+export function discardedAttempt({ holders, model, events, masters, key }: LockRun): Explanation | undefined {
+  const [holder] = holders;
+  const first = model.named('acquire').find(({ invoke }) => invoke.process === holder?.name);
   if (!holder?.grant || !first) return undefined;
   const a = holder.name;
-  const faultAt = activeFaults(run.events);
-  const slow = run.masters.filter((master) => faultAt(`${a}>${master}`, first.invoke.time)?.fault === 'delay');
+  const faultAt = activeFaults(events);
+  const slow = masters.filter((master) => faultAt(`${a}>${master}`, first.invoke.time)?.fault === 'delay');
   const gaveUp = first.completion?.type !== 'ok';
-  const grants = run.model
-    .statesOf(run.key)
+  const grants = model
+    .statesOf(key)
     .filter(({ owner, cause, time }) => owner === a && cause === 'set' && time < holder.completion.time);
   const retried = new Set(grants.map(({ service }) => service)).size < grants.length;
-  if (slow.length < quorumOf(run.masters.length) || !(gaveUp || retried)) return undefined;
+  if (slow.length < quorumOf(masters.length) || !(gaveUp || retried)) return undefined;
   const names = formatList(slow);
   return {
     consequence: text(

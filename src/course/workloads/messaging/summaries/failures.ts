@@ -1,6 +1,7 @@
 /** Explains why stock was deducted the wrong number of times for an order, or why its half message is unresolved. */
 
 import { text } from '../../../../common/protocol/text.ts';
+import { fieldOf } from '../../../../common/run-model/json-rows.ts';
 import { writtenAt } from '../../../../common/run-model/row-changes.ts';
 import { formatCount } from '../../../../engine/checkers/core/message-formatting.ts';
 import { checkerCause, type Explanation } from '../../../summarize-run.ts';
@@ -113,9 +114,7 @@ export function explainUnresolved(run: TracedRun, order: OrderTrace): Explanatio
   const events = { decisive: givenUp ?? unresolved, evidence: [prepares[0], row, fault, checks[0]?.event] };
   if (!givenUp || checks.length === 0 || decisions.length > 0) return { ...events, reason: checkerCause(run) };
   const count = formatCount(checks.length, 'status check');
-  const neverQueried = checks.every(
-    ({ command, statements }) => statements.length === 0 && Object(command.completion?.value).state === 'unknown',
-  );
+  const neverQueried = checks.every((one) => !one.statements[0] && fieldOf(one.command.reply, 'state') === 'unknown');
   const cause = neverQueried
     ? text(
         `${count} got the answer \`unknown\`, because the producer never looked up the outcome in its database.`,

@@ -1,9 +1,8 @@
 /** Recognizes passing runs that the same code would have failed with different timing. */
 
-import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
+import { text } from '../../../../common/protocol/text.ts';
 import { inSameTransaction } from '../../../../common/run-model/row-changes.ts';
-import type { Explanation } from '../../../summarize-run.ts';
+import { type Claim, claim, type Explanation } from '../../../summarize-run.ts';
 import { earlyAcknowledgment, inboxFlaw } from './consumer-flaws.ts';
 import { consumer, isBeforeCommit, type OrderTrace, producer, type TracedRun } from './order-traces.ts';
 import { foundNoRow } from './status-checks.ts';
@@ -40,13 +39,13 @@ export function separateWrites({ orders }: TracedRun, order: OrderTrace): Explan
     : text(`This time, ${producer} did not crash there.`, `这次只是 ${producer} 没有在那里崩溃。`);
   return {
     lucky: true,
-    reason: [gap.risk, luck],
-    decisive: gap.event,
+    reason: [gap, luck],
+    decisive: gap.evidence?.[0],
     evidence: [crashed?.fault, order.row, order.withdrawals[0]],
   };
 }
 
-function gapIn(order: OrderTrace): { readonly risk: Text; readonly event: HistoryEvent } | undefined {
+function gapIn(order: OrderTrace): Claim | undefined {
   const { row, commit, outbox, sends, prepares, decisions, request } = order;
   if (!row || !commit) return undefined;
   const send = sends.find(({ invoke }) => invoke.parent === request.invoke.op)?.invoke;
@@ -56,21 +55,21 @@ function gapIn(order: OrderTrace): { readonly risk: Text; readonly event: Histor
       `${producer} released the message before committing the order. A crash in between would deduct stock for an order that does not exist.`,
       `${producer} 先放出消息，再提交订单。如果在两步之间崩溃，就会为不存在的订单扣库存。`,
     );
-    return { risk, event: release };
+    return claim(risk, release);
   }
   if (outbox) {
     const risk = text(
       'The order and its outbox row committed in separate transactions. A crash in between would leave one without the other.',
       '订单和消息表记录分两个事务提交。如果在两者之间崩溃，就只会留下其中一个。',
     );
-    return inSameTransaction(row, outbox) ? undefined : { risk, event: outbox };
+    return inSameTransaction(row, outbox) ? undefined : claim(risk, outbox);
   }
   const first = prepares[0]?.invoke ?? send;
   const risk = text(
     `${producer} committed the order first and contacted the broker afterward. A crash in between would lose the message.`,
     `${producer} 先提交订单，之后才联系 broker。如果在两步之间崩溃，消息就丢了。`,
   );
-  return first && !isBeforeCommit(order, first) ? { risk, event: first } : undefined;
+  return first && !isBeforeCommit(order, first) ? claim(risk, first) : undefined;
 }
 
 /** A status check gave the right answer without establishing it. */

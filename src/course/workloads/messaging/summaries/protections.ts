@@ -56,7 +56,7 @@ export function undecidedCheck(run: TracedRun, order: OrderTrace): Explanation |
 }
 
 export function deliveredByCheck(run: TracedRun, order: OrderTrace): Explanation | undefined {
-  const { decisions, prepares, fault, row, withdrawals } = order;
+  const { decisions, prepares, row, withdrawals } = order;
   const [decision] = decisions;
   if (!decision?.check || !decision.commits) return undefined;
   if (decisions.some(({ check }) => !check) && duplicateOf(run, order)) return undefined;
@@ -67,7 +67,7 @@ export function deliveredByCheck(run: TracedRun, order: OrderTrace): Explanation
   return {
     reason: [interruption(order), checked, skippedCopy(run, order)],
     decisive: decision.event,
-    evidence: [prepares[0], row, fault, decision.check.event, withdrawals[0]],
+    evidence: [prepares[0], row, decision.check.event, withdrawals[0]],
   };
 }
 
@@ -125,7 +125,7 @@ export function redelivered(run: TracedRun, order: OrderTrace): Explanation | un
 
 export function relayed(_: TracedRun, order: OrderTrace): Explanation | undefined {
   const { row, outbox, sends, withdrawals } = order;
-  const send = sends.find(({ invoke, completion }) => invoke.process === 'relay' && completion?.type === 'ok');
+  const send = sends.find(({ process, outcome }) => process === 'relay' && outcome === 'ok');
   if (!row || !outbox || !send || !withdrawals[0] || !inSameTransaction(row, outbox)) return undefined;
   const stored = text(
     'The message was saved in the outbox table in the same transaction as the order, and the relay sent it from there.',
@@ -148,13 +148,13 @@ export function rolledBack({ orders }: TracedRun, order: OrderTrace): Explanatio
 }
 
 export function committedInOrder(_: TracedRun, order: OrderTrace): Explanation | undefined {
-  const { row, prepares, decisions, fault, withdrawals } = order;
+  const { row, prepares, decisions, withdrawals } = order;
   const [decision] = decisions;
   if (!row || !decision?.commits) return undefined;
   const sequence = text(
     `The broker held the half message until the order had committed, and delivered it when ${producer} confirmed it.`,
     `broker 先保存半消息，等订单提交、${producer} 确认之后才投递。`,
   );
-  const evidence = [prepares[0], row, fault, withdrawals[0]];
+  const evidence = [prepares[0], row, withdrawals[0]];
   return { reason: [interruption(order), sequence], decisive: decision.event, evidence };
 }

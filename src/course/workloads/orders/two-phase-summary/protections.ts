@@ -22,11 +22,11 @@ const usesLog = ({ invoke }: Operation): boolean => mentionsTable(analyzeCommand
 const handlesBranches = ({ invoke }: Operation): boolean =>
   analyzeCommand(invoke).words.some((word) => word === 'XA' || word.includes('PREPARED'));
 
-const killedConnection: TwoPhaseRule = (run, { endings, blocked, decision, pause, crash, request }) => {
+const killedConnection: TwoPhaseRule = ({ model }, { endings, blocked, decision, pause, crash, request }) => {
   const ending = endings.findLast(isRecovered);
   if (!ending?.recovery || !pause || !decision || crash) return undefined;
   const { service } = ending.invoke;
-  const kill = run.model
+  const kill = model
     .childrenOf(ending.recovery)
     .find((one) => one.service === service && isKill(one) && succeeded(one));
   if (!kill || kill.invoke.time > endOf(request)) return undefined;

@@ -8,7 +8,7 @@ import { lastStates } from '../../../../common/run-model/row-changes.ts';
 import { analyzeCommand, type Statement } from '../../../../common/sql/analyze.ts';
 import { endsTransaction, transactionIdOf } from '../../../../common/sql/predicates.ts';
 import { type Wait, waitsOf } from '../../../../engine/checkers/transactions/row-lock-waits.ts';
-import type { CheckedRun, Evidence, Rule } from '../../../summarize-run.ts';
+import { type CheckedRun, type Evidence, lockWaits, type Rule } from '../../../summarize-run.ts';
 import { orderTransactions } from '../order-checker.ts';
 import { type Order, type OrderRun, ordersOf } from '../summary/order-run.ts';
 
@@ -69,8 +69,7 @@ export function twoPhaseOrders(run: CheckedRun, databases: readonly string[]): T
   const bystanders = bystandersOf(run);
   const waits = waitsOf(events).flatMap((wait) => {
     const request = bystanders.find(({ process }) => process === wait.process);
-    const event = model.statesOf(`waiting/${wait.process}`).find(({ value }) => value);
-    return request ? { ...wait, request, event } : [];
+    return request ? { ...wait, request, event: lockWaits(run, wait.process)[0] } : [];
   });
   return ordersOf(run, orderTransactions(databases)).map((order) => {
     const prepares = (byRequest.get(order.request.invoke.op) ?? []).filter(({ action }) => action === 'prepare');

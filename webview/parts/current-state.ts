@@ -11,7 +11,6 @@ import { pauseLabel, stopLabel } from '../strings/strings.ts';
 import { colourClass } from '../timeline/drawing-context.ts';
 import type { Card } from './card.ts';
 import { faultButton, isOn } from './fault-button.ts';
-import { icons } from './icons.ts';
 import { servers } from './server-state.ts';
 
 /** Client count above which the list uses two columns, if there is room. */
@@ -82,30 +81,13 @@ function reportingServers({ service, of }: NonNullable<ClientState['contradicted
 }
 
 function faultButtons(frame: Frame, model: RunModel, { process }: ClientState): TemplateResult {
-  const { t } = frame;
   const lane = model.client(process);
-  const [frozen, cut] = [isOn(lane?.frozen, 'freeze'), isOn(lane?.links, 'cut')];
-  const own = { targets: [process], disabled: lane?.exit !== undefined };
-  const links = model.linksOf(process);
-  return html`<span class="faults">
-    ${faultButton(frame, { ...own, name: frozen ? t.thaw(process) : t.freeze(process), icon: frozen ? icons.thaw : icons.freeze, fault: 'freeze', on: !frozen })}
-    ${faultButton(frame, { ...own, name: cut ? t.heal(process) : t.cut(process), icon: cut ? icons.heal : icons.cut, fault: 'cut', targets: links, on: !cut })}
-    ${killButton(frame, model, process)}
-  </span>`;
-}
-
-/** Renders the button that kills a client. For a killed service process, the button restarts it instead. */
-function killButton(frame: Frame, model: RunModel, process: string): TemplateResult {
-  const { t } = frame;
-  const dead = model.client(process)?.exit !== undefined;
+  const dead = lane?.exit !== undefined;
+  // For a killed service process, the kill button restarts it instead.
   const restarts = dead && model.header.parts?.[process] !== undefined && isOn(model.faults, 'kill', process);
-  const [name, icon] = restarts ? [t.startAgain(process), icons.play] : [t.kill(process), icons.kill];
-  return faultButton(frame, {
-    name,
-    icon,
-    fault: 'kill',
-    targets: [process],
-    on: !restarts,
-    disabled: dead && !restarts,
-  });
+  return html`<span class="faults">
+    ${faultButton(frame, 'freeze', process, { heals: isOn(lane?.frozen, 'freeze'), disabled: dead })}
+    ${faultButton(frame, 'cut', process, { heals: isOn(lane?.links, 'cut'), disabled: dead, links: model.linksOf(process) })}
+    ${faultButton(frame, 'kill', process, { heals: restarts, disabled: dead && !restarts })}
+  </span>`;
 }

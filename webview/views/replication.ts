@@ -4,7 +4,6 @@ import { formatTime } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Card } from '../parts/card.ts';
 import { faultButton } from '../parts/fault-button.ts';
-import { icons } from '../parts/icons.ts';
 import type { Frame } from '../state/frame.ts';
 import { type MemberState, membersAt } from './models/replication.ts';
 
@@ -32,6 +31,6 @@ function line(frame: Frame, { service, role, offset, isDown, isCut, promoted, be
   return html`<li class="member ${leads ? 'leads' : ''}">
     <span class="mono">${service}</span><b class="role">${isDown ? nothing : labels.roles[role]}</b>
     <span class="notes">${notes}</span><span class="dim offset">${labels.offset(offset)}</span>
-    ${role === 'replica' ? faultButton(frame, { name: t.promote(service), icon: icons.promote, fault: 'promote', targets: [service], on: true, disabled: isDown || promoted !== undefined }) : nothing}
+    ${role === 'replica' ? faultButton(frame, 'promote', service, { disabled: isDown || promoted !== undefined }) : nothing}
   </li>`;
 }

@@ -114,7 +114,7 @@ export class InspectorApp {
     const [language, playback, root] = [this.#language, this.#playback, this.#root];
     const silence = performance.now() - this.#clock.receivedAt;
     if (status.phase === 'live') playback?.advance(this.#clock.now + Math.round(silence * 1e6));
-    const view: View = { language, status, post: this.#post, say: (text) => text[language] };
+    const view: View = { language, status, post: this.#post, localize: (text) => text[language] };
     const session = playback && this.#sessionView(view, playback);
     if (this.#changedByUser) {
       document.documentElement.lang = language;

@@ -9,7 +9,7 @@ import type { Preferences } from './preferences.ts';
 export interface View {
   readonly language: Language;
   readonly status: InspectorStatus;
-  say(text: Text): string;
+  localize(text: Text): string;
   /** Sends a message to the extension host. Undefined on a shared page, which runs outside the editor. */
   readonly post: ((message: FromInspectorPanel) => void) | undefined;
 }

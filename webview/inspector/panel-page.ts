@@ -8,8 +8,13 @@ import { serverList } from './parts/servers.ts';
 import { sessionBody } from './parts/session.ts';
 import { strings } from './strings.ts';
 
-function action({ post, say }: View, name: InspectorAction, label: Text, appearance = 'secondary'): TemplateResult {
-  return html`<vscode-button appearance=${appearance} data-action=${name} @click=${() => post?.({ type: 'action', action: name })}>${say(label)}</vscode-button>`;
+function action(
+  { post, localize }: View,
+  name: InspectorAction,
+  label: Text,
+  appearance = 'secondary',
+): TemplateResult {
+  return html`<vscode-button appearance=${appearance} data-action=${name} @click=${() => post?.({ type: 'action', action: name })}>${localize(label)}</vscode-button>`;
 }
 
 export function panelPage(view: View, session: SessionView | undefined): TemplateResult {
@@ -20,7 +25,7 @@ export function panelPage(view: View, session: SessionView | undefined): Templat
 }
 
 function liveHeader(view: View, session: SessionView | undefined): TemplateResult {
-  const { say } = view;
+  const { localize } = view;
   const isSandbox = view.status.mode === 'sandbox';
   const actions = isSandbox
     ? [
@@ -31,57 +36,57 @@ function liveHeader(view: View, session: SessionView | undefined): TemplateResul
     : [action(view, 'attach', strings.inspectServer), action(view, 'stop', strings.detach)];
   return html`<header>
     <div class="title-line">
-      <h1 tabindex="-1">${say(strings.title)} <span class="tag ${isSandbox ? '' : 'read-only'}">${say(isSandbox ? strings.sandbox : labels.readOnly)}</span></h1>
+      <h1 tabindex="-1">${localize(strings.title)} <span class="tag ${isSandbox ? '' : 'read-only'}">${localize(isSandbox ? strings.sandbox : labels.readOnly)}</span></h1>
       <div class="controls">${actions}</div>
     </div>
-    <p class="note">${say(isSandbox ? strings.stopDiscards : strings.neverWrites)}</p>
+    <p class="note">${localize(isSandbox ? strings.stopDiscards : strings.neverWrites)}</p>
     ${session ? serverList(session) : nothing}
   </header>`;
 }
 
 function inactiveHeader(view: View, hasTimeline: boolean): TemplateResult {
-  const { say, status } = view;
+  const { localize, status } = view;
   const isBusy = status.phase === 'starting' || status.phase === 'stopping';
   return html`<header class=${hasTimeline ? '' : 'empty'}>
-    <h1 tabindex="-1">${say(strings.title)}</h1>
+    <h1 tabindex="-1">${localize(strings.title)}</h1>
     ${isBusy ? progress(view) : invitation(view, hasTimeline)}
   </header>`;
 }
 
 function progress(view: View): TemplateResult {
-  const { say, status } = view;
+  const { localize, status } = view;
   const isStarting = status.phase === 'starting';
   const step = status.progress ?? (status.mode === 'sandbox' ? strings.starting : strings.connecting);
-  return html`<p class="progress" role="status"><vscode-progress-ring aria-hidden="true"></vscode-progress-ring>${say(isStarting ? step : strings.stopping)}</p>
+  return html`<p class="progress" role="status"><vscode-progress-ring aria-hidden="true"></vscode-progress-ring>${localize(isStarting ? step : strings.stopping)}</p>
     ${isStarting ? action(view, 'cancel', strings.cancel) : nothing}`;
 }
 
 function invitation(view: View, hasTimeline: boolean): TemplateResult {
-  const { say } = view;
+  const { localize } = view;
   const { error, mode, phase } = view.status;
   const message =
     phase === 'failed' && error
-      ? html`<div class="notice severe" role="alert"><b>${say(error.text)}</b><br>${error.next ? say(error.next) : nothing}</div>`
-      : html`<p role="status">${say(hasTimeline ? strings.ended : strings.purpose)}</p>`;
+      ? html`<div class="notice severe" role="alert"><b>${localize(error.text)}</b><br>${error.next ? localize(error.next) : nothing}</div>`
+      : html`<p role="status">${localize(hasTimeline ? strings.ended : strings.purpose)}</p>`;
   return html`${message}
     <div class="actions">
       ${action(view, 'start', strings.startServices, mode === 'sandbox' ? 'primary' : 'secondary')}
       ${action(view, 'attach', strings.inspectServer, mode === 'attach' ? 'primary' : 'secondary')}
       ${phase === 'failed' ? action(view, 'show-log', strings.showLog) : nothing}
     </div>
-    ${hasTimeline || phase === 'failed' ? nothing : html`<p class="note">${say(strings.choices)}</p>`}`;
+    ${hasTimeline || phase === 'failed' ? nothing : html`<p class="note">${localize(strings.choices)}</p>`}`;
 }
 
 /** Renders connection instructions, which are shown instead of the tables until a program connects to the sandbox. */
-function connectHelp({ say, status, playback }: SessionView): TemplateResult | undefined {
+function connectHelp({ localize, status, playback }: SessionView): TemplateResult | undefined {
   const { latest, commands, spans } = playback.recording;
   const isUnused = latest.clients.length + commands.size + spans.all.length === 0;
   if (status.mode !== 'sandbox' || status.phase !== 'live' || !isUnused) return undefined;
   const hasRedis = latest.servers.some(({ kind }) => kind === 'redis');
   return html`<div class="card connect-help">
-    <h2>${say(strings.connectTitle)}</h2>
-    <p>${say(strings.connectByTerminal)}</p>
-    <p>${say(strings.connectByUrl)}</p>
-    ${hasRedis ? html`<p>${say(strings.connectExample)}</p><code>redis-cli -u "$REDIS_URL" SET lock:demo me NX PX 30000</code>` : nothing}
+    <h2>${localize(strings.connectTitle)}</h2>
+    <p>${localize(strings.connectByTerminal)}</p>
+    <p>${localize(strings.connectByUrl)}</p>
+    ${hasRedis ? html`<p>${localize(strings.connectExample)}</p><code>redis-cli -u "$REDIS_URL" SET lock:demo me NX PX 30000</code>` : nothing}
   </div>`;
 }

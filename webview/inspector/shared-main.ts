@@ -17,13 +17,13 @@ const recordedAt = new Date(Date.parse(inspection.header.startedAt) + inspection
 const setLanguage = (language: Language): void => app.receive({ type: 'hello', language });
 
 const app: InspectorApp = new InspectorApp(
-  ({ say, language }, session) =>
+  ({ localize, language }, session) =>
     session &&
     html`<header>
-      <div class="title-line"><h1 tabindex="-1">${say(strings.sharedTitle)}</h1>${languageChoice(language, setLanguage)}</div>
-      <p class="note">${say(strings.recorded(recordedAt.toLocaleString(language, { dateStyle: 'long', timeStyle: 'short' })))}</p>
+      <div class="title-line"><h1 tabindex="-1">${localize(strings.sharedTitle)}</h1>${languageChoice(language, setLanguage)}</div>
+      <p class="note">${localize(strings.recorded(recordedAt.toLocaleString(language, { dateStyle: 'long', timeStyle: 'short' })))}</p>
       ${serverList(session)}
-      <p class="notice privacy">${say(includesValues ? strings.valuesIncluded : strings.valuesOmitted)}</p>
+      <p class="notice privacy">${localize(includesValues ? strings.valuesIncluded : strings.valuesOmitted)}</p>
     </header>
     ${sessionBody(session)}`,
 );

@@ -8,7 +8,7 @@ import { formatList, joinSentences } from '../../engine/checkers/core/message-fo
 import { backgroundRace } from '../run/background-race.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
-import type { Attempt, Step } from '../run/trace.ts';
+import type { Attempt, Execution } from '../run/trace.ts';
 import type { HttpResponse } from '../system/http.ts';
 
 export function describeFault({
@@ -36,7 +36,7 @@ export function wasResent({
   if (first?.fault.fault !== 'drop-reply') return false;
   const { step } = first;
   const isRepeat = (args: unknown): boolean => JSON.stringify(args) === JSON.stringify(step.command.args);
-  return [...trace.steps.values()].some(
+  return trace.steps.some(
     ({ parent, time = 0, command }) => parent === step.parent && time > (step.time ?? 0) && isRepeat(command.args),
   );
 }
@@ -47,7 +47,7 @@ export const faultTime = ({ fault, step }: Injected): number =>
 
 const maxListed = 3;
 
-function labelsOf(steps: readonly Step[]): Text | undefined {
+function labelsOf(steps: readonly Execution[]): Text | undefined {
   const labels = [...new Set(steps.map(({ command }) => command.statement.label))];
   return labels.length > 0 ? formatList(labels.slice(0, maxListed)) : undefined;
 }
@@ -56,7 +56,7 @@ function labelsOf(steps: readonly Step[]): Text | undefined {
  * Names the writes that follow a fault. It prefers those that failed, and then a request's writes to the same table or key.
  * For background work it prefers SQL, because the other commands are usually a queue's bookkeeping.
  */
-function writesAfter(injected: Injected, steps: readonly Step[]): Text | undefined {
+function writesAfter(injected: Injected, steps: readonly Execution[]): Text | undefined {
   const { subjects } = injected.step.command.statement;
   const writes = steps.filter(
     ({ after, time = 0, command }) =>
@@ -103,7 +103,7 @@ export function describeFaultFree({ planned, stage }: CaseRun): Text {
 /** Describes what the requests did during a pause, how each attempt ended, and what background work did after a fault. */
 export function describeReaction(run: CaseRun): Text {
   const { trace, injected } = run.stage;
-  const stepsOf = (attempt?: Attempt): Step[] => [...trace.steps.values()].filter((step) => step.attempt === attempt);
+  const stepsOf = (attempt?: Attempt): Execution[] => trace.steps.filter((step) => step.attempt === attempt);
   const { operations } = runModelOf(trace.events);
   const endOf = ({ invoke }: Attempt): number => (operations.get(invoke.op)?.completion ?? invoke).index;
   const blocked: Text[] = [];

@@ -28,7 +28,7 @@ export function explain(run: CaseRun, replays: Replays): Verdict {
     stage: { injected, trace },
   } = run;
   const [fault, reaction] = [describeFaults(run), describeReaction(run)];
-  const steps = [...trace.steps.values()];
+  const { steps } = trace;
   const isFaultFree = injected.length === 0 && violation !== undefined && violation.kind !== 'failOn';
   const evidence = injected.flatMap(({ step }) => step.invoke?.index ?? []);
   const summary = {

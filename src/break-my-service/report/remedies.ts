@@ -6,7 +6,7 @@ import type { Lesson } from '../../common/protocol/lesson.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { backgroundRace } from '../run/background-race.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import type { Step, Trace } from '../run/trace.ts';
+import type { Execution, Trace } from '../run/trace.ts';
 import { wasResent } from './descriptions.ts';
 
 interface Remedy {
@@ -151,9 +151,7 @@ export function remedyFor(run: CaseRun): Remedy {
   if (!attempt) return remedies.consumer;
   if (wasResent(run)) return remedies.duplicate;
   // A retry is the cause only if it repeated a write that had already taken effect.
-  const writes = [...trace.steps.values()].filter(
-    (step) => step.isDurable && step.attempt?.request === attempt.request,
-  );
+  const writes = trace.steps.filter((step) => step.isDurable && step.attempt?.request === attempt.request);
   const last = writes.findLast((step) => step.attempt === attempt);
   const isRepeated = writes.some(
     (step) =>
@@ -164,8 +162,8 @@ export function remedyFor(run: CaseRun): Remedy {
 }
 
 /** Classifies a race by the command before the pause and the writes that follow it. */
-function raceRemedy({ command, parent, attempt, isDurable, time = 0 }: Step, trace: Trace): Remedy {
-  const later = [...trace.steps.values()].filter((step) => step.after && (step.time ?? 0) > time);
+function raceRemedy({ command, parent, attempt, isDurable, time = 0 }: Execution, trace: Trace): Remedy {
+  const later = trace.steps.filter((step) => step.after && (step.time ?? 0) > time);
   const overtaking = later.filter(({ overtakes }) => overtakes);
   if (attempt && isDurable && overtaking.length > 0 && overtaking.every((step) => !step.attempt))
     return remedies.earlyJob;

@@ -1,9 +1,9 @@
 /** Recognizes background work that raced, which even a run with serial requests cannot prevent. */
-import type { Step, Trace } from './trace.ts';
+import type { Execution, Trace } from './trace.ts';
 
 /** Returns two background reads in different processes that got the same data before either process wrote. */
-export function backgroundRace({ steps }: Trace): [Step, Step] | undefined {
-  const background = [...steps.values()].filter(({ attempt, outlives, after }) => after && !attempt && !outlives);
+export function backgroundRace({ steps }: Trace): [Execution, Execution] | undefined {
+  const background = steps.filter(({ attempt, outlives, after }) => after && !attempt && !outlives);
   const reads = background.flatMap((step, i) => {
     const { statement } = step.command;
     const next = background.find(

@@ -103,9 +103,7 @@ export class Requests {
     if (hasFailedCommand) await stage.expireLeases();
     if (status !== undefined && (status < 500 || mayRefuse?.includes(status))) return;
     if (!stage.isDisrupted && !this.stuck.has(instance)) {
-      const failed = [...stage.trace.steps.values()].find(
-        (step) => step.attempt === attempt && step.after && step.reply?.error,
-      );
+      const failed = stage.trace.steps.find((step) => step.attempt === attempt && step.after && step.reply?.error);
       const result = [
         describeResponse(response),
         ...(failed?.reply?.error ? [abbreviateText(failed.reply.error.message, 200)] : []),

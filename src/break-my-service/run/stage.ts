@@ -12,19 +12,19 @@ import type { AppCommand, AppConnection, Interceptor } from '../system/gateway.t
 import type { ServiceProcess } from '../system/service-process.ts';
 import { keyFamily } from '../system/statements.ts';
 import type { Behavior } from './behavior.ts';
-import { type Attempt, type Step, Trace } from './trace.ts';
+import { type Attempt, type Execution, Trace } from './trace.ts';
 import { RunWarnings } from './warnings.ts';
 
 export interface Injected {
   readonly fault: AppFault;
-  readonly step: Step;
+  readonly step: Execution;
 }
 
 /** Returns whether a fault makes the driver report an error for a command. */
 export const failsCommand = ({ fault }: AppFault): boolean => fault === 'drop-reply' || fault === 'server-error';
 
 /** Called at each injection point. The command or its reply waits for the returned promise. */
-export type PointListener = (point: AppPoint, step: Step) => Promise<void> | undefined;
+export type PointListener = (point: AppPoint, step: Execution) => Promise<void> | undefined;
 
 /** A key that lives longer than this is data rather than a lease. In milliseconds. */
 export const longestLease = 3600e3;
@@ -127,7 +127,7 @@ export class AppStage implements Interceptor {
   }
 
   /** Resolves when the workload ends the pause. */
-  pause(step: Step, side: AppPoint['side']): Promise<void> {
+  pause(step: Execution, side: AppPoint['side']): Promise<void> {
     const {
       attempt,
       parent,

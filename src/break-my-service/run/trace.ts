@@ -24,14 +24,14 @@ export interface Attempt {
   /** Set while a fault pauses the request. */
   resumed?: Promise<void> | undefined;
   /** The latest command. */
-  step?: Step;
+  step?: Execution;
   /** When the request last completed a command that was not a retry, in nanoseconds. */
   progressAt: number;
   isSpinning: boolean;
 }
 
-/** A command in a run. Its points are undefined where no fault may be injected. */
-export interface Step {
+/** One execution of a command in a run. Its points are undefined where no fault may be injected. */
+export interface Execution {
   readonly command: AppCommand;
   /** Undefined for background work. */
   readonly attempt: Attempt | undefined;
@@ -58,16 +58,17 @@ export interface Step {
 export class Trace {
   readonly events: HistoryEvent[] = [];
   readonly attempts: Attempt[] = [];
-  readonly steps = new Map<AppCommand, Step>();
+  readonly steps: Execution[] = [];
   /** When background work last did more than poll, in nanoseconds. */
   backgroundAt = 0;
   readonly #epoch = performance.now();
+  readonly #byCommand = new Map<AppCommand, Execution>();
   readonly #behavior: Behavior;
   readonly #ignored: readonly string[];
   readonly #occurrences = new Map<string, number>();
   readonly #backgroundOps = new Map<Gateway, number>();
   /** The first statement of each transaction after BEGIN. It determines the transaction's request. */
-  readonly #openers = new Map<unknown, Step>();
+  readonly #openers = new Map<unknown, Execution>();
   /** The transactions that have read or written a row. */
   readonly #productive = new Set<unknown>();
 
@@ -119,11 +120,11 @@ export class Trace {
   }
 
   /** Returns a command's step. A command that was sent before the run began gets its step when its reply arrives. */
-  stepOf(command: AppCommand, isNew: boolean): Step {
-    const known = this.steps.get(command);
+  stepOf(command: AppCommand, isNew: boolean): Execution {
+    const known = this.#byCommand.get(command);
     if (known) return known;
     const attempt = isNew ? this.#senderOf(command) : undefined;
-    const step: Step = {
+    const step: Execution = {
       command,
       attempt,
       parent: attempt?.invoke.op ?? this.#backgroundOf(command.connection.gateway),
@@ -131,7 +132,8 @@ export class Trace {
     };
     step.time = step.issuedAt;
     if (!attempt) step.outlives = this.#openers.get(command.transaction)?.attempt;
-    this.steps.set(command, step);
+    this.steps.push(step);
+    this.#byCommand.set(command, step);
     if (isNew && (attempt || !this.#isPoll(command) || this.#productive.has(command.transaction)))
       step.before = this.#point(step, 'before');
     if (attempt) attempt.step = step;
@@ -139,7 +141,7 @@ export class Trace {
     return step;
   }
 
-  sent(step: Step): Invoke {
+  sent(step: Execution): Invoke {
     const { connection, operation, key, args, origin } = step.command;
     const target = { process: connection.client.id, service: connection.server, parent: step.parent };
     step.invoke ??= this.#invoke({ ...target, operation, key, value: toHistoryValue(args), line: origin?.line });
@@ -147,7 +149,7 @@ export class Trace {
   }
 
   /** Notes that the server has replied. The program has not received the reply yet. */
-  replied(step: Step, reply: DecodedReply): void {
+  replied(step: Execution, reply: DecodedReply): void {
     const { command, attempt } = step;
     const { statement, connection, transaction } = command;
     const { role, shape } = statement;
@@ -177,7 +179,7 @@ export class Trace {
   }
 
   /** Records a command's outcome. Without a reply, the outcome is unknown to the program. */
-  completed(step: Step, reply: DecodedReply | undefined): void {
+  completed(step: Execution, reply: DecodedReply | undefined): void {
     if (!step.invoke) return;
     if (!reply) this.#complete(step.invoke, 'info', undefined, 'Connection is closed.');
     else if (reply.error) this.#complete(step.invoke, 'fail', undefined, reply.error.message);
@@ -199,7 +201,7 @@ export class Trace {
     return statement.blocks || this.#behavior.polls.has(statement.shape);
   }
 
-  #point(step: Step, side: AppPoint['side']): AppPoint | undefined {
+  #point(step: Execution, side: AppPoint['side']): AppPoint | undefined {
     const {
       statement: { role, shape, subjects },
       connection: { server },
@@ -213,7 +215,7 @@ export class Trace {
     return { request: step.attempt?.request, side, server, statement: shape, occurrence: this.#count(step, side, 1) };
   }
 
-  #count({ attempt, command }: Step, side: AppPoint['side'], change: number): number {
+  #count({ attempt, command }: Execution, side: AppPoint['side'], change: number): number {
     const key = `${attempt?.request} ${side} ${command.connection.server} ${command.statement.shape}`;
     const count = (this.#occurrences.get(key) ?? 0) + change;
     this.#occurrences.set(key, count);

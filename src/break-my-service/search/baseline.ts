@@ -5,7 +5,7 @@ import { backgroundRace } from '../run/background-race.ts';
 import type { Behavior } from '../run/behavior.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun, RunMode } from '../run/run-case.ts';
-import type { Step } from '../run/trace.ts';
+import type { Execution } from '../run/trace.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import type { App } from '../service-file/read.ts';
 import type { AppRequest } from '../service-file/schema.ts';
@@ -17,7 +17,7 @@ export interface Baseline {
   /** One serial run for each distinct request, with that request first. */
   readonly runs: readonly CaseRun[];
   /** The time skip that ends the lease that is held after a step, in milliseconds. */
-  readonly leases: ReadonlyMap<Step, number>;
+  readonly leases: ReadonlyMap<Execution, number>;
   /** A serial run that violated an invariant. */
   readonly violated?: CaseRun | undefined;
 }
@@ -27,7 +27,7 @@ export function firstEqual(together: readonly AppRequest[], request: number): nu
   return together.findIndex((other) => JSON.stringify(other) === JSON.stringify(together[request - 1])) + 1;
 }
 
-const hasPoints = ({ stage }: CaseRun): boolean => [...stage.trace.steps.values()].some(({ after }) => after);
+const hasPoints = ({ stage }: CaseRun): boolean => stage.trace.steps.some(({ after }) => after);
 
 /** Returns a value that is equal for serial runs with the same outcome. */
 export function outcomeOf(run: CaseRun): string {
@@ -56,7 +56,7 @@ export async function runBaseline(app: App, scenario: string, runner: SerialRunn
   requireSuccess(app, scenario, observed);
   requirePoints(app, scenario, observed);
   const runs: CaseRun[] = [];
-  const leases = new Map<Step, number>();
+  const leases = new Map<Execution, number>();
   for (const expected of observed) {
     const run = await runner.serial(expected.planned.order, 'measure', expected);
     learnPace(behavior, run.stage.trace);

@@ -19,7 +19,7 @@ import type { PointResult } from '../../common/protocol/injection-results.ts';
 import type { PublishedCaseName } from '../../common/protocol/published-faults.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
-import { pointKey, type Step } from '../run/trace.ts';
+import { type Execution, pointKey } from '../run/trace.ts';
 import type { AppConfig } from '../service-file/schema.ts';
 import { parseDuration } from '../service-file/syntax.ts';
 import { type Baseline, firstEqual } from './baseline.ts';
@@ -55,9 +55,7 @@ export class CaseMap {
     kinds = config.faults ?? defaultAppFaults,
   ) {
     this.#kinds = kinds;
-    const steps = runs.flatMap(({ planned, stage }) =>
-      [...stage.trace.steps.values()].map((step) => ({ planned, step })),
-    );
+    const steps = runs.flatMap(({ planned, stage }) => stage.trace.steps.map((step) => ({ planned, step })));
     // Each point is tested in the order in which its request starts earliest, so that the most requests can overtake it.
     const rank = ({ planned, step }: (typeof steps)[number]): number =>
       step.attempt ? planned.order.indexOf(step.attempt.request) : planned.order.length;
@@ -135,7 +133,7 @@ export class CaseMap {
     if (entry.result.outcome !== 'holds' || !this.#canConflict(entry.step) || !this.#kinds.includes('pause')) return;
     // The pause after the previous command leads to the same pairs.
     if (entry.fault.fault === 'pause' && entry.fault.side === 'before') return;
-    for (const step of stage.trace.steps.values()) {
+    for (const step of stage.trace.steps) {
       const { after, attempt, overtakes } = step;
       if (!after || !attempt || !overtakes || attempt.step === step || !this.#canConflict(step)) continue;
       if (after.occurrence > (stage.behavior.repetitions.get(after.statement) ?? 1)) continue;
@@ -172,7 +170,7 @@ export class CaseMap {
     return [...this.#points.values()].map((entries) => entries.map(({ planned }) => planned));
   }
 
-  #add(key: string, serial: AppCase, step: Step, faults: readonly AppFault[]): void {
+  #add(key: string, serial: AppCase, step: Execution, faults: readonly AppFault[]): void {
     const [first, ...others] = faults
       .filter(({ fault }) => this.#kinds.includes(fault))
       .map(
@@ -184,7 +182,7 @@ export class CaseMap {
   }
 
   /** A SQL read of tables that nobody writes has the same result in every interleaving. */
-  #canConflict({ command: { statement, key } }: Step): boolean {
+  #canConflict({ command: { statement, key } }: Execution): boolean {
     return (
       statement.role !== 'read' || key !== undefined || statement.subjects.some((table) => this.#written.has(table))
     );

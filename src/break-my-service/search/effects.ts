@@ -5,7 +5,7 @@ import { withoutLiterals } from '../../common/sql/tokens.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { countMatches, finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import type { Step } from '../run/trace.ts';
+import type { Execution } from '../run/trace.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import type { App } from '../service-file/read.ts';
 import type { AppScenario } from '../service-file/schema.ts';
@@ -41,7 +41,7 @@ export class Effects {
   record({ stage, tableChanges }: CaseRun): void {
     this.#schema = tableChanges ?? this.#schema;
     for (const table of tableChanges?.changed ?? []) this.#written.add(table);
-    const steps = [...stage.trace.steps.values()];
+    const steps = stage.trace.steps;
     for (const [i, { command, reply, isDurable }] of steps.entries()) {
       const { statement, connection } = command;
       if (statement.role !== 'write' || !reply || reply.error) continue;
@@ -121,7 +121,7 @@ export class Effects {
 }
 
 /** Returns whether the transaction of the first step ended with a rollback. */
-function wasRolledBack([first, ...later]: readonly Step[]): boolean {
+function wasRolledBack([first, ...later]: readonly Execution[]): boolean {
   const end = later.find(
     ({ command: { connection, statement } }) =>
       connection === first?.command.connection && (statement.role === 'commit' || statement.role === 'rollback'),

@@ -1,11 +1,11 @@
 /** Derives a scenario's {@link Behavior} from its fault-free runs. */
 import { type Behavior, originOf } from '../run/behavior.ts';
 import { longestLease, pastLease } from '../run/stage.ts';
-import type { Step, Trace } from '../run/trace.ts';
+import type { Execution, Trace } from '../run/trace.ts';
 import { keyFamily } from '../system/statements.ts';
 
-const backgroundSteps = ({ steps }: Trace): Step[] =>
-  [...steps.values()].filter(({ attempt, command }) => !attempt && command.statement.role !== 'setup');
+const backgroundSteps = ({ steps }: Trace): Execution[] =>
+  steps.filter(({ attempt, command }) => !attempt && command.statement.role !== 'setup');
 
 /** The time that is added to the observed reaction of background work, in milliseconds. */
 const reactionMargin = 30;
@@ -33,7 +33,7 @@ export function learnPolls(behavior: Behavior, trace: Trace, duration: number): 
 export function learnBackground(behavior: Behavior, trace: Trace): void {
   learnOrigins(behavior, trace);
   // A worker can receive a job before the request receives its own reply, so requests count from when they send.
-  const activity = [...trace.steps.values()].flatMap(({ after, attempt, invoke, time }) =>
+  const activity = trace.steps.flatMap(({ after, attempt, invoke, time }) =>
     after ? { attempt, time: (attempt ? invoke?.time : time) ?? 0 } : [],
   );
   let previous = 0;
@@ -47,7 +47,7 @@ export function learnBackground(behavior: Behavior, trace: Trace): void {
 export function learnPace(behavior: Behavior, trace: Trace): void {
   for (const attempt of trace.attempts) {
     let previous = attempt.invoke.time;
-    for (const { after, time = previous } of [...trace.steps.values()].filter((step) => step.attempt === attempt)) {
+    for (const { after, time = previous } of trace.steps.filter((step) => step.attempt === attempt)) {
       behavior.longestStep = Math.max(behavior.longestStep, (time - previous) / 1e6);
       previous = time;
       if (after)
@@ -64,12 +64,12 @@ export function learnPace(behavior: Behavior, trace: Trace): void {
  * and that the service later deletes or replaces with a lasting value. The rule needs no knowledge of lock libraries,
  * and excludes cache entries and idempotency keys that are meant to expire.
  */
-export function learnLeases(behavior: Behavior, trace: Trace): Map<Step, number> {
-  const steps = [...trace.steps.values()].filter(({ expiring }) => expiring);
-  const skips = new Map<Step, number>();
+export function learnLeases(behavior: Behavior, trace: Trace): Map<Execution, number> {
+  const steps = trace.steps.filter(({ expiring }) => expiring);
+  const skips = new Map<Execution, number>();
   for (const [i, step] of steps.entries()) {
     for (const [key, ms] of step.expiring ?? []) {
-      const ends = ({ expiring, time = 0 }: Step): boolean =>
+      const ends = ({ expiring, time = 0 }: Execution): boolean =>
         (expiring?.get(key) ?? Number.POSITIVE_INFINITY) > 4 * ms && time - (step.time ?? 0) < ms * 1e6;
       if (ms > longestLease || !steps.slice(i + 1).some(ends)) continue;
       behavior.leaseKeys.add(keyFamily(key));

@@ -33,7 +33,7 @@ function clientRow(view: SessionView, { item, gone }: Row<ClientRecord>): Templa
   const state = gone || connections === 0 ? labels.disconnected : strings.connections(connections);
   const faults = gone ? { cut: false, delayMs: 0, dropNextReply: false } : item.faults;
   return html`<li class="client-row ${gone ? 'gone' : ''}" data-row=${id} data-client=${gone ? nothing : id}>
-    <p>${actorName(view, { client: id })} <span class="note">${view.say(state)}${pid === undefined ? '' : ` · PID ${pid}`}</span></p>
+    <p>${actorName(view, { client: id })} <span class="note">${view.localize(state)}${pid === undefined ? '' : ` · PID ${pid}`}</span></p>
     <div class="controls" role="group" aria-label=${id}>${offersFaults(view) ? faultControls(view, { ...item, faults }, gone) : faultTags(view, item)}</div>
   </li>`;
 }
@@ -48,7 +48,7 @@ function faultTags(view: SessionView, { faults }: ClientRecord): TemplateResult[
 }
 
 function faultControls(view: SessionView, { id: client, faults }: ClientRecord, disabled: boolean): TemplateResult {
-  const { say, post, isLive } = view;
+  const { localize, post, isLive } = view;
   const { cut, delayMs, dropNextReply } = faults;
   const setDelay = ({ target }: Event): void => {
     const select = target as HTMLSelectElement;
@@ -57,8 +57,8 @@ function faultControls(view: SessionView, { id: client, faults }: ClientRecord, 
     select.value = String(delayMs);
   };
   return html`${faultButton(view, { kind: 'cut', client, on: !cut }, { pressed: cut, disabled })}
-    <select class="control ${delayMs > 0 ? 'active' : ''}" data-action="delay" aria-label=${say(faultTable.delay.inspector.label)} aria-disabled=${disabled || !isLive} ?disabled=${!isLive} @change=${setDelay}>
-      ${[...new Set([...delays, delayMs])].map((ms) => html`<option value=${ms} .selected=${ms === delayMs}>${say(ms === 0 ? strings.noDelay : strings.delay(ms))}</option>`)}
+    <select class="control ${delayMs > 0 ? 'active' : ''}" data-action="delay" aria-label=${localize(faultTable.delay.inspector.label)} aria-disabled=${disabled || !isLive} ?disabled=${!isLive} @change=${setDelay}>
+      ${[...new Set([...delays, delayMs])].map((ms) => html`<option value=${ms} .selected=${ms === delayMs}>${localize(ms === 0 ? strings.noDelay : strings.delay(ms))}</option>`)}
     </select>
     ${faultButton(view, { kind: 'sever', client, on: !dropNextReply }, { pressed: dropNextReply, disabled })}`;
 }

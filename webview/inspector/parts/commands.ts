@@ -17,7 +17,7 @@ import { section } from './section.ts';
 const commandLink = 'command link';
 
 export function commandsSection(view: SessionView): Content {
-  const { playback, preferences, say, isLive } = view;
+  const { playback, preferences, localize, isLive } = view;
   if (playback.recording.header.mode === 'attach') return nothing;
   const body = (): TemplateResult => {
     if (!view.inUse.has(commandLink)) preferences.commandsAt = playback.at;
@@ -27,17 +27,17 @@ export function commandsSection(view: SessionView): Content {
       isLive ? 0 : 3,
       preferences.matches,
     );
-    return html`${before.length > 0 ? nothing : html`<p class="note overflow">${say(preferences.query ? strings.noMatches : strings.noCommands)}</p>`}
+    return html`${before.length > 0 ? nothing : html`<p class="note overflow">${localize(preferences.query ? strings.noMatches : strings.noCommands)}</p>`}
       <ol class="commands">${[...before, ...after].map((command, i) => commandRow(view, command, !isLive && i === before.length - 1))}</ol>`;
   };
   return section(view, { id: 'commands', title: isLive ? strings.latestCommands : strings.commandsAtPlayhead, body });
 }
 
 function commandRow(view: SessionView, { invoke, completion }: LoggedCommand, isCurrent: boolean): TemplateResult {
-  const { say, playback, change } = view;
-  const reply = completion ? replyText(view, invoke, completion) : say(strings.pending);
+  const { localize, playback, change } = view;
+  const reply = completion ? replyText(view, invoke, completion) : localize(strings.pending);
   return html`<li aria-current=${isCurrent} class=${invoke.time > playback.at ? 'dim' : ''} data-op=${invoke.op}>
-    <button class="link clock" data-row=${commandLink} title=${say(strings.goToCommand)} @click=${() => change(() => playback.seek(invoke.time))}>${clockTime(playback.recording.header, invoke.time)}</button>
+    <button class="link clock" data-row=${commandLink} title=${localize(strings.goToCommand)} @click=${() => change(() => playback.seek(invoke.time))}>${clockTime(playback.recording.header, invoke.time)}</button>
     ${actorName(view, { client: invoke.process })}
     <span class="mono request" title=${commandLine(invoke, 300)}>${commandLine(invoke, 16)}</span>
     <span class="reply ${completion && completion.type !== 'ok' ? 'bad-words' : 'dim'}" title=${completion ? `${valueText(completion.error ?? completion.value) || reply} (${formatDuration(completion.time - invoke.time)})` : reply}>→ ${reply}</span>
@@ -45,10 +45,12 @@ function commandRow(view: SessionView, { invoke, completion }: LoggedCommand, is
   </li>`;
 }
 
-function replyText({ say }: SessionView, invoke: Invoke, { type, error, value }: Completion): string {
+function replyText({ localize }: SessionView, invoke: Invoke, { type, error, value }: Completion): string {
   if (typeof value === 'object' && value !== null && 'rowCount' in value) {
     const hasCount = value.rowCount !== 0 || countsRows(analyzeCommand(invoke));
-    return say(hasCount && typeof value.rowCount === 'number' ? strings.rows(value.rowCount) : strings.succeeded);
+    return localize(hasCount && typeof value.rowCount === 'number' ? strings.rows(value.rowCount) : strings.succeeded);
   }
-  return valueText(error ?? value) || say({ ok: strings.succeeded, fail: strings.failed, info: strings.noReply }[type]);
+  return (
+    valueText(error ?? value) || localize({ ok: strings.succeeded, fail: strings.failed, info: strings.noReply }[type])
+  );
 }

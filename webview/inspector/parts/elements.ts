@@ -31,13 +31,13 @@ interface Button {
 
 /** Uses aria-disabled, because a natively disabled button loses the focus. */
 export function button(
-  { say }: View,
+  { localize }: View,
   { action, label, icon, hint, isLink, pressed, expanded, disabled, run }: Button,
 ): TemplateResult {
-  const name = icon ? say(label) : nothing;
+  const name = icon ? localize(label) : nothing;
   return html`<button class=${icon ? 'icon-button' : isLink ? 'link' : 'control'} data-action=${action} aria-label=${name}
-    title=${hint ? say(hint) : name} aria-pressed=${pressed ?? nothing} aria-expanded=${expanded ?? nothing}
-    aria-disabled=${disabled || nothing} @click=${disabled ? nothing : run}>${icon ?? say(label)}</button>`;
+    title=${hint ? localize(hint) : name} aria-pressed=${pressed ?? nothing} aria-expanded=${expanded ?? nothing}
+    aria-disabled=${disabled || nothing} @click=${disabled ? nothing : run}>${icon ?? localize(label)}</button>`;
 }
 
 export function offersFaults({ status }: View): boolean {
@@ -79,8 +79,8 @@ export function sourceLink({ post }: View, line: SourceLine | undefined): Conten
     : html`<span class="dim source" title=${line.file}>${sourceLineText(line)}</span>`;
 }
 
-export function tag({ say }: View, label: Text, style = '', hint?: Text): TemplateResult {
-  return html`<span class="tag ${style}" title=${hint ? say(hint) : nothing}>${say(label)}</span>`;
+export function tag({ localize }: View, label: Text, style = '', hint?: Text): TemplateResult {
+  return html`<span class="tag ${style}" title=${hint ? localize(hint) : nothing}>${localize(label)}</span>`;
 }
 
 export function inferredTag(view: View, isInferred: boolean | undefined): Content {
@@ -96,15 +96,15 @@ export function staleTag(view: SessionView, server: string): Content {
  * Renders a client's name. If the server does not identify the client, renders the lock token or session ID instead.
  */
 export function actorName(
-  { say, playback }: SessionView,
+  { localize, playback }: SessionView,
   { client, task, token, session }: Partial<Holder>,
 ): TemplateResult {
   if (client !== undefined) {
     return html`<span class="client-chip ${playback.recording.colours.classOf(client)}" title=${[client, task, token].filter(Boolean).join(' · ')}>${client}</span>`;
   }
   const id = token || session;
-  if (!id) return html`<span class="dim">${say(labels.unknownClient)}</span>`;
-  return html`<span class="dim">${say(token ? strings.token : strings.session)}</span> <code title=${id}>${shorten(id, 48)}</code>`;
+  if (!id) return html`<span class="dim">${localize(labels.unknownClient)}</span>`;
+  return html`<span class="dim">${localize(token ? strings.token : strings.session)}</span> <code title=${id}>${shorten(id, 48)}</code>`;
 }
 
 export function durationFormat({ isLive }: SessionView): (ns: number) => string {

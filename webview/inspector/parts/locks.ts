@@ -29,12 +29,14 @@ const actorsPerCell = 3;
 const columns = [labels.lock, labels.holder, labels.expires, labels.waiting];
 
 export function locksSection(view: SessionView): TemplateResult {
-  const { say, post, moment, preferences } = view;
+  const { localize, post, moment, preferences } = view;
   const locks = moment.locks
     .filter(preferences.matches)
     .sort((a, b) => Math.sign(b.waiters.length) - Math.sign(a.waiters.length));
-  const table = (rows: unknown): TemplateResult => html`<div class="locks" role="table" aria-label=${say(labels.locks)}>
-    <div class="column-names" role="row">${columns.map((name) => html`<span role="columnheader">${say(name)}</span>`)}</div>${rows}</div>`;
+  const table = (
+    rows: unknown,
+  ): TemplateResult => html`<div class="locks" role="table" aria-label=${localize(labels.locks)}>
+    <div class="column-names" role="row">${columns.map((name) => html`<span role="columnheader">${localize(name)}</span>`)}</div>${rows}</div>`;
   return section(view, {
     id: 'locks',
     title: labels.locks,
@@ -54,9 +56,9 @@ export function locksSection(view: SessionView): TemplateResult {
 }
 
 function lockRow(view: SessionView, { item: lock, gone }: Row<LockRecord>): TemplateResult {
-  const { say, post } = view;
+  const { localize, post } = view;
   const { id, name, server, database, kind, holders, waiters } = lock;
-  const facts = [serverName(server), say(lockKinds[kind]), database && say(strings.database(database))];
+  const facts = [serverName(server), localize(lockKinds[kind]), database && localize(strings.database(database))];
   const ignore = (): void => post?.({ type: 'not-a-lock', name });
   const controls = html`<p class="link-row">
     ${faultButton(view, { kind: 'expire', lock: id }, { isLink: true, disabled: gone || holders.length === 0 })}
@@ -65,24 +67,28 @@ function lockRow(view: SessionView, { item: lock, gone }: Row<LockRecord>): Temp
     <div role="rowheader"><b class="mono clamped" title=${name}>${name}</b>
       <p class="note">${facts.filter(Boolean).join(' · ')} ${staleTag(view, server)}</p>
       ${view.status.phase === 'live' ? controls : nothing}</div>
-    <div role="cell" class="holders" data-label=${say(labels.holder)}>
-      ${holders.length === 0 ? html`<p class="dim">${say(strings.notHeld)}</p>` : nothing}
+    <div role="cell" class="holders" data-label=${localize(labels.holder)}>
+      ${holders.length === 0 ? html`<p class="dim">${localize(strings.notHeld)}</p>` : nothing}
       ${capped(view, holders, (holder) => holderLine(view, holder, gone))}</div>
-    <div role="cell" class="expiry" data-label=${gone ? nothing : say(labels.expires)}>${gone || holders.length === 0 ? nothing : expiry(view, lock)}</div>
-    <div role="cell" class="waiters" data-label=${gone || waiters.length === 0 ? nothing : say(labels.waiting)}>${gone ? nothing : capped(view, waiters, (waiter) => waiterLine(view, waiter))}</div>
+    <div role="cell" class="expiry" data-label=${gone ? nothing : localize(labels.expires)}>${gone || holders.length === 0 ? nothing : expiry(view, lock)}</div>
+    <div role="cell" class="waiters" data-label=${gone || waiters.length === 0 ? nothing : localize(labels.waiting)}>${gone ? nothing : capped(view, waiters, (waiter) => waiterLine(view, waiter))}</div>
   </div>`;
 }
 
-function capped<T>({ say }: SessionView, actors: readonly T[], draw: (actor: T) => TemplateResult): TemplateResult {
+function capped<T>(
+  { localize }: SessionView,
+  actors: readonly T[],
+  draw: (actor: T) => TemplateResult,
+): TemplateResult {
   const rest = actors.length - actorsPerCell;
-  return html`${actors.slice(0, actorsPerCell).map(draw)}${rest > 0 ? html`<p class="note">${say(strings.andMore(rest))}</p>` : nothing}`;
+  return html`${actors.slice(0, actorsPerCell).map(draw)}${rest > 0 ? html`<p class="note">${localize(strings.andMore(rest))}</p>` : nothing}`;
 }
 
 function holderLine(view: SessionView, holder: Holder, gone: boolean): TemplateResult {
   const { client, since, sinceFirstSeen, count = 1, shared, line } = holder;
   const isDisconnected = view.moment.clients.some(({ id, connections }) => id === client && connections === 0);
   const held = gone ? strings.finished : (sinceFirstSeen ? strings.heldAtLeast : strings.heldFor)(elapsed(view, since));
-  return html`<p>${actorName(view, holder)} <span class="quantity">${view.say(held)}</span></p>
+  return html`<p>${actorName(view, holder)} <span class="quantity">${view.localize(held)}</span></p>
     <p>${sourceLink(view, line)} ${count > 1 ? tag(view, strings.holdCount(count)) : nothing} ${shared ? tag(view, strings.shared) : nothing}
       ${isDisconnected && !gone ? tag(view, labels.disconnected, 'warn') : nothing}</p>`;
 }
@@ -93,10 +99,10 @@ function waiterLine(view: SessionView, waiter: Waiter): TemplateResult {
 }
 
 function expiry(view: SessionView, lock: LockRecord): TemplateResult {
-  const { say, playback } = view;
+  const { localize, playback } = view;
   const { lease, renewals } = lock;
   const left = lease && Math.min(1, Math.max(0, (lease.until - playback.at) / Math.max(1, lease.until - lease.from)));
-  return html`<p class=${lock.expiry === 'never' ? 'bad-words' : ''}>${say(expiryText(lock, playback.at, durationFormat(view)))}</p>
+  return html`<p class=${lock.expiry === 'never' ? 'bad-words' : ''}>${localize(expiryText(lock, playback.at, durationFormat(view)))}</p>
     ${left === undefined ? nothing : html`<svg class="lease ${left < 0.2 ? 'low' : ''}" aria-hidden="true"><rect width="${Math.round(left * 100)}%" height="100%"></rect></svg>`}
-    ${renewals > 0 ? html`<p class="note">${say(renewalsText(renewals))}</p>` : nothing}`;
+    ${renewals > 0 ? html`<p class="note">${localize(renewalsText(renewals))}</p>` : nothing}`;
 }

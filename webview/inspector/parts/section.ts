@@ -19,15 +19,15 @@ interface Section {
 }
 
 export function section(
-  { preferences, say, change }: SessionView,
+  { preferences, localize, change }: SessionView,
   { id, title, count, empty, tools, body }: Section,
 ): TemplateResult {
   const isOpen = !preferences.collapsed.has(id);
-  const summary = count === 0 && empty ? say(preferences.query ? strings.noMatches : empty) : count;
+  const summary = count === 0 && empty ? localize(preferences.query ? strings.noMatches : empty) : count;
   return html`<section class="card" data-section=${id}><div>
     <div class="section-head">
       <h2><button class="fold" aria-expanded=${isOpen} @click=${() => change(() => toggle(preferences.collapsed, id))}>${icons.fold}<span
-        class="card-title">${say(title)}</span> <span class="card-now">${summary}</span></button></h2>
+        class="card-title">${localize(title)}</span> <span class="card-now">${summary}</span></button></h2>
       ${isOpen ? tools : nothing}
     </div>
     ${isOpen ? body() : nothing}
@@ -50,8 +50,8 @@ export function list<T extends { readonly id: string }>(
 
 export function overflow(view: SessionView, id: string, shown: number, total: number): Content {
   if (shown >= total) return nothing;
-  const { preferences, say, change } = view;
+  const { preferences, localize, change } = view;
   const run = (): void => change(() => preferences.showMore(id));
-  return html`<p class="note overflow">${say(strings.shownOf(shown, total))}
-    ${preferences.limitOf(id) < maximumRows ? button(view, { action: 'more', label: strings.showMore, isLink: true, run }) : say(strings.useFilter)}</p>`;
+  return html`<p class="note overflow">${localize(strings.shownOf(shown, total))}
+    ${preferences.limitOf(id) < maximumRows ? button(view, { action: 'more', label: strings.showMore, isLink: true, run }) : localize(strings.useFilter)}</p>`;
 }

@@ -13,7 +13,7 @@ import { faultButton, offersFaults } from './elements.ts';
 const dotStyles = { connected: 'ready', connecting: 'starting', reconnecting: 'failed' } as const;
 
 export function serverList(view: SessionView): TemplateResult {
-  const { say } = view;
+  const { localize } = view;
   return html`<ul class="servers">${view.playback.source.latest.servers.map(({ id, state, version, address }) => {
     const restart = faultButton(
       view,
@@ -21,8 +21,8 @@ export function serverList(view: SessionView): TemplateResult {
       { label: faultTable.restart.server.buttons(serverName(id))[0], icon: icons.restart },
     );
     return html`<li class=${dotStyles[state]} data-server=${id} data-state=${state} title=${address}>
-      <i class="state-dot" role="img" aria-label=${say(serverStates[state])}></i><b>${serverName(id)}</b>
-      <span class="dim">${state === 'connected' ? version : say(serverStates[state])} ${view.status.mode === 'attach' && address ? `· ${address}` : ''}</span>
+      <i class="state-dot" role="img" aria-label=${localize(serverStates[state])}></i><b>${serverName(id)}</b>
+      <span class="dim">${state === 'connected' ? version : localize(serverStates[state])} ${view.status.mode === 'attach' && address ? `· ${address}` : ''}</span>
       ${offersFaults(view) ? html`<span data-restart=${id}>${restart}</span>` : nothing}
     </li>`;
   })}</ul>`;
@@ -35,29 +35,29 @@ export function serverList(view: SessionView): TemplateResult {
 const isUrgent = ({ code }: ServerRecord['limitations'][number]): boolean =>
   /overload|detail|unreadable|privilege|truncated|tls-unverified/.test(code);
 
-export function serverNotices({ say, moment }: SessionView): TemplateResult {
+export function serverNotices({ localize, moment }: SessionView): TemplateResult {
   const limitations = moment.servers.flatMap(({ id, limitations: all }) =>
     all.map((one) => ({ ...one, server: serverName(id) })),
   );
   const routine = [
     ...Map.groupBy(
       limitations.filter((one) => !isUrgent(one)),
-      ({ text }) => say(text),
+      ({ text }) => localize(text),
     ),
   ];
   return html`<section><div>
     <div role="alert">
       ${moment.servers.map(({ id, error }) =>
         error
-          ? html`<p class="notice severe"><b>${serverName(id)}</b> · ${say(error.text)} ${error.next ? say(error.next) : nothing}</p>`
+          ? html`<p class="notice severe"><b>${serverName(id)}</b> · ${localize(error.text)} ${error.next ? localize(error.next) : nothing}</p>`
           : nothing,
       )}
-      ${limitations.filter(isUrgent).map(({ server, code, text }) => html`<p class="notice caution" data-limitation=${code}><b>${server}</b> · ${say(text)}</p>`)}
+      ${limitations.filter(isUrgent).map(({ server, code, text }) => html`<p class="notice caution" data-limitation=${code}><b>${server}</b> · ${localize(text)}</p>`)}
     </div>
     ${
       routine.length === 0
         ? nothing
-        : html`<details class="note"><summary>${say(strings.limitations)} (${routine.length})</summary>
+        : html`<details class="note"><summary>${localize(strings.limitations)} (${routine.length})</summary>
       ${routine.map(([sentence, same]) => html`<p data-limitation=${same[0]?.code}><b>${same.map(({ server }) => server).join(', ')}</b> · ${sentence}</p>`)}</details>`
     }
   </div></section>`;

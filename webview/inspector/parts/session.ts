@@ -30,7 +30,7 @@ export function sessionBody(view: SessionView, placeholder?: TemplateResult): Te
 }
 
 function toolbar(view: SessionView): TemplateResult {
-  const { playback, preferences, say, post, change, isLive } = view;
+  const { playback, preferences, localize, post, change, isLive } = view;
   const isRunning = view.status.phase === 'live';
   const time = clockTime(playback.recording.header, playback.at);
   const pause = (): void => change(() => (playback.isPaused ? playback.resume() : playback.pause()));
@@ -39,8 +39,8 @@ function toolbar(view: SessionView): TemplateResult {
   const filter = (event: Event): void => change(() => preferences.filter((event.target as HTMLInputElement).value));
   return html`<div class="toolbar ${isLive ? 'ready' : isRunning ? 'paused' : ''}">
     ${isRunning ? button(view, { action: 'pause', label: isLive ? strings.pause : strings.resume, hint: strings.pauseHint, run: pause }) : nothing}
-    <span class="position"><i class="state-dot"></i>${say(isLive ? strings.live : isRunning ? strings.pausedAt(time) : strings.showing(time))}</span>
-    <input type="search" aria-label=${say(strings.filter)} placeholder=${say(strings.filter)} .value=${live(preferences.query)} @input=${filter}>
+    <span class="position"><i class="state-dot"></i>${localize(isLive ? strings.live : isRunning ? strings.pausedAt(time) : strings.showing(time))}</span>
+    <input type="search" aria-label=${localize(strings.filter)} placeholder=${localize(strings.filter)} .value=${live(preferences.query)} @input=${filter}>
     ${post ? button(view, { action: 'share', label: strings.share, run: share }) : nothing}
   </div>`;
 }

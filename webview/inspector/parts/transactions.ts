@@ -34,13 +34,13 @@ export function statementText(sql: string): TemplateResult {
 }
 
 function transactionRow(view: SessionView, { item, gone }: Row<TransactionRecord>): TemplateResult {
-  const { say, playback, preferences } = view;
+  const { localize, playback, preferences } = view;
   const { id, state, server, session, tables, statements } = item;
   const last = statements.at(-1);
   const facts = [
     serverName(server),
-    session && `${say(strings.session)} ${session}`,
-    tables.length > 0 && say(strings.locksOn(tables)),
+    session && `${localize(strings.session)} ${session}`,
+    tables.length > 0 && localize(strings.locksOn(tables)),
   ];
   const all = (): TemplateResult =>
     html`<ol class="steps">${statements.map(
@@ -48,8 +48,8 @@ function transactionRow(view: SessionView, { item, gone }: Row<TransactionRecord
         html`<li><span class="clock">${clockTime(playback.recording.header, time)}</span><span><span class="mono">${sql}</span> ${sourceLink(view, line)}</span></li>`,
     )}</ol>`;
   return html`<li class="timed ${gone ? 'gone' : ''}" data-row=${id} data-transaction=${gone ? nothing : id} data-state=${gone ? nothing : state}>
-    <span class="quantity">${gone ? '' : say(strings.openFor(elapsed(view, item.since)))}</span>
-    <p>${transactionOwner(view, item)} <b class="state">${say(gone ? strings.finished : transactionText(item))}</b> ${staleTag(view, server)}</p>
+    <span class="quantity">${gone ? '' : localize(strings.openFor(elapsed(view, item.since)))}</span>
+    <p>${transactionOwner(view, item)} <b class="state">${localize(gone ? strings.finished : transactionText(item))}</b> ${staleTag(view, server)}</p>
       <p class="link-row">${last ? detailsButton(view, id, strings.statements(statements.length)) : nothing} ${sourceLink(view, last?.line ?? item.line)}
         <span class="dim">${facts.filter(Boolean).join(' · ')}</span></p>
       ${preferences.expanded.has(id) ? all() : last ? statementText(last.sql) : nothing}

@@ -57,10 +57,10 @@ function partyRow(view: SessionView, { node, depth }: Entry): TemplateResult {
   const statement = party.role === 'transaction' ? party.actor.statements.at(-1) : undefined;
   return html`<li class="timed depth-${Math.min(depth, 4)}" data-party=${party.id} data-depth=${depth} aria-level=${depth + 1}>
     <span class="quantity">${elapsed(view, stateSince(party))}</span>
-    <p>${ownerOf(view, party)} ${view.say(partyText(party))}
+    <p>${ownerOf(view, party)} ${view.localize(partyText(party))}
         ${inCycle ? tag(view, labels.cycle, 'bad-words') : depth === 0 ? rootTag : nothing}
         ${inferredTag(view, inferred)} ${staleTag(view, serverOf(party))} ${sourceLink(view, statement?.line ?? party.actor.line)}</p>
       ${statement ? statementText(statement.sql) : nothing}
-      ${edge && (depth === 0 || depth > 4) ? html`<p class="note">${view.say(strings.blockedBy)} ${ownerOf(view, edge.to)}</p>` : nothing}
+      ${edge && (depth === 0 || depth > 4) ? html`<p class="note">${view.localize(strings.blockedBy)} ${ownerOf(view, edge.to)}</p>` : nothing}
   </li>`;
 }

@@ -29,7 +29,7 @@ export function warningsSection(view: SessionView): TemplateResult {
 }
 
 function warningRow(view: SessionView, warning: WarningRecord): TemplateResult {
-  const { say, post, playback, preferences, change } = view;
+  const { localize, post, playback, preferences, change } = view;
   const { id, name, count, time } = warning;
   const isDiscarded = time < playback.recording.from;
   const dismiss = (): void => {
@@ -38,11 +38,11 @@ function warningRow(view: SessionView, warning: WarningRecord): TemplateResult {
   };
   return html`<li class="notice caution warning" data-row=${id} data-warning=${name}>
     <div class="warning-head">${icons.warning}
-      <p><b>${say(warningTitles[name])}</b> ${count > 1 ? tag(view, strings.times(count)) : nothing} ${inferredTag(view, warning.inferred)}
+      <p><b>${localize(warningTitles[name])}</b> ${count > 1 ? tag(view, strings.times(count)) : nothing} ${inferredTag(view, warning.inferred)}
         <span class="note quantity">${clockTime(playback.recording.header, time, false)}</span></p>
       ${button(view, { action: 'dismiss', label: strings.dismiss, icon: icons.cross, run: dismiss })}
     </div>
-    <p>${say(warning.message)}</p>
+    <p>${localize(warning.message)}</p>
     <p class="link-row">${sourceLink(view, warning.line)} ${detailsButton(view, id, strings.evidence)}
       ${button(view, { action: 'show', label: strings.showOnTimeline, isLink: true, disabled: isDiscarded, hint: isDiscarded ? strings.discardedHint : undefined, run: () => showOnTimeline(view, warning) })}
       ${post ? button(view, { action: 'learn', label: strings.learn, isLink: true, run: () => post({ type: 'learn', warning: name }) }) : nothing}</p>
@@ -52,7 +52,7 @@ function warningRow(view: SessionView, warning: WarningRecord): TemplateResult {
 
 function evidenceRow(view: SessionView, { time, text, detail, line }: Evidence): TemplateResult {
   return html`<li><span class="clock">${clockTime(view.playback.recording.header, time)}</span>
-    <span>${view.say(text)} ${detail ? html`<code>${detail}</code>` : nothing} ${sourceLink(view, line)}</span></li>`;
+    <span>${view.localize(text)} ${detail ? html`<code>${detail}</code>` : nothing} ${sourceLink(view, line)}</span></li>`;
 }
 
 function showOnTimeline({ change, playback, preferences }: SessionView, warning: WarningRecord): void {

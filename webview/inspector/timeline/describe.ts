@@ -10,43 +10,45 @@ import type { Span } from '../model/spans.ts';
 import { strings } from '../strings.ts';
 import type { Lane } from './lanes.ts';
 
-export function laneText({ say }: SessionView, { group, members, spans }: Lane): string {
-  if (members > 1) return say(group === 'lock' ? strings.otherLocks(members) : strings.otherSessions(members));
+export function laneText({ localize }: SessionView, { group, members, spans }: Lane): string {
+  if (members > 1) return localize(group === 'lock' ? strings.otherLocks(members) : strings.otherSessions(members));
   const subject = spans.at(-1)?.subject;
   if (subject?.group === 'lock') {
     const { kind, name } = subject.record;
-    return kind === 'advisory' ? `${say(lockKinds.advisory)} ${name}` : name;
+    return kind === 'advisory' ? `${localize(lockKinds.advisory)} ${name}` : name;
   }
-  if (subject?.group !== 'transaction') return say(group === 'fault' ? strings.faults : labels.warnings);
+  if (subject?.group !== 'transaction') return localize(group === 'fault' ? strings.faults : labels.warnings);
   const { gid, server, session = '' } = subject.record;
   return gid ?? `${serverName(server)} ${session}`;
 }
 
-export function barText({ say }: SessionView, { subject, client }: Span): string {
+export function barText({ localize }: SessionView, { subject, client }: Span): string {
   if (subject.group !== 'fault') return client ?? '';
   const { fault, target } = subject.record;
   // When a lock is forced to expire, the fault's target is the lock ID. Strip the ID's server and database prefix.
   const name = fault === 'kill' ? target.split('/').slice(2).join('/') : target;
-  return `${say(faults[fault].inspector?.label ?? strings.fault)} · ${name}`;
+  return `${localize(faults[fault].inspector?.label ?? strings.fault)} · ${name}`;
 }
 
 export function spanText(view: SessionView, span: Span): string {
-  const { say, playback } = view;
+  const { localize, playback } = view;
   const { kind, subject, cause } = span;
-  if (subject.group === 'warning') return `${say(warningTitles[subject.record.name])} · ${subject.record.subject}`;
+  if (subject.group === 'warning') return `${localize(warningTitles[subject.record.name])} · ${subject.record.subject}`;
   const length = formatDuration(Math.min(span.to, playback.end) - span.from);
   if (subject.group === 'fault')
     return span.to > span.from ? `${barText(view, span)} · ${length}` : barText(view, span);
-  const client = span.client ?? say(labels.unknownClient);
+  const client = span.client ?? localize(labels.unknownClient);
   const name =
     subject.group === 'lock'
       ? subject.record.name
       : subject.record.waitingFor?.name || serverName(subject.record.server);
-  if (kind === 'renewal') return say(strings.renewedBy(client, name));
-  if (kind === 'wait') return say(strings.waitedBy(client, name, length));
-  const summary = say(kind === 'hold' ? strings.heldBy(client, name, length) : strings.transactionOf(client, length));
+  if (kind === 'renewal') return localize(strings.renewedBy(client, name));
+  if (kind === 'wait') return localize(strings.waitedBy(client, name, length));
+  const summary = localize(
+    kind === 'hold' ? strings.heldBy(client, name, length) : strings.transactionOf(client, length),
+  );
   // Omit the cause if it is 'acquired'. That value only means that another client acquired the lock, and does not
   // explain how the previous holder lost it.
   const isKnown = Object.hasOwn(changeCauses, cause) && cause !== 'seen' && cause !== 'acquired';
-  return isKnown ? `${summary} · ${say(changeCauses[cause as ChangeCause])}` : summary;
+  return isKnown ? `${summary} · ${localize(changeCauses[cause as ChangeCause])}` : summary;
 }

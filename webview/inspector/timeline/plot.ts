@@ -27,14 +27,14 @@ function currentLanes({ playback, preferences, isLive }: SessionView, scale: Sca
 }
 
 export function plot(view: SessionView): TemplateResult {
-  const { playback, say, width, isLive } = view;
+  const { playback, localize, width, isLive } = view;
   const { at, recording, selected } = playback;
   const scale = currentScale(view);
   const lanes = currentLanes(view, scale);
   const plotBottom = plotTop + Math.max(lanes.length, 2) * laneHeight;
   const layout = { axis: 13, plotBottom, track: plotBottom + 10 };
   const time = clockTime(recording.header, at);
-  const label = isLive ? say(strings.live) : time;
+  const label = isLive ? localize(strings.live) : time;
   const covered = playheadBox(scale, at, label);
   const anchorOf = (tick: Tick, x: number): string | undefined => {
     const half = tick.label.length * 3.3 + 4;
@@ -45,16 +45,16 @@ export function plot(view: SessionView): TemplateResult {
   // Keep the slider's value constant in the live view, because a screen reader would announce every change.
   const spoken = selected ? `${time}, ${spanText(view, selected)}` : label;
   const position = isLive ? 100 : (100 * (at - recording.from)) / Math.max(1, playback.end - recording.from);
-  return html`<svg class="timeline" width=${width} height=${layout.track + 10} role="group" aria-label=${say(strings.timeline)}
+  return html`<svg class="timeline" width=${width} height=${layout.track + 10} role="group" aria-label=${localize(strings.timeline)}
     @pointerdown=${(event: PointerEvent) => pointerDown(event, view)} @wheel=${(event: WheelEvent) => wheel(event, view)}>
     ${timeAxis(scale, layout, clockTicks(view, scale), anchorOf)}
     <g aria-hidden="true">
       ${discarded(view, scale, plotBottom)}
       ${lanes.map((lane, i) => drawLane(view, scale, lane, plotTop + i * laneHeight))}
       ${playhead(scale, layout, at, label, isLive)}
-      ${lanes.length > 0 ? nothing : svg`<text class="caption" x=${width / 2} y=${plotTop + laneHeight} text-anchor="middle">${say(strings.emptyRange)}</text>`}
+      ${lanes.length > 0 ? nothing : svg`<text class="caption" x=${width / 2} y=${plotTop + laneHeight} text-anchor="middle">${localize(strings.emptyRange)}</text>`}
     </g>
-    <g class="scrubber" role="slider" tabindex="0" aria-label=${say(strings.playhead)} aria-valuenow=${Math.round(position)}
+    <g class="scrubber" role="slider" tabindex="0" aria-label=${localize(strings.playhead)} aria-valuenow=${Math.round(position)}
       aria-valuetext=${spoken} @keydown=${(event: KeyboardEvent) => keyDown(event, view)}>
       ${track(scale, layout.track, scale.x(at))}<circle class="knob" cx=${scale.x(at)} cy=${layout.track} r="6"></circle>
     </g>
@@ -73,11 +73,15 @@ function clockTicks({ playback }: SessionView, scale: Scale): Tick[] {
   return ticks;
 }
 
-function discarded({ playback, say }: SessionView, scale: Scale, bottom: number): SVGTemplateResult | typeof nothing {
+function discarded(
+  { playback, localize }: SessionView,
+  scale: Scale,
+  bottom: number,
+): SVGTemplateResult | typeof nothing {
   const width = scale.x(playback.recording.from) - scale.left;
   if (width < 1) return nothing;
   return svg`<path class="discarded" d=${box(scale.left, plotTop, width, bottom - plotTop)}></path>
-    <text class="caption" x=${scale.left + 4} y=${plotTop + laneHeight}>${width > 70 ? say(strings.discarded) : ''}</text>`;
+    <text class="caption" x=${scale.left + 4} y=${plotTop + laneHeight}>${width > 70 ? localize(strings.discarded) : ''}</text>`;
 }
 
 function pointerDown(event: PointerEvent, view: SessionView): void {

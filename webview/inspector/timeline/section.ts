@@ -23,7 +23,7 @@ const legend: readonly (readonly [label: Text, style: string, path: string])[] =
 ];
 
 export function timelineSection(view: SessionView): TemplateResult {
-  const { playback, preferences, say, change } = view;
+  const { playback, preferences, localize, change } = view;
   const { selected } = playback;
   const control = (action: string, label: Text, icon: TemplateResult, run: () => void): TemplateResult =>
     button(view, { action, label, icon, run: () => change(run) });
@@ -38,10 +38,10 @@ export function timelineSection(view: SessionView): TemplateResult {
       control('fit', strings.fit, icons.fit, () => playback.fit()),
     ],
     body: () => html`${plot(view)}
-      <p class="selection">${selected ? html`<b>${spanText(view, selected)}</b> ${sourceLink(view, selected.line)}` : html`<span class="dim">${say(strings.timelineHint)}</span>`}</p>
+      <p class="selection">${selected ? html`<b>${spanText(view, selected)}</b> ${sourceLink(view, selected.line)}` : html`<span class="dim">${localize(strings.timelineHint)}</span>`}</p>
       <ul class="legend">${legend.map(
         ([label, style, path]) =>
-          html`<li><svg width="16" height="12" aria-hidden="true"><path class=${style} d=${path}></path></svg>${say(label)}</li>`,
+          html`<li><svg width="16" height="12" aria-hidden="true"><path class=${style} d=${path}></path></svg>${localize(label)}</li>`,
       )}</ul>`,
   });
 }

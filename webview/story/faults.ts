@@ -2,9 +2,9 @@
 
 import { faultBehavior } from '../../src/common/protocol/faults.ts';
 import { serverName } from '../../src/common/protocol/server-kinds.ts';
+import { type Language, type Text, text } from '../../src/common/protocol/text.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan } from '../model/run-types.ts';
-import { lockStrings } from './lock-strings.ts';
 import { type StoryEvent, weights } from './story-event.ts';
 
 /** Similar faults that start within this many nanoseconds are merged into one step. */
@@ -21,38 +21,34 @@ export function faultEvents(model: RunModel): StoryEvent[] {
     if (group) group.push(fault);
     else groups.push([fault]);
   }
-  const back = model.clients.flatMap(({ process, deaths }) =>
-    deaths.map(
-      ({ back }): StoryEvent => ({
-        time: back,
-        weight: weights.helps + 0.5,
-        who: [process],
-        fault: `back ${process}`,
-        describe: (t) => t.isBack(process),
-      }),
-    ),
-  );
-  const recoveries = groups.flatMap((group) => recoveryBeats(model, group));
-  return [...groups.map((group) => beatOf(model, group)), ...back, ...rejoinBeats(model), ...recoveries];
+  const recoveries = groups.flatMap((group) => recoverySteps(model, group));
+  return [...groups.map((group) => faultStep(model, group)), ...rejoinSteps(model), ...recoveries];
 }
 
 /** Returns a step for servers that were down, if a client later acquires a lock after they have restarted. */
-function recoveryBeats(model: RunModel, group: readonly FaultSpan[]): StoryEvent[] {
+function recoverySteps(model: RunModel, group: readonly FaultSpan[]): StoryEvent[] {
   if (!group.every(({ kind, target }) => kind === 'kill' && model.service(target))) return [];
   const who = group.map(({ target }) => target);
-  const time = Math.max(...group.map(({ to = Number.POSITIVE_INFINITY }) => to));
+  const time = Math.max(...group.map(({ to }) => to));
   if (!model.clients.some(({ holds }) => holds.some(({ from }) => from > time))) return [];
-  return [{ time, weight: weights.next, who, describe: (t) => t.say(lockStrings.areBack(t.join(who), who.length)) }];
+  const { en, 'zh-cn': zh } = joinNames(who);
+  const label = text(`${en} ${who.length > 1 ? 'are' : 'is'} back up`, `${zh} 重新上线`);
+  return [{ time, weight: weights.context, who, label }];
 }
 
 /** Returns a step for each partitioned server that receives requests after the partition heals. */
-function rejoinBeats({ faults, operations }: RunModel): StoryEvent[] {
-  return faults.flatMap(({ kind, target, to }): StoryEvent[] => {
-    if (kind !== 'cut' || to === undefined) return [];
-    const isAsked = [...operations.values()].some(({ service, from, line }) => service === target && from > to && line);
-    return isAsked ? [{ time: to, weight: weights.next, who: [target], describe: (t) => t.rejoins(target) }] : [];
+function rejoinSteps({ faults, commands }: RunModel): StoryEvent[] {
+  return faults.flatMap(({ kind, target, to }) => {
+    const isUsed =
+      kind === 'cut' && commands.some(({ service, from, line }) => service === target && from > to && line);
+    const label = text(`${target} reconnects to the other servers`, `${target} 和其他节点恢复了连接`);
+    return isUsed ? { time: to, weight: weights.context, who: [target], label } : [];
   });
 }
+
+/** Joins names as 'A, B and C'. */
+const joinNames = (names: readonly string[]): Text =>
+  text([names.slice(0, -1).join(', '), names.at(-1)].filter(Boolean).join(' and '), names.join('、'));
 
 /** A kill and a promotion are treated as one failover if the promotion follows within this many nanoseconds. */
 const succession = 5e9;
@@ -69,7 +65,7 @@ function isPrelude({ kind, target, from, to }: FaultSpan, faults: readonly Fault
   }
   const ends =
     kind === 'stop' ? ['kill', 'freeze'] : kind === 'hold' || kind === 'cut' ? ['sever', 'restart-empty'] : [];
-  const until = (to ?? Number.POSITIVE_INFINITY) + 50e6;
+  const until = to + 50e6;
   return faults.some(
     (other) => ends.includes(other.kind) && other.target === target && other.from >= from && other.from <= until,
   );
@@ -80,7 +76,7 @@ const briefStop = 100e6;
 
 /** Returns whether a process was briefly stopped at a crash point only so that the engine could inject a link fault. */
 function isLinkFaultSetup({ kind, target, from, to }: FaultSpan, faults: readonly FaultSpan[]): boolean {
-  if (kind !== 'stop' || to === undefined || to - from > briefStop) return false;
+  if (kind !== 'stop' || to - from > briefStop) return false;
   const isItsLink = (link: string): boolean => link !== target && link.split('>').includes(target);
   return faults.some((other) => isItsLink(other.target) && other.from >= from && other.from <= to);
 }
@@ -89,7 +85,7 @@ function isLinkFaultSetup({ kind, target, from, to }: FaultSpan, faults: readonl
 function isRepeat({ kind, target, from }: FaultSpan, faults: readonly FaultSpan[]): boolean {
   if (kind !== 'sever') return false;
   const before = faults.filter((other) => other.target === target && other.from < from);
-  const cut = before.find((other) => other.kind === 'cut' && (other.to ?? from) >= from);
+  const cut = before.find((other) => other.kind === 'cut' && other.to >= from);
   return cut !== undefined && before.some((other) => other.kind === 'sever' && other.from >= cut.from);
 }
 
@@ -100,27 +96,26 @@ function isAlike(model: RunModel, a: FaultSpan, b: FaultSpan): boolean {
   return a.kind === b.kind && a.error === b.error && a.target !== b.target && b.from - a.from < mergeWindow && alike;
 }
 
-function beatOf(model: RunModel, group: readonly FaultSpan[]): StoryEvent {
+function faultStep(model: RunModel, group: readonly FaultSpan[]): StoryEvent {
   const [{ kind, target, from, error, length }] = group as readonly [FaultSpan, ...FaultSpan[]];
   const targets = [...new Set(group.map((fault) => fault.target))];
   const [sender = '', receiver] = target.split('>');
   const targetKind = receiver !== undefined ? 'link' : model.client(target) ? 'client' : 'server';
   const { describe, mild } = faultBehavior(kind === 'pause' ? 'freeze' : kind, targetKind);
-  const { deaths = [], exit } = (kind === 'kill' && model.client(target)) || {};
-  const death = deaths.find(({ time }) => time >= from) ?? exit;
+  const who = joinNames(targetKind === 'server' ? targets.map(serverName) : [sender]);
+  const to = joinNames(targets.map((link) => serverName(link.split('>')[1] ?? '')));
+  const labelIn = (language: Language): string =>
+    describe({ who: who[language], to: to[language], many: targets.length > 1, error, length })[language];
+  const breakpoint = text(`${target} pauses at a breakpoint`, `${target} 停在断点处`);
+  const death = kind === 'kill' ? model.client(target)?.exit : undefined;
   // Give client faults a higher weight than other faults, because a freeze or crash explains a client's delay.
-  const weight = mild ? weights.next : targetKind === 'client' ? weights.fault + 0.5 : weights.fault;
+  const weight = mild ? weights.context : targetKind === 'client' ? weights.fault + 0.5 : weights.fault;
   return {
     time: from,
     seen: Math.max(...group.map((fault) => fault.from), death?.time ?? 0),
     weight,
     who: kind === 'time-skip' ? [] : [...new Set(targets.flatMap((one) => one.split('>')))],
     fault: `${kind} ${targets.join()}`,
-    describe: (t) => {
-      if (kind === 'pause' && target === model.header.debugged) return t.atBreakpoint(target);
-      const who = targetKind === 'server' ? t.join(targets.map(serverName)) : sender;
-      const to = t.join(targets.map((link) => serverName(link.split('>')[1] ?? '')));
-      return t.say(describe({ who, to, many: targets.length > 1, error, length }));
-    },
+    label: kind === 'pause' && target === model.header.debugged ? breakpoint : text(labelIn('en'), labelIn('zh-cn')),
   };
 }

@@ -1,12 +1,12 @@
 /** Gives a step to each event that a lock run's summary cites. */
 import type { HistoryEvent, ServerState } from '../../src/common/protocol/history.ts';
-import { isDatabase, serverName } from '../../src/common/protocol/server-kinds.ts';
-import type { Text } from '../../src/common/protocol/text.ts';
+import { isDatabase } from '../../src/common/protocol/server-kinds.ts';
+import { type Text, text } from '../../src/common/protocol/text.ts';
 import { commandName } from '../model/format.ts';
 import { setsWatch } from '../model/lock-effects.ts';
 import type { RunModel } from '../model/run-model.ts';
-import { lockStrings } from './lock-strings.ts';
-import { type StoryEvent, weights } from './story-event.ts';
+import { describeCommand, rechecks, requests } from './lock-calls.ts';
+import { callStep, type StoryEvent, weights } from './story-event.ts';
 
 /** Raises the weight of the steps that describe the cited events, and adds the steps that are missing. */
 export function withCitedEvents(model: RunModel, steps: readonly StoryEvent[]): StoryEvent[] {
@@ -21,14 +21,9 @@ export function withCitedEvents(model: RunModel, steps: readonly StoryEvent[]): 
     const step = stepFor(model, [...all], event);
     if (!step) continue;
     all.delete(step);
-    if (event.index === summary?.decisive)
-      all.add({
-        ...step,
-        time: Math.min(step.time, event.time),
-        seen: Math.max(event.time, step.seen ?? 0),
-        weight: Math.max(step.weight, decisiveWeight),
-      });
-    else all.add({ ...step, weight: Math.max(step.weight, weights.follows + 0.6) });
+    const isDecisive = event.index === summary?.decisive;
+    const times = isDecisive && { time: Math.min(step.time, event.time), seen: Math.max(event.time, step.seen ?? 0) };
+    all.add({ ...step, ...times, weight: Math.max(step.weight, isDecisive ? decisiveWeight : weights.effect + 0.6) });
   }
   return [...all];
 }
@@ -39,22 +34,24 @@ function stepFor(model: RunModel, steps: readonly StoryEvent[], event: HistoryEv
   if (event.type === 'watch')
     return steps.find((one) => !one.ops && one.who.length > 1 && one.time <= time && time <= (one.seen ?? 0));
   if (event.type === 'state') return stateStep(model, event) ?? resultStep(steps, callBehind(model, event));
-  if (!('op' in event)) return undefined;
-  const { process, op, operation, service = '' } = event;
-  const common = { time, weight: weights.follows, who: [process] };
-  const call = model.operations.get(op);
-  if (event.type === 'invoke' && call?.to !== undefined) return { ...common, describe: (t) => t.asks(process) };
+  const call = 'op' in event && model.operations.get(event.op);
+  if (!call) return undefined;
+  const { process: who, op, name } = call;
+  if (event.type === 'invoke' && call.completion) return newStep(time, who, requests(who));
   const known = resultStep(steps, op);
   if (known) return known;
-  const step = (words: Text): StoryEvent => ({ ...newStep(time, process, words), ops: [op] });
-  if (event.type === 'invoke') return step(lockStrings.neverReturns(process, operation));
-  if (operation === 'work') return step(lockStrings.keepsWorking(process));
-  if (operation === 'redis.wait' && event.value === 0) return step(lockStrings.isUnreplicated(process));
-  if (model.verdict?.name === 'waited-for-itself' && event.type === 'ok') return step(lockStrings.retries(process));
-  if (event.type === 'ok' && call && setsWatch(call)) return { ...common, describe: (t) => t.looksAgain(process) };
-  if (event.type !== 'info' || !service) return undefined;
-  const command = `\`${commandName(operation)}\``;
-  return { ...common, describe: (t) => t.hearsNothing(process, command, serverName(service)) };
+  const step = (label: Text): StoryEvent => callStep(call, weights.effect, label);
+  if (!call.completion)
+    return step(text(`${who} calls \`${name}\`, which never returns`, `${who} 调用 \`${name}\`，一直没有返回`));
+  if (name === 'work') return step(text(`${who} keeps working`, `${who} 仍在继续工作`));
+  if (name === 'redis.wait' && call.reply === 0)
+    return step(text(`No replica acknowledges ${who}’s lock`, `没有从库确认 ${who} 的锁`));
+  if (model.verdict?.name === 'waited-for-itself' && event.type === 'ok')
+    return step(text(`${who} retries and keeps waiting for its own lock`, `${who} 重试后继续等待自己的锁`));
+  if (event.type === 'ok' && setsWatch(call)) return newStep(time, who, rechecks(who));
+  return event.type === 'info' && call.service
+    ? newStep(time, who, describeCommand(call, commandName(name)))
+    : undefined;
 }
 
 function resultStep(steps: readonly StoryEvent[], op: number | undefined): StoryEvent | undefined {
@@ -73,29 +70,31 @@ function callBehind(model: RunModel, { owner, service, time }: ServerState): num
 
 /** Describes a change that is not the result of a whole call: a deletion, a duplicate znode, a copy or a renewal. */
 function stateStep(model: RunModel, { time, service, key, owner, value, left }: ServerState): StoryEvent | undefined {
-  const earlier = model.events.filter(
-    (one): one is ServerState => one.type === 'state' && one.key === key && one.time < time,
-  );
-  const here = earlier.filter((one) => one.service === service);
+  const here = model.statesOf(key).filter((one) => one.service === service && one.time < time);
   const previous = here.at(-1)?.owner;
-  if (value === null) return previous ? newStep(time, previous, lockStrings.keyDeleted(previous, service)) : undefined;
-  if (!owner) return undefined;
-  if (model.verdict?.name === 'orphan-node') return newStep(time, owner, lockStrings.queuesAgain(owner));
+  const who = value === null ? previous : owner;
+  if (!who) return undefined;
+  const step = (label: Text): StoryEvent => newStep(time, who, label);
+  if (value === null)
+    return step(text(`${who}’s key is deleted from ${service}`, `${who} 的 key 从 ${service} 上删除`));
+  if (model.verdict?.name === 'orphan-node')
+    return step(text(`${who} creates a second znode behind its own`, `${who} 又建了一个节点，排在自己后面`));
   if (model.faults.some(({ kind, target, from }) => kind === 'promote' && target === service && from > time))
-    return newStep(time, owner, lockStrings.copied(owner, service));
-  const hold = model.client(owner)?.holds.findLast(({ from }) => from < time);
+    return step(text(`${who}’s lock is copied to ${service}`, `${who} 的锁复制到了 ${service}`));
+  const hold = model.client(who)?.holds.findLast(({ from }) => from < time);
   if (previous !== owner || left === null || !hold) return undefined;
   // The owner's first state is the grant. Any further change made before `acquire` returned is part of the grant.
   const sinceGrant = here.slice(here.findLastIndex((one) => one.owner !== owner) + 2);
   const renewals = sinceGrant.filter((one) => one.time >= hold.from && one.cause !== 'seen').length + 1;
   const first = here.at(-sinceGrant.length - 1);
-  const isExtended = first !== undefined && time + left > first.time + (first.left ?? 0) + minExtension;
-  return isExtended ? newStep(time, owner, lockStrings.renews(owner, renewals)) : undefined;
+  if (!first || time + left <= first.time + (first.left ?? 0) + minExtension) return undefined;
+  if (renewals === 1) return step(text(`${who} renews its lease`, `${who} 续期`));
+  return step(text(`${who} renews its lease (${renewals} times)`, `${who} 续期，共 ${renewals} 次`));
 }
 
 /** A lease that is extended by less than this many nanoseconds was set again by a retry, not renewed. */
 const minExtension = 200e6;
 
-function newStep(time: number, who: string, words: Text): StoryEvent {
-  return { time, weight: weights.follows, who: [who], describe: (t) => t.say(words) };
+function newStep(time: number, who: string, label: Text): StoryEvent {
+  return { time, weight: weights.effect, who: [who], label };
 }

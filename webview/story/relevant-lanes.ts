@@ -16,21 +16,21 @@ export interface LaneSelection {
 /** In a lock lab, all client lanes are shown if the number of clients does not exceed this limit. */
 const fewClients = 5;
 /**
- * Limits on the number of rows shown. `rows` is the overall limit, and `each` is the limit per server. `asked` is the
+ * Limits on the number of rows shown. `rows` is the overall limit, and `each` is the limit per server. `listed` is the
  * limit per entry in a scene's `look` list.
  */
-const most = { rows: 5, each: 2, asked: 4 } as const;
+const limits = { rows: 5, each: 2, listed: 4 } as const;
 /**
  * Maximum number of participants shown per step. For example, when many waiters wake up at once, showing all of their
  * lanes would add no information.
  */
-const mostAlike = 2;
+const maxParticipants = 2;
 
 /** Returns the lanes involved in the steps, or undefined if there are no steps or they involve every lane. */
 export const storyLanes = memoizeByRun((model): LaneSelection | undefined => {
-  const moments = storyOf(model);
-  if (moments.length === 0) return undefined;
-  const named = new Set(moments.flatMap(({ who }) => who.slice(0, mostAlike)));
+  const steps = storyOf(model);
+  if (steps.length === 0) return undefined;
+  const named = new Set(steps.flatMap(({ who }) => who.slice(0, maxParticipants)));
   const isSmall = !model.header.parts && model.clients.length <= fewClients;
   const clients = model.clients.filter(({ process }) => isSmall || named.has(process));
   const all = model.services.flatMap(({ keys }) => keys);
@@ -40,14 +40,14 @@ export const storyLanes = memoizeByRun((model): LaneSelection | undefined => {
 });
 
 /** Returns the lanes named in a scene's `look` list. */
-export function sceneLanes(model: RunModel, look: readonly string[]): LaneSelection {
-  const named = look.map((name) => name.split(/:(.*)/));
+export function sceneLanes(model: RunModel, lanes: readonly string[]): LaneSelection {
+  const named = lanes.map((name) => name.split(/:(.*)/));
   const rows = named.flatMap(([service = '', word = '']) =>
-    (model.service(service)?.keys ?? []).filter(({ key }) => key.includes(word)).slice(0, most.asked),
+    (model.service(service)?.keys ?? []).filter(({ key }) => key.includes(word)).slice(0, limits.listed),
   );
   const blockers = rows.filter(({ key }) => isWaitKey(key)).flatMap((wait) => blockersOf(model, wait));
   return {
-    clients: new Set(model.clients.filter(({ process }) => look.includes(process))),
+    clients: new Set(model.clients.filter(({ process }) => lanes.includes(process))),
     rows: new Set([...rows, ...blockers]),
     servers: new Set(named.flatMap(([service = '']) => model.service(service) ?? [])),
   };
@@ -68,10 +68,10 @@ function blockersOf(model: RunModel, { service, spans }: KeyLane): KeyLane[] {
  * 3. Rows that changed between the first and last steps.
  */
 function rowsOf(model: RunModel): KeyLane[] {
-  const moments = storyOf(model);
-  const [from, to] = [moments[0]?.time ?? 0, moments.at(-1)?.seen ?? 0];
+  const steps = storyOf(model);
+  const [from, to] = [steps[0]?.time ?? 0, steps.at(-1)?.seen ?? 0];
   const { interval } = model.verdict ?? {};
-  const topics = [...new Set(moments.map(({ about }) => about).filter(Boolean))];
+  const topics = [...new Set(steps.map(({ about }) => about).filter(Boolean))];
   const weigh = ({ key, spans }: KeyLane): number => {
     const isNamed = topics.some((topic) => key.includes(topic) || spans.some(({ value }) => value.includes(topic)));
     const changes = spans.flatMap(({ begin, end }) => (end ? [begin, end] : [begin]));
@@ -84,10 +84,10 @@ function rowsOf(model: RunModel): KeyLane[] {
       .map((lane) => ({ lane, weight: weigh(lane) }))
       .filter(({ weight }) => weight > 0)
       .sort((a, b) => b.weight - a.weight)
-      .slice(0, most.each),
+      .slice(0, limits.each),
   );
   return chosen
     .sort((a, b) => b.weight - a.weight)
-    .slice(0, most.rows)
+    .slice(0, limits.rows)
     .map(({ lane }) => lane);
 }

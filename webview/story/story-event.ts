@@ -2,8 +2,8 @@
  * Defines the events that can appear in a run's list of steps. Each event has participants, a description and a weight.
  */
 import type { SourceLine } from '../../src/common/protocol/history.ts';
-import type { RunModel } from '../model/run-model.ts';
-import type { Operation } from '../model/run-types.ts';
+import type { Text } from '../../src/common/protocol/text.ts';
+import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import type { StoryStrings } from '../strings/strings.ts';
 
 export interface StoryEvent {
@@ -25,14 +25,15 @@ export interface StoryEvent {
   /** For a fault, its kind and targets. */
   readonly fault?: string;
   /** For an acquisition, the previous holder's `release` call, and a description to use if that call has no step. */
-  readonly handoff?: { readonly op: number; readonly describe: (t: StoryStrings) => string } | undefined;
-
-  readonly describe: (t: StoryStrings) => string;
+  readonly handoff?: { readonly op: number; readonly label: Text } | undefined;
+  /**
+   * A single clause of under 110 characters that names a process or server. Never use an operation name as a verb,
+   * because the code under test can choose any name.
+   */
+  readonly label: Text;
 }
 
-export interface StoryStep {
-  /** When the step happened, in nanoseconds. */
-  readonly time: number;
+export interface StoryStep extends Pick<StoryEvent, 'time' | 'who'> {
   /** The playhead time at which the step is shown, in nanoseconds. */
   readonly seen: number;
   /** Whether the verdict blames this step. */
@@ -40,24 +41,15 @@ export interface StoryStep {
   readonly line: SourceLine | undefined;
   /** The source line of the step's last command, if known. */
   readonly did: SourceLine | undefined;
-  /** The processes and servers involved. */
-  readonly who: readonly string[];
   /** The ID of the related order or request, or '' if there is none. */
   readonly about: string;
   readonly describe: (t: StoryStrings) => string;
 }
 
 /** Importance levels for candidate steps. */
-export const weights = { guilty: 10, proof: 9, fault: 8, follows: 7, next: 6, helps: 4, fills: 2 } as const;
+export const weights = { cause: 10, proof: 9, fault: 8, effect: 7, context: 6, filler: 2 } as const;
 
-/** Returns the commands and calls that an operation issued directly. */
-export function issuedBy(model: RunModel, op: number): Operation[] {
-  return [...model.operations.values()].filter(({ parent }) => parent === op);
-}
-
-/** Follows an operation's parents up to the top-level operation that the scene invoked. */
-export function rootOf(model: RunModel, operation: Operation): Operation {
-  let root = operation;
-  for (let next: Operation | undefined = root; next; next = model.operations.get(next.parent ?? -1)) root = next;
-  return root;
+/** Describes an operation. By default, the step is placed at the operation's end. */
+export function callStep(call: RunOperation, weight: number, label: Text, time = call.to ?? call.from): StoryEvent {
+  return { time, weight, who: [call.process], ops: [call.op], label };
 }

@@ -12,7 +12,9 @@ export const requests = (who: string): Text => text(`${who} requests the lock`, 
 export const rechecks = (who: string): Text =>
   text(`${who} wakes up, rechecks the queue and keeps waiting`, `${who} 被唤醒，重新检查队列后继续等待`);
 
-export function describeCommand({ process: who, service = '', outcome }: RunOperation, name: string): Text {
+export function describeOperation({ process: who, service, outcome }: RunOperation, name: string): Text {
+  if (name === 'work') return text(`${who} keeps working`, `${who} 仍在继续工作`);
+  if (!service) return text(`${who} calls \`${name}\``, `${who} 调用 \`${name}\``);
   const [command, to] = [`\`${name}\``, serverName(service)];
   if (outcome === 'info')
     return text(`${who} gets no response from ${to} to ${command}`, `${who} 没收到 ${to} 对 ${command} 的响应`);

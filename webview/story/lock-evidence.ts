@@ -5,7 +5,7 @@ import { type Text, text } from '../../src/common/protocol/text.ts';
 import { commandName } from '../model/format.ts';
 import { setsWatch } from '../model/lock-effects.ts';
 import type { RunModel } from '../model/run-model.ts';
-import { describeCommand, rechecks, requests } from './lock-calls.ts';
+import { describeOperation, rechecks, requests } from './lock-calls.ts';
 import { callStep, type StoryEvent, weights } from './story-event.ts';
 
 /** Raises the weight of the steps that describe the cited events, and adds the steps that are missing. */
@@ -43,14 +43,14 @@ function stepFor(model: RunModel, steps: readonly StoryEvent[], event: HistoryEv
   const step = (label: Text): StoryEvent => callStep(call, weights.effect, label);
   if (!call.completion)
     return step(text(`${who} calls \`${name}\`, which never returns`, `${who} 调用 \`${name}\`，一直没有返回`));
-  if (name === 'work') return step(text(`${who} keeps working`, `${who} 仍在继续工作`));
+  if (name === 'work') return step(describeOperation(call, name));
   if (name === 'redis.wait' && call.reply === 0)
     return step(text(`No replica acknowledges ${who}’s lock`, `没有从库确认 ${who} 的锁`));
   if (model.verdict?.name === 'waited-for-itself' && event.type === 'ok')
     return step(text(`${who} retries and keeps waiting for its own lock`, `${who} 重试后继续等待自己的锁`));
   if (event.type === 'ok' && setsWatch(call)) return newStep(time, who, rechecks(who));
   return event.type === 'info' && call.service
-    ? newStep(time, who, describeCommand(call, commandName(name)))
+    ? newStep(time, who, describeOperation(call, commandName(name)))
     : undefined;
 }
 

@@ -13,7 +13,7 @@ import { isLockRun } from '../model/lock-effects.ts';
 import { memoizeByRun } from '../model/memoize.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { faultEvents } from './faults.ts';
-import { describeCommand } from './lock-calls.ts';
+import { describeOperation } from './lock-calls.ts';
 import { lockEvents } from './locks.ts';
 import { sequenceSteps } from './sequence-steps.ts';
 import { callStep, type StoryEvent, type StoryStep, weights } from './story-event.ts';
@@ -157,7 +157,10 @@ function blamedStep(
 }
 
 function commandStep(command: RunOperation): StoryEvent {
-  const label = describeCommand(command, statementPhrase(analyzeCommand(command.invoke)) || commandName(command.name));
+  const label = describeOperation(
+    command,
+    statementPhrase(analyzeCommand(command.invoke)) || commandName(command.name),
+  );
   return callStep(command, weights.cause, label, succeeded(command) ? command.from : command.to);
 }
 

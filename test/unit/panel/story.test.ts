@@ -73,6 +73,10 @@ describe('the list of steps for a run', () => {
     ]);
   });
 
+  it('does not describe a blamed call as a command to a server', () => {
+    assert.match(summarizedSteps('zk-session-pause/wrong/works-on/cut-off'), /^\* A keeps working$/m);
+  });
+
   it('explains why a run passed', () => {
     assert.deepEqual(stepsOf(wrongRelease('reference')).slice(3), [
       'A’s release deletes nothing',

@@ -18,15 +18,9 @@ export async function makeFolder(folder: string, fill: (dir: string) => Promise<
 
 /**
  * Runs npm in a folder.
- * @param env extra environment variables for compiling addons
  * @throws CommandFailed if npm fails.
  */
-export function npm(
-  folder: string,
-  args: readonly string[],
-  detail: Detail,
-  env: NodeJS.ProcessEnv = {},
-): Promise<string> {
+export function npm(folder: string, args: readonly string[], detail: Detail): Promise<string> {
   const program = process.env.npm_execpath;
   const all = [...args, '--no-audit', '--no-fund', '--loglevel=warn'];
   return run(program ? process.execPath : 'npm', program ? [program, ...all] : all, {
@@ -39,7 +33,6 @@ export function npm(
       // project folder.
       npm_config_user_agent: undefined,
       npm_config_local_prefix: undefined,
-      ...env,
     },
   });
 }

@@ -2,12 +2,14 @@
 import { existsSync } from 'node:fs';
 import type { DoctorFinding } from '../../src/common/protocol/lab-process-messages.ts';
 import { text } from '../../src/common/protocol/text.ts';
+import { buildZooKeeperAddon } from '../../src/engine/toolchains/zookeeper-addon.ts';
 import { findPgBouncer } from '../../test/contract/patterns/conditions/support/pgbouncer.ts';
 import { chromiumPath } from '../../test/support/chromium.ts';
 import { isFullSuite } from '../../test/support/full-suite.ts';
 import { installCheckstyle, installPythonTools } from '../lint/tools.ts';
 import { install, mayInstall, missing, unlockSudo } from '../setup/apt.ts';
 import { installChinese } from '../setup/chinese-language-pack.ts';
+import { interrupted } from '../setup/cleanup-on-exit.ts';
 import { installCodeServer } from '../setup/code-server.ts';
 import { provideConsul } from '../setup/consul.ts';
 import { isEngineRunning, startEngine } from '../setup/container-engine.ts';
@@ -18,7 +20,6 @@ import { step } from '../setup/progress.ts';
 import { run, succeeds } from '../setup/run-command.ts';
 import { installedRuntimes, packagesOf } from '../setup/servers.ts';
 import { provideExtension } from '../setup/vsix.ts';
-import { addonIsMadeWith, installZooKeeperAddon } from '../setup/zookeeper-addon.ts';
 import type { Prerequisite } from './suites.ts';
 
 /**
@@ -32,7 +33,7 @@ export function installPrerequisites(needs: ReadonlySet<Prerequisite>): Readonly
     servers: () => servers,
     // The images include the Consul binary, which is downloaded with the servers.
     engine: () => Promise.all([packages.then(provideEngine), servers]).then(provideImages),
-    addon: () => packages.then(installZooKeeperAddon),
+    addon: () => packages.then(() => buildZooKeeperAddon((message) => console.log(say(message)), interrupted)),
     browser: () => packages.then(provideBrowser),
     vscode: () => Promise.all([installCodeServer(), installChinese()]),
     'oldest-vscode': () => packages.then(installOldestEditor),
@@ -68,7 +69,7 @@ async function providePackages(needs: ReadonlySet<Prerequisite>): Promise<readon
     packages.push('python3-pip');
   if (needs.has('engine')) packages.push(...(await missing(['mmdebstrap', 'debian-archive-keyring'])));
   if (needs.has('browser')) packages.push(...(await missing(['chromium-headless-shell', 'fonts-noto-cjk'])));
-  if (needs.has('addon')) packages.push(...(await missing(addonIsMadeWith)));
+  if (needs.has('addon')) packages.push(...(await missing(['g++', 'make', 'python3'])));
   if (packages.length === 0) return [];
   await unlockSudo();
   const names = [...new Set(packages)];

@@ -41,7 +41,7 @@ const compiling = ['--pretty', String(colors), '--checkers', '1'];
 const checks: readonly Stage[] = [
   check('lint', ['node_modules/@biomejs/biome/bin/biome', 'ci', colors ? '--colors=force' : '--colors=off', '.']),
   check('types', ['node_modules/typescript/bin/tsc', ...compiling, '-p', '.']),
-  check('types of the panel', ['node_modules/typescript/bin/tsc', ...compiling, '-p', 'webview']),
+  check('types-panel', ['node_modules/typescript/bin/tsc', ...compiling, '-p', 'webview']),
   check('lint-languages', ['scripts/lint-languages.ts', '--only', 'lint'], ['linters']),
   check('types-python', ['scripts/lint-languages.ts', '--only', 'types'], ['linters']),
 ];

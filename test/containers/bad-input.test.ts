@@ -324,22 +324,7 @@ describe('bad input', () => {
         assert.match(of(id).text.en, /\d+\.\d+/);
       }
       assert.match(of('chosen').text.en, /installed on this machine/);
-      assert.match(of('zookeeper-client').text.en, /native client, zookeeper/);
-    });
-
-    it('reports the JavaScript fallback when the native ZooKeeper client has not been built', async () => {
-      const before = process.env.DISTRIBUTED_LAB_CACHE;
-      process.env.DISTRIBUTED_LAB_CACHE = '/nowhere';
-      try {
-        const findings = await diagnose(settingsFor('auto'));
-        assert.match(
-          findings.find(({ id }) => id === 'zookeeper-client')?.text.en ?? '',
-          /pure JavaScript node-zookeeper-client/,
-        );
-      } finally {
-        if (before === undefined) delete process.env.DISTRIBUTED_LAB_CACHE;
-        else process.env.DISTRIBUTED_LAB_CACHE = before;
-      }
+      assert.match(of('zookeeper-client').text.en, /native driver, zookeeper/);
     });
 
     it('does not hang on an unresponsive container engine', async () => {

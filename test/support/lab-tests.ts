@@ -3,6 +3,7 @@
  * recorded runs.
  */
 import assert from 'node:assert/strict';
+import { readHistory } from '../../src/common/history/read.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { LabSession, RunChoice } from '../../src/course/session/lab-session.ts';
@@ -15,6 +16,7 @@ import { retryInfrastructureFailures } from './infrastructure-retry.ts';
 import { testLabSession } from './lab-session.ts';
 import { recorded } from './read-recording.ts';
 import { runSchedules } from './search-runs.ts';
+import { withEnvironment } from './with-environment.ts';
 import { historyFolder } from './with-labs.ts';
 
 const never = new AbortController().signal;
@@ -38,7 +40,22 @@ export function defineLabTests(labs: readonly Lab[]): void {
     describe(lab.id, function () {
       this.timeout(labTestTimeout);
 
-      it('produces the expected outcomes', () => assertExpected(session, lab, representativeRuns(lab)));
+      if (lab.services.some(({ kind }) => kind === 'zookeeper')) {
+        for (const [driver, library] of Object.entries({ native: 'zookeeper', javascript: 'node-zookeeper-client' })) {
+          it(`produces the expected outcomes on the ${driver} ZooKeeper driver`, async () => {
+            const files = await withEnvironment({ DISTRIBUTED_LAB_ZOOKEEPER_DRIVER: driver }, () =>
+              assertExpected(session, lab, isFullSuite ? runsOf(lab) : representativeRuns(lab)),
+            );
+            const histories = await Promise.all(files.map((file) => readHistory(file)));
+            const used = histories.flatMap(({ history }) =>
+              history.header.services.flatMap((one) => one.library ?? []),
+            );
+            assert.deepEqual(new Set(used), new Set([library]));
+          });
+        }
+      } else {
+        it('produces the expected outcomes', () => assertExpected(session, lab, representativeRuns(lab)));
+      }
 
       if (!isFullSuite) return;
 
@@ -119,17 +136,20 @@ function representativeRuns(lab: Lab): RunChoice[] {
   return breaks(shown) ? [...runs, { ...shown, client: best }] : runs;
 }
 
-/** Asserts that each run has its expected outcome. The failure message lists all unexpected verdicts. */
-export async function assertExpected(session: LabSession, lab: Lab, choices: readonly RunChoice[]): Promise<void> {
+/** Asserts that each run has its expected outcome, and returns the paths of the histories. */
+export async function assertExpected(session: LabSession, lab: Lab, choices: readonly RunChoice[]): Promise<string[]> {
   await session.open(lab.id, never, () => {});
   const unexpected: string[] = [];
+  const files: string[] = [];
   // Run the scenes sequentially. Other tests are already running in parallel, so starting more servers would only slow
   // this test down.
   for (const choice of choices) {
     const { verdict, file } = await retryInfrastructureFailures(() => session.runInBackground(choice, never));
+    files.push(file);
     const { expected, outcome, sentence, cause } = verdict;
     if (!expected)
       unexpected.push(`${choice.scene}, ${choice.client}: ${outcome}: ${sentence.en} ${cause?.en} ${file}`);
   }
   assert.deepEqual(unexpected, []);
+  return files;
 }

@@ -209,8 +209,13 @@ export const commands = {
       'Reports which runtimes and servers are available. Exits with code 1 if labs cannot run on this machine.',
       '列出可用的运行方式和服务器。本机无法运行实验时退出码为 1。',
     ),
-    options: serverOptions,
-    examples: ['', '--runtime containers'],
+    options: {
+      ...serverOptions,
+      'build-zookeeper': {
+        help: text('First download and compile the native ZooKeeper driver.', '先下载并编译 ZooKeeper 原生驱动。'),
+      },
+    },
+    examples: ['', '--runtime containers', '--build-zookeeper'],
   },
 } as const satisfies Record<string, Command>;
 

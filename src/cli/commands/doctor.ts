@@ -1,11 +1,13 @@
 import { withResolvedPaths } from '../../common/platform/files/user-path.ts';
 import { text } from '../../common/protocol/text.ts';
+import { buildZooKeeperAddon } from '../../engine/toolchains/zookeeper-addon.ts';
 import { diagnose } from '../../servers/runtimes/doctor.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import { allLabs } from '../find-labs.ts';
 import { indented, printResult, progress } from '../output/output.ts';
 import { readSettings } from '../settings-file.ts';
+import { interruptible } from '../signals.ts';
 
 const signs = { ok: '✓', missing: '–', broken: '✗', info: '·' } as const;
 
@@ -13,6 +15,8 @@ const signs = { ok: '✓', missing: '–', broken: '✗', info: '·' } as const;
 export async function doctor({ values }: Arguments<'doctor'>): Promise<number> {
   const settings = await readSettings(values.settings, values.runtime);
   const { catalogue } = await allLabs();
+  if (values['build-zookeeper'])
+    await interruptible((signal) => buildZooKeeperAddon((step) => progress.step(step), signal));
   progress.step(text('Checking this machine', '正在运行环境诊断'));
   const findings = await diagnose(withResolvedPaths(settings, process.cwd()), catalogue);
   for (const { id, status, text: description, fix } of findings) {

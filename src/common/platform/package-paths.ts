@@ -24,6 +24,8 @@ export const typesFolder: string = join(bundled ? here : built, 'types');
 export const pageFolder: string = join(bundled ? here : built, 'webview');
 /** Entry point of a client process. */
 export const clientEntry: string = clients ? join(clients, 'client.cjs') : join(here, 'engine', 'clients', 'main.ts');
+/** A folder whose parent contains all of Distributed Lab's code that runs in a client process. */
+export const internalFolder: string = clients ?? join(here, 'engine');
 /** Entry point of the worker thread that monitors user code. */
 export const watchdogEntry: string = bundled
   ? join(here, 'client-watchdog.mjs')

@@ -3,8 +3,7 @@
  * servers and other processes.
  */
 
-import { dirname } from 'node:path';
-import { clientEntry } from '../../common/platform/package-paths.ts';
+import { internalFolder } from '../../common/platform/package-paths.ts';
 import type { ClientLink, ToClient } from '../../common/protocol/client-messages.ts';
 import type { InstrumentedSources } from '../../common/protocol/coverage-probes.ts';
 import type { Link } from '../../servers/network/link.ts';
@@ -61,7 +60,7 @@ export function loadMessage(
  * mistaken for the code under test.
  */
 export function sourceRootOf({ sourceRoot }: ProcessLayout): string {
-  return sourceRoot ?? dirname(clientEntry);
+  return sourceRoot ?? internalFolder;
 }
 
 /** Returns the connection settings for each server that the client has a link to. */

@@ -4,7 +4,7 @@ import { CompileError, HumanError } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { compileProblems } from './compile-problems.ts';
 
-/** Error patterns in the output of Go, javac, Maven, npm and pip, paired with advice for the user. The first match is used. */
+/** Error patterns in the output of Go, javac, Maven, npm, node-gyp and pip, paired with advice for the user. The first match is used. */
 const causes: readonly (readonly [RegExp, Text])[] = [
   [
     /no space left|ENOSPC/i,
@@ -33,6 +33,7 @@ const causes: readonly (readonly [RegExp, Text])[] = [
     /Could not find artifact|was not found in http|No matching distribution|Invalid requirement|Non-parseable POM/,
     text("Check the project's list of dependencies.", '请检查项目的依赖列表。'),
   ],
+  [/configure: error|gyp ERR! stack Error/, text('Check your C++ toolchain.', '请检查 C++ 工具链。')],
 ];
 
 /**

@@ -1,8 +1,8 @@
 /** Runs a build tool, such as go, mvn or pip, and reports its output as progress. */
 
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
+import spawn from 'cross-spawn';
 import { downloadEnvironment } from '../../common/platform/downloads/http-proxy.ts';
 import { toolchainHint } from '../../common/platform/executables/toolchains.ts';
 import { HumanError } from '../../common/protocol/errors.ts';
@@ -14,20 +14,27 @@ import { buildError } from './build-error.ts';
 /**
  * Returns a function that runs tools in a folder.
  * @param name the display name of the file or library that is being built
+ * @param variables overrides for the inherited environment
  */
-export function runIn(folder: string, name: string, report: (message: Text) => void, signal: AbortSignal): Run {
+export function runIn(
+  folder: string,
+  name: string,
+  report: (message: Text) => void,
+  signal: AbortSignal,
+  variables: NodeJS.ProcessEnv = {},
+): Run {
   return async (program, ...args) => {
     // npm passes its project folder to child processes, which would make them install packages in the wrong folder.
     const { npm_config_local_prefix: _, ...env } = downloadEnvironment();
     const child = spawn(program, args, {
       cwd: folder,
-      env,
+      env: { ...env, ...variables },
       signal,
       stdio: ['ignore', 'pipe', 'pipe'],
       windowsHide: true,
     });
     const output: string[] = [];
-    for (const stream of [child.stdout, child.stderr]) {
+    for (const stream of [child.stdout, child.stderr].filter((pipe) => pipe !== null)) {
       createInterface({ input: stream }).on('line', (raw) => {
         const line = redactOutput(raw.trim());
         if (line === '') return;

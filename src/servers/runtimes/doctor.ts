@@ -163,24 +163,18 @@ export function tooOldFor(
  * addon.
  */
 function zooKeeperClient(): DoctorFinding {
-  if (loadAddon()) {
-    const name = `zookeeper ${addonVersion}`;
-    return {
-      id: 'zookeeper-client',
-      status: 'ok',
-      text: text(
-        `Clients connect to ZooKeeper with the native client, ${name}.`,
-        `客户端通过原生库 ${name} 访问 ZooKeeper。`,
-      ),
-    };
-  }
+  const { exports, reason, needsBuild } = loadAddon();
+  const driver = exports
+    ? text(`the native driver, zookeeper ${addonVersion}`, `原生驱动 zookeeper ${addonVersion}`)
+    : text('the pure JavaScript node-zookeeper-client', '纯 JavaScript 的 node-zookeeper-client');
   return {
     id: 'zookeeper-client',
-    status: 'info',
+    status: exports ? 'ok' : 'info',
     text: text(
-      'Clients connect to ZooKeeper with the pure JavaScript node-zookeeper-client, because the native client has not been compiled for this Node version. Labs work the same with either client.',
-      '客户端通过纯 JavaScript 的 node-zookeeper-client 访问 ZooKeeper；当前 Node 没有编译好的原生客户端。两者做实验没有区别。',
+      `Clients connect to ZooKeeper with ${driver.en}, because ${reason.en}. Labs work with either driver.`,
+      `客户端通过${driver['zh-cn']} 访问 ZooKeeper，因为${reason['zh-cn']}。两种驱动都能运行实验。`,
     ),
+    ...(needsBuild && { fix: 'dlab doctor --build-zookeeper' }),
   };
 }
 

@@ -62,9 +62,9 @@ type RawModule = new (config: object) => RawClient;
 
 const noNode = -101;
 const expired = -112;
-/** Loads the library. Returns undefined if it was not built for this Node version or fails to load. */
+/** Loads the library. Returns undefined if it is disabled, was not built for this Node version or fails to load. */
 export function nativeLibrary(): Library | undefined {
-  const Client = loadAddon() as RawModule | undefined;
+  const Client = loadAddon().exports as RawModule | undefined;
   if (!Client) return undefined;
   return {
     name: 'zookeeper',

@@ -28,6 +28,8 @@ export interface LookUpOptions {
   /** Request timeout in milliseconds. A request that takes longer counts as failed. */
   readonly limit: number;
   /** Maximum number of IDs per request (default: unlimited). Larger lookups are split into parallel requests. */
+  readonly batchSize?: number;
+  /** @deprecated Use `batchSize`. */
   readonly most?: number;
 }
 
@@ -35,10 +37,12 @@ export interface LookUpOptions {
 export interface Answers<Answer> {
   /**
    * Passes the record for `id` to a mapping function and returns the result.
-   * @param told the mapping function. It receives undefined if the service has no such record.
+   * @param mapper the mapping function. It receives undefined if the service has no such record.
    * @returns null if the request for this ID failed. The mapping function is not called in that case.
    */
-  tell<T>(id: Id, told: (answer: Answer | undefined) => T): T | null;
+  map<T>(id: Id, mapper: (answer: Answer | undefined) => T): T | null;
+  /** @deprecated Use `map`. */
+  tell<T>(id: Id, mapper: (answer: Answer | undefined) => T): T | null;
   /** One error per failed request. Empty if all requests succeeded. */
   readonly failures: readonly unknown[];
 }
@@ -46,37 +50,39 @@ export interface Answers<Answer> {
 /**
  * Fetches records from another service in batches. Failed requests are reported in the result instead of being thrown.
  * @param ids the IDs to fetch. Duplicates are requested only once, and an empty list sends no request.
- * @param ask sends one request. The service may return records in any order and omit those that it does not have.
- * @throws RangeError if `most` is less than 1.
+ * @param fetchBatch sends one request. The service may return records in any order and omit those that it does not have.
+ * @throws RangeError if `batchSize` is less than 1.
  */
 export async function lookUp<Answer extends Identified>(
   ids: readonly Id[],
-  ask: (ids: readonly Id[]) => Promise<readonly Answer[]>,
-  { limit, most = Number.POSITIVE_INFINITY }: LookUpOptions,
+  fetchBatch: (ids: readonly Id[]) => Promise<readonly Answer[]>,
+  { limit, most, batchSize = most ?? Number.POSITIVE_INFINITY }: LookUpOptions,
 ): Promise<Answers<Answer>> {
-  if (!(most >= 1)) throw new RangeError(`The batch size 'most' must be at least 1, but is ${most}.`);
+  if (!(batchSize >= 1)) throw new RangeError(`The batch size must be at least 1, but is ${batchSize}.`);
   const found = new Map<string, Answer>();
-  const silent = new Set<string>();
+  const failedIds = new Set<string>();
   const failures: unknown[] = [];
-  const requests = parted([...new Set(ids)], most).map(async (some) => {
+  const requests = batchesOf([...new Set(ids)], batchSize).map(async (some) => {
     try {
-      const answers = await within(limit, ask(some));
+      const answers = await within(limit, fetchBatch(some));
       if (!Array.isArray(answers) || answers.some((answer) => answer?.id === undefined)) {
         throw new TypeError('The response must be an array of objects with an id.');
       }
       for (const answer of answers) found.set(String(answer.id), answer);
     } catch (error) {
       failures.push(error);
-      for (const id of some) silent.add(String(id));
+      for (const id of some) failedIds.add(String(id));
     }
   });
   await Promise.all(requests);
-  return { tell: (id, told) => (silent.has(String(id)) ? null : told(found.get(String(id)))), failures };
+  const map: Answers<Answer>['map'] = (id, mapper) =>
+    failedIds.has(String(id)) ? null : mapper(found.get(String(id)));
+  return { map, tell: map, failures };
 }
 
-function parted(ids: readonly Id[], most: number): Id[][] {
+function batchesOf(ids: readonly Id[], batchSize: number): Id[][] {
   const parts: Id[][] = [];
-  for (let from = 0; from < ids.length; from += most) parts.push(ids.slice(from, from + most));
+  for (let from = 0; from < ids.length; from += batchSize) parts.push(ids.slice(from, from + batchSize));
   return parts;
 }
 

@@ -128,14 +128,14 @@ export async function sendDue(database: Database, delivery: Delivery): Promise<n
 /**
  * Sends notifications as they become due, until the signal aborts. After the abort, the function waits at most
  * `delivery.limit` milliseconds for work in progress, even if the database is unresponsive.
- * @param look the polling interval for new notifications in milliseconds (default: 1000).
+ * @param pollInterval the polling interval for new notifications in milliseconds (default: 1000).
  * @param failed receives database errors. Sending continues after an error.
  */
 export async function sendUntil(
   signal: AbortSignal,
   database: Database,
   delivery: Delivery,
-  look = 1000,
+  pollInterval = 1000,
   failed: (error: unknown) => void = () => {},
 ): Promise<void> {
   const { limit = 5000 } = delivery;
@@ -144,7 +144,7 @@ export async function sendUntil(
       if (!signal.aborted) report(failed, error);
       return undefined;
     });
-    await pause(Math.min(next ?? look, look), undefined, { signal }).catch(() => {});
+    await pause(Math.min(next ?? pollInterval, pollInterval), undefined, { signal }).catch(() => {});
   }
 }
 
@@ -257,19 +257,19 @@ export function receive(
 /**
  * Catches up on missed notifications by querying the sender and applying the latest state of each key.
  * @param keys the keys whose notifications are overdue.
- * @param ask fetches the sender's latest notification for a key.
+ * @param fetchNotice fetches the sender's latest notification for a key.
  * @returns the updated keys (`healed`) and the failed keys (`unknown`). Retry the failed keys on the next run.
  */
 export async function reconcile(
   database: Database,
   keys: readonly string[],
-  ask: (key: string) => Promise<Notice | undefined>,
+  fetchNotice: (key: string) => Promise<Notice | undefined>,
   apply: (session: Session, notice: Notice) => Promise<void>,
 ): Promise<{ readonly healed: string[]; readonly unknown: string[] }> {
   const [healed, unknown]: [string[], string[]] = [[], []];
   for (const key of keys) {
     try {
-      const notice = await ask(key);
+      const notice = await fetchNotice(key);
       if (notice && (await receive(database, notice, apply))) healed.push(key);
     } catch {
       unknown.push(key);
@@ -286,14 +286,14 @@ function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promis
   if (!signal) return work;
   return new Promise((resolve, reject) => {
     let timer: NodeJS.Timeout | undefined;
-    const soon = (): void => {
+    const startGracePeriod = (): void => {
       timer = setTimeout(() => reject(signal.reason), ms);
     };
-    if (signal.aborted) soon();
-    else signal.addEventListener('abort', soon);
+    if (signal.aborted) startGracePeriod();
+    else signal.addEventListener('abort', startGracePeriod);
     const end = (): void => {
       clearTimeout(timer);
-      signal.removeEventListener('abort', soon);
+      signal.removeEventListener('abort', startGracePeriod);
     };
     work.finally(end).then(resolve, reject);
   });

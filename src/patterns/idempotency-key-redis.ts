@@ -111,7 +111,7 @@ end
 return false`;
 
 /** Deletes the key only if it still holds the caller's claim. */
-const takeBack = `
+const releaseScript = `
 if redis.call('get', KEYS[1]) == ARGV[1] then
   return redis.call('del', KEYS[1])
 end
@@ -220,7 +220,7 @@ export class RedisIdempotencyKeys<Request> {
     if ((answer?.body as { code?: unknown } | undefined)?.code !== unknownCode) return false;
     const settle = async (one: string): Promise<boolean> =>
       outcome === 'no-effect'
-        ? Number(await this.#redis.eval(takeBack, 1, one, stored)) === 1
+        ? Number(await this.#redis.eval(releaseScript, 1, one, stored)) === 1
         : this.#replace([one], stored, JSON.stringify({ fingerprint, answer: outcome }), this.#keep);
     // Update the legacy entry before the scoped entry, so that `resolve` can be retried if it is interrupted.
     if (raw && JSON.stringify(await this.#legacyEntry(raw, fingerprint)) === stored) await settle(raw);
@@ -234,7 +234,7 @@ export class RedisIdempotencyKeys<Request> {
     const writesRaw = raw !== undefined && this.#legacyKeys === 'write' && !looksScoped(raw);
     let names = writesRaw ? [name, raw] : [name];
     const release = (): Promise<unknown> =>
-      Promise.allSettled(names.map((one) => this.#redis.eval(takeBack, 1, one, claim)));
+      Promise.allSettled(names.map((one) => this.#redis.eval(releaseScript, 1, one, claim)));
     try {
       const sent = performance.now();
       const claiming = this.#claim(name, claim);

@@ -45,7 +45,7 @@ export interface Database extends Session {
 export interface Streams {
   xadd(stream: string, id: '*', ...fields: string[]): Promise<string | null>;
   xread(
-    most: 'COUNT',
+    countToken: 'COUNT',
     count: number,
     wait: 'BLOCK',
     ms: number,
@@ -136,7 +136,7 @@ SELECT set_config('idle_in_transaction_session_timeout', $2, true),
 
 // Locking the partition's row prevents a takeover until COMMIT. The sequence number is checked as well as the epoch,
 // because an earlier transaction that lost its connection may have committed in the meantime.
-const note = `
+const saveProgress = `
 WITH mine AS (SELECT FROM queue_partition WHERE partition = $3 AND epoch = $4 FOR SHARE), advanced AS (
   INSERT INTO queue_key (key, number) SELECT $1, $2 FROM mine
   ON CONFLICT (key) DO UPDATE SET number = EXCLUDED.number WHERE queue_key.number = $5 RETURNING key
@@ -177,7 +177,7 @@ interface Entry {
 }
 
 /** Maximum number of messages buffered per key. Any others are reread from the stream when they are needed. */
-const most = 100;
+const maxBatchSize = 100;
 /** Maximum number of transactions per worker, including those awaiting a connection. A cycle can overshoot it. */
 const maxRunning = 100;
 /** Polling interval in milliseconds while waiting for a running transaction or a locked partition. */
@@ -371,7 +371,7 @@ export class KeyedQueueWorker {
     if (signal?.aborted) return;
     for (const [name, entries] of (answer as [string, RawEntry[]][] | null) ?? []) {
       // The reply includes the client's key prefix, if it has one.
-      const index = names.findIndex((asked) => name.endsWith(asked));
+      const index = names.findIndex((requested) => name.endsWith(requested));
       const of = owned[index] as Owned;
       // Discard these entries if a transaction finished and rewound the cursor during the read.
       if (of.cursor !== cursors[index]) continue;
@@ -398,7 +398,7 @@ export class KeyedQueueWorker {
         withKeepalive(session, lease / 2, cancel.signal, (kept) => this.#apply(kept, owned, lane, stop)),
       );
       const last = await unlessAborted(cancel.signal, committing);
-      lane.batchSize = Math.min(most, 2 * lane.batchSize);
+      lane.batchSize = Math.min(maxBatchSize, 2 * lane.batchSize);
       lane.timeouts = 0;
       this.#completed += advance(owned, lane, last);
     } catch (error) {
@@ -431,7 +431,7 @@ export class KeyedQueueWorker {
     }
     if (number === known) return known;
     const progress = [lane.key, number, partition, epoch, known];
-    const [result] = (await session.query<{ owned: boolean; advanced: boolean }>(note, progress)).rows;
+    const [result] = (await session.query<{ owned: boolean; advanced: boolean }>(saveProgress, progress)).rows;
     if (!result?.owned) {
       this.#pinsPartitions = true;
       throw new Moved(partition);
@@ -459,7 +459,7 @@ export class KeyedQueueWorker {
 }
 
 function newLane(key: string): Lane {
-  return { key, entries: [], applied: 0, due: 0, running: false, batchSize: most, timeouts: 0 };
+  return { key, entries: [], applied: 0, due: 0, running: false, batchSize: maxBatchSize, timeouts: 0 };
 }
 
 /** Buffers an entry unless it is already applied or buffered. If the key's lane is full, the last entry is dropped. */
@@ -472,7 +472,7 @@ function addEntry({ lanes }: Owned, entry: Entry): void {
   lane.entries.splice(before.length, 0, entry);
   // If the key is waiting for a missing message, retry it now. If the key is backing off, keep its retry delay.
   if (lane.due === Number.POSITIVE_INFINITY) lane.due = 0;
-  if (lane.entries.length <= most) return;
+  if (lane.entries.length <= maxBatchSize) return;
   const { after, message } = lane.entries.pop() as Entry;
   lane.missed = {
     after: earliest([lane.missed?.after ?? after, after]),

@@ -49,10 +49,10 @@ export interface Streams {
 }
 
 /**
- * A function that subscribes to a Postgres NOTIFY channel. It calls `heard` for each notification, and resolves with a
+ * A function that subscribes to a Postgres NOTIFY channel. It calls `onNotify` for each notification, and resolves with a
  * function that unsubscribes. Missed notifications are harmless, because the relay also polls.
  */
-export type Listen = (channel: string, heard: () => void) => Promise<() => void>;
+export type Listen = (channel: string, onNotify: () => void) => Promise<() => void>;
 
 /** Options for {@link relay}. */
 export interface RelayOptions {
@@ -61,11 +61,15 @@ export interface RelayOptions {
   /** Maximum number of messages per batch (default: 1000). */
   readonly batch?: number;
   /** Interval at which an idle relay polls the outbox, in milliseconds (default: 5000). A NOTIFY wakes it sooner. */
+  readonly pollInterval?: number;
+  /** @deprecated Use `pollInterval`. */
   readonly look?: number;
   /**
-   * Idle timeout for a publishing transaction in milliseconds (default: three times `look`, but at least 1000). When it
+   * Idle timeout for a publishing transaction in milliseconds (default: three times `pollInterval`, but at least 1000). When it
    * elapses, Postgres terminates the transaction, which releases the relay's claim.
    */
+  readonly idleTimeout?: number;
+  /** @deprecated Use `idleTimeout`. */
   readonly silence?: number;
   /** Subscribes the relay to notifications of new messages. If this option is omitted, the relay relies on polling. */
   readonly listen?: Listen;
@@ -140,22 +144,22 @@ export async function enqueue(session: Session, key: string, payload: string): P
  * Returns a function that wakes the relay with a NOTIFY. Call it after committing a transaction that enqueued messages.
  * Sending NOTIFY inside that transaction would be slower, because Postgres serializes the commits of notifying
  * transactions. If a notification is lost, the relay finds the messages on its next poll.
- * @param most the maximum time in milliseconds to batch commits into one NOTIFY (default: 25). The first commit after
+ * @param maxDelay the maximum time in milliseconds to batch commits into one NOTIFY (default: 25). The first commit after
  * an idle period is announced immediately.
  */
-export function announcer(database: Session, most = 25): () => void {
-  let lately = false;
+export function announcer(database: Session, maxDelay = 25): () => void {
+  let isThrottled = false;
   let again = false;
-  let gathering = 0;
+  let throttleMs = 0;
   return function announce() {
-    again = lately;
-    if (lately) return;
-    lately = true;
+    again = isThrottled;
+    if (isThrottled) return;
+    isThrottled = true;
     const sent = database.query(`NOTIFY ${channel}`).catch(() => {});
     // If more transactions commit in the meantime, send another NOTIFY. The relay may already have handled this one.
-    void Promise.all([sent, pause(gathering)]).then(() => {
-      lately = false;
-      gathering = again ? Math.min(most, 2 * gathering + 1) : 0;
+    void Promise.all([sent, pause(throttleMs)]).then(() => {
+      isThrottled = false;
+      throttleMs = again ? Math.min(maxDelay, 2 * throttleMs + 1) : 0;
       if (again) announce();
     });
   };
@@ -234,7 +238,7 @@ for i = 1, #ARGV, 3 do
 end`;
 
 /** Maximum number of messages per script call, chosen to block Redis for no more than a few milliseconds. */
-const atOnce = 1000;
+const maxPerScript = 1000;
 
 /** Appends rows to the stream. Script calls are sent one at a time, so resending a call cannot reorder the rows. */
 async function publish(streams: Streams, stream: string, rows: readonly Row[]): Promise<void> {
@@ -243,8 +247,8 @@ async function publish(streams: Streams, stream: string, rows: readonly Row[]): 
     await Promise.all(fields.map((entry) => streams.xadd(stream, '*', ...entry)));
     return;
   }
-  for (let from = 0; from < rows.length; from += atOnce) {
-    const some = rows.slice(from, from + atOnce).flatMap(({ key, number, payload }) => [key, number, payload]);
+  for (let from = 0; from < rows.length; from += maxPerScript) {
+    const some = rows.slice(from, from + maxPerScript).flatMap(({ key, number, payload }) => [key, number, payload]);
     await streams.eval(publishScript, 1, stream, ...some);
   }
 }
@@ -265,19 +269,19 @@ async function markAgain(session: Session, rows: readonly Row[]): Promise<void> 
 
 /**
  * Publishes messages until the signal aborts, with a one-second grace period. Errors are passed to `failed`. A relay
- * takes a lock to publish. If it freezes for `silence` ms, it loses the lock and may publish duplicates on resuming.
+ * takes a lock to publish. If it freezes for `idleTimeout` ms, it loses the lock and may publish duplicates on resuming.
  */
 export async function relay(database: Database, streams: Streams, options: RelayOptions): Promise<void> {
   refuseNodeRedis(streams);
-  const { look = 5000, listen, failed = () => {}, signal } = options;
-  const bell = new Bell(signal);
-  const subscribe = async (): Promise<(() => void) | undefined> => listen?.(channel, () => bell.ring());
+  const { pollInterval = options.look ?? 5000, listen, failed = () => {}, signal } = options;
+  const wakeup = new Wakeup(signal);
+  const subscribe = async (): Promise<(() => void) | undefined> => listen?.(channel, () => wakeup.wake());
   const listening = subscribe().catch((error: unknown) => void report(failed, error));
   await untilAfter(signal, 1000, listening).catch(() => {});
   const unmarked: (readonly Row[])[] = [];
   let expectsRows = false;
   const publishOnce = async (session: Session): Promise<Pass> => {
-    // First mark published batches as sent. Otherwise, a batch slower than `silence` would be republished forever.
+    // First mark published batches as sent. Otherwise, a batch slower than `idleTimeout` would be republished forever.
     for (const rows of unmarked) await markAgain(session, rows);
     unmarked.length = 0;
     if (!expectsRows && (await readUnsent(session, 1, [])).length === 0) return 'drained';
@@ -286,12 +290,12 @@ export async function relay(database: Database, streams: Streams, options: Relay
   while (!signal.aborted) {
     try {
       const pass = await untilAfter(signal, 1000, database.session(publishOnce));
-      if (pass === 'standby') await pause(Math.min(look, 250), undefined, { signal });
-      expectsRows = pass === 'drained' && !signal.aborted ? await bell.rings(look) : pass === 'more';
+      if (pass === 'standby') await pause(Math.min(pollInterval, 250), undefined, { signal });
+      expectsRows = pass === 'drained' && !signal.aborted ? await wakeup.wait(pollInterval) : pass === 'more';
     } catch (error) {
       if (signal.aborted) break;
       report(failed, error);
-      await pause(Math.min(look, 100 + Math.random() * 100), undefined, { signal }).catch(() => {});
+      await pause(Math.min(pollInterval, 100 + Math.random() * 100), undefined, { signal }).catch(() => {});
     }
   }
   // If the subscription is still being set up, unsubscribe as soon as the setup completes.
@@ -311,11 +315,15 @@ async function publishWithClaim(
   options: RelayOptions,
   unmarked: (readonly Row[])[],
 ): Promise<Pass> {
-  const { look = 5000, silence = Math.max(1000, 3 * look), batch = defaultBatch } = options;
+  const {
+    pollInterval = options.look ?? 5000,
+    idleTimeout = options.silence ?? Math.max(1000, 3 * pollInterval),
+    batch = defaultBatch,
+  } = options;
   try {
     await session.query('BEGIN');
     const { rows } = await session.query<Row & { claimed: boolean }>(claimStatement, [
-      String(silence),
+      String(idleTimeout),
       claimLock,
       batch,
     ]);
@@ -337,31 +345,31 @@ async function publishWithClaim(
 }
 
 /** A wake-up flag that stays set until it is read, so notifications are not lost while the relay is busy. */
-class Bell {
-  #rung = false;
-  #heard: (() => void) | undefined;
+class Wakeup {
+  #isWoken = false;
+  #onWake: (() => void) | undefined;
 
   constructor(signal: AbortSignal) {
-    signal.addEventListener('abort', () => this.ring(), { once: true });
+    signal.addEventListener('abort', () => this.wake(), { once: true });
   }
 
-  ring(): void {
-    this.#rung = true;
-    this.#heard?.();
+  wake(): void {
+    this.#isWoken = true;
+    this.#onWake?.();
   }
 
   /** Waits up to `ms` milliseconds for a wake-up, and returns whether there has been one since the previous call. */
-  async rings(ms: number): Promise<boolean> {
-    if (!this.#rung) {
+  async wait(ms: number): Promise<boolean> {
+    if (!this.#isWoken) {
       const { promise, resolve } = Promise.withResolvers<void>();
       const limit = setTimeout(resolve, ms);
-      this.#heard = resolve;
+      this.#onWake = resolve;
       await promise;
       clearTimeout(limit);
     }
-    const rung = this.#rung;
-    this.#rung = false;
-    return rung;
+    const isWoken = this.#isWoken;
+    this.#isWoken = false;
+    return isWoken;
   }
 }
 
@@ -373,14 +381,14 @@ function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promis
   if (!signal) return work;
   return new Promise((resolve, reject) => {
     let timer: NodeJS.Timeout | undefined;
-    const soon = (): void => {
+    const startGracePeriod = (): void => {
       timer = setTimeout(() => reject(signal.reason), ms);
     };
-    if (signal.aborted) soon();
-    else signal.addEventListener('abort', soon);
+    if (signal.aborted) startGracePeriod();
+    else signal.addEventListener('abort', startGracePeriod);
     const end = (): void => {
       clearTimeout(timer);
-      signal.removeEventListener('abort', soon);
+      signal.removeEventListener('abort', startGracePeriod);
     };
     work.finally(end).then(resolve, reject);
   });

@@ -132,7 +132,7 @@ ON CONFLICT (key, number) DO UPDATE SET tries = t.tries + 1
 RETURNING tries`;
 
 // Records a failure. Parameter $5 is 1 if this attempt has not been counted yet, and 0 otherwise.
-const noteFailure = `
+const recordFailure = `
 INSERT INTO inbox_trouble AS t (key, number, payload, tries, error, parked)
 SELECT $1, $2, $3, 1, $4, false
 WHERE NOT EXISTS (SELECT FROM inbox WHERE key = $1 AND number = $2)
@@ -189,16 +189,23 @@ function countsAsFailure(tried: Try | undefined, error: unknown): boolean {
  * - 'parked': this message or an earlier one with the same key is parked.
  * - 'early': the previous message with the same key has not been handled yet.
  */
-export type Fate = 'handled' | 'again' | 'parked' | 'early';
+export type Disposition = 'handled' | 'again' | 'parked' | 'early';
+/** @deprecated Use `Disposition`. */
+export type Fate = Disposition;
 
 /**
  * Handles and records a message if it is next in its key's sequence. Call this function inside a transaction.
- * @param noted true if earlier attempts may have been recorded. Their record is deleted once the message is handled.
+ * @param tried true if earlier attempts may have been recorded. Their record is deleted once the message is handled.
  * @throws the error from `handle` or from the database. The caller must then roll back the transaction.
  */
-export async function handleOnce(session: Session, message: Message, handle: Handle, noted = false): Promise<Fate> {
+export async function handleOnce(
+  session: Session,
+  message: Message,
+  handle: Handle,
+  tried = false,
+): Promise<Disposition> {
   const received = await receive(session, [message]);
-  return handleReceived(session, message, handle, received.has(0), noted);
+  return handleReceived(session, message, handle, received.has(0), tried);
 }
 
 /** Inserts inbox rows for the messages that are next in sequence, and returns their indexes in `messages`. */
@@ -219,17 +226,17 @@ async function handleReceived(
   message: Message,
   handle: Handle,
   received: boolean,
-  noted: boolean,
-): Promise<Fate> {
+  tried: boolean,
+): Promise<Disposition> {
   const { key, number, payload } = message;
   if (received) {
     await handle(session, message);
-    if (noted) await session.query(forgetTries, [encode(key), number]);
+    if (tried) await session.query(forgetTries, [encode(key), number]);
     return 'handled';
   }
   if (await wasHandled(session, key, number)) {
     // Delete any attempt count that was recorded while another transaction was committing this message.
-    if (noted) await session.query(`${forgetTries} AND NOT parked`, [encode(key), number]);
+    if (tried) await session.query(`${forgetTries} AND NOT parked`, [encode(key), number]);
     return 'again';
   }
   return (await session.query(parkBehind, [encode(key), number, encode(payload)])).rowCount === 1 ? 'parked' : 'early';
@@ -319,7 +326,7 @@ export class Inbox {
       const now: Try = { errors: [], state: 'running' };
       last = now;
       try {
-        await this.#handle(remembering(session, now.errors), message);
+        await this.#handle(collectingErrors(session, now.errors), message);
         now.state = 'returned';
         caughtError ||= now.errors.length > 0;
       } catch (error) {
@@ -338,8 +345,8 @@ export class Inbox {
         for (at = 0; at < deliveries.length; at += 1) {
           const { message, tried } = deliveries[at] as Delivery;
           last = undefined;
-          const fate = await handleReceived(session, message, handle, received.has(at), tried !== 'never');
-          outcomes.push(fate === 'early' ? 'early' : 'done');
+          const disposition = await handleReceived(session, message, handle, received.has(at), tried !== 'never');
+          outcomes.push(disposition === 'early' ? 'early' : 'done');
         }
         return outcomes;
       });
@@ -348,9 +355,9 @@ export class Inbox {
       // Even a caught SQL error aborts the transaction, so an earlier message may have caused this failure.
       if (caughtError && deliveries.length > 1) return this.#oneByOne(deliveries);
       // If COMMIT fails for a batch, there is no way to tell which message caused the failure.
-      const guilty = deliveries.length === 1 ? deliveries[0] : deliveries[at];
-      const outcome = guilty && (countsAsFailure(last, error) ? await this.#note(guilty, error) : 'failed');
-      return this.#oneByOne(deliveries, outcome && { guilty, outcome });
+      const failing = deliveries.length === 1 ? deliveries[0] : deliveries[at];
+      const outcome = failing && (countsAsFailure(last, error) ? await this.#recordFailure(failing, error) : 'failed');
+      return this.#oneByOne(deliveries, outcome && { guilty: failing, outcome });
     }
   };
 
@@ -388,14 +395,14 @@ export class Inbox {
   }
 
   /** Records a failed attempt, and parks the message if it has reached its attempt limit. */
-  async #note({ message, tried }: Delivery, error: unknown): Promise<Outcome> {
+  async #recordFailure({ message, tried }: Delivery, error: unknown): Promise<Outcome> {
     const { key, number, payload } = message;
     try {
       const values = [encode(key), number, encode(payload), errorText(error), tried === 'perhaps' ? 0 : 1];
-      const { rows } = await this.#database.query<{ tries: number }>(noteFailure, values);
+      const { rows } = await this.#database.query<{ tries: number }>(recordFailure, values);
       return (rows[0]?.tries ?? 0) >= this.#tries && (await this.#park(message)) ? 'done' : 'failed';
-    } catch (noteError) {
-      this.#failed(noteError);
+    } catch (recordError) {
+      this.#failed(recordError);
       return 'failed';
     }
   }
@@ -413,7 +420,7 @@ export class Inbox {
 }
 
 /** Wraps a session so that its query errors are collected in `errors`. */
-function remembering(session: Session, errors: unknown[]): Session {
+function collectingErrors(session: Session, errors: unknown[]): Session {
   return {
     query: async (statement, values) => {
       try {

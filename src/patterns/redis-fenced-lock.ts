@@ -82,7 +82,7 @@ end
 return 0`;
 
 /** Matches the transient errors that Redis returns while it is starting, failing over or overloaded. */
-const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
+const transient = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
 
 /** The longest delay that `setTimeout` supports, in ms. A longer one fires immediately. */
 const maxDelay = 2 ** 31 - 1;
@@ -159,11 +159,11 @@ export class FencedLock {
   /** Schedules the next check after a third of the lease duration, or at expiration if that is sooner. */
   #watch(): void {
     const left = this.#validUntil - performance.now();
-    this.#watchdog = setTimeout(() => void this.#look(), Math.max(0, Math.min(this.#ttl / 3, left, maxDelay)));
+    this.#watchdog = setTimeout(() => void this.#onWatchdog(), Math.max(0, Math.min(this.#ttl / 3, left, maxDelay)));
     this.#watchdog.unref();
   }
 
-  async #look(): Promise<void> {
+  async #onWatchdog(): Promise<void> {
     if (performance.now() >= this.#validUntil) return this.#lose('its lease expired');
     if (performance.now() < this.#renewUntil && !(await this.#renew()))
       return this.#lose('its key is missing or belongs to another client');
@@ -177,9 +177,9 @@ export class FencedLock {
   async #renew(): Promise<boolean> {
     const sent = performance.now();
     // Limit the wait, so that a missing response cannot keep the watchdog from detecting that the lease has expired.
-    const asked = this.#redis.eval(renewScript, 1, this.key, this.token, String(this.#ttl)).catch(() => undefined);
-    const patience = Math.max(0, Math.min(this.#ttl / 3, this.#validUntil - sent));
-    const answer = Number(await Promise.race([asked, pause(Math.min(patience, maxDelay), undefined, { ref: false })]));
+    const request = this.#redis.eval(renewScript, 1, this.key, this.token, String(this.#ttl)).catch(() => undefined);
+    const timeout = Math.max(0, Math.min(this.#ttl / 3, this.#validUntil - sent));
+    const answer = Number(await Promise.race([request, pause(Math.min(timeout, maxDelay), undefined, { ref: false })]));
     if (answer === 1) this.#validUntil = Math.max(this.#validUntil, sent + this.#ttl);
     return answer !== 0;
   }
@@ -217,12 +217,12 @@ export async function acquireFencedLock(
     for (;;) {
       const sent = performance.now();
       let rejected: string | undefined;
-      const asked = redis.eval(acquireScript, keys.length, ...keys, token, String(ttl));
+      const request = redis.eval(acquireScript, keys.length, ...keys, token, String(ttl));
       // Wait for at most one lease duration. A later response could only grant a lease that has already expired.
-      const answer = await within(ttl, asked, signal).catch((error) => {
+      const answer = await within(ttl, request, signal).catch((error) => {
         // If Redis rejects the legacy key, retry without it. Redis would have rejected it for the early version too.
         if (keys.length > 2 && error instanceof Error && /CROSSSLOT|NOPERM/.test(error.message)) rejected = keys.pop();
-        else unlessPassing(error);
+        else unlessTransient(error);
       });
       if (rejected && !signal?.aborted) continue;
       const [fence, left = fence && ttl] = [answer ?? 0].flat().map(Number) as [number, number?];
@@ -274,8 +274,8 @@ function newToken(): string {
 /**
  * Ignores errors that a retry may fix (connection errors, timeouts and transient Redis errors) and rethrows the rest.
  */
-function unlessPassing(error: unknown): void {
-  if (error instanceof Error && error.name === 'ReplyError' && !passing.test(error.message)) throw error;
+function unlessTransient(error: unknown): void {
+  if (error instanceof Error && error.name === 'ReplyError' && !transient.test(error.message)) throw error;
 }
 
 /**

@@ -64,7 +64,7 @@ end
 return 0`;
 
 /** Matches the transient errors that Redis returns while it is starting, failing over or overloaded. */
-const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
+const transient = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
 
 /** The longest delay that `setTimeout` supports, in ms. A longer one fires immediately. */
 const maxDelay = 2 ** 31 - 1;
@@ -87,11 +87,11 @@ export async function acquireRedisLock(redis: RedisCommands, key: string, option
   try {
     for (let first = true; ; first = false) {
       const sent = performance.now();
-      const asked = first
+      const request = first
         ? redis.set(key, token, 'PX', ttl, 'NX').then((answer) => (answer === 'OK' ? ttl : 0))
         : redis.eval(retryScript, 1, key, token, String(ttl));
       // Wait for at most one lease duration. A later response could only grant a lease that has already expired.
-      const left = await within(ttl, asked, signal).catch(unlessPassing);
+      const left = await within(ttl, request, signal).catch(unlessTransient);
       const validUntil = sent + Number(left ?? 0);
       if (performance.now() < validUntil) return { key, token, validUntil };
       await pause(retry * (0.5 + Math.random() / 2), undefined, signal ? { signal } : {});
@@ -112,15 +112,15 @@ export async function acquireRedisLock(redis: RedisCommands, key: string, option
  */
 export async function releaseRedisLock(redis: RedisCommands, lease: Lease, signal?: AbortSignal): Promise<boolean> {
   refuseNodeRedis(redis);
-  const asked = redis.eval(releaseScript, 1, lease.key, lease.token);
-  return Number(await within(undefined, asked, signal)) === 1;
+  const request = redis.eval(releaseScript, 1, lease.key, lease.token);
+  return Number(await within(undefined, request, signal)) === 1;
 }
 
 /**
  * Ignores errors that a retry may fix (connection errors, timeouts and transient Redis errors) and rethrows the rest.
  */
-function unlessPassing(error: unknown): void {
-  if (error instanceof Error && error.name === 'ReplyError' && !passing.test(error.message)) throw error;
+function unlessTransient(error: unknown): void {
+  if (error instanceof Error && error.name === 'ReplyError' && !transient.test(error.message)) throw error;
 }
 
 /**

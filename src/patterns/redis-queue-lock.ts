@@ -115,7 +115,7 @@ local function alone()
     and string.find(redis.call('info', 'cluster'), 'cluster_enabled:0', 1, true)
 end
 
-local function tell(waiter, what)
+local function notify(waiter, what)
   if waiter ~= token then redis.call('publish', channelOf(waiter), waiter .. ' ' .. what) end
 end
 
@@ -124,7 +124,7 @@ end
 local function tellFirst(left)
   for _, entry in ipairs(redis.call('lrange', queue, 0, 9)) do
     local waiter = string.match(entry, '%S+')
-    tell(waiter, 'first ' .. left)
+    notify(waiter, 'first ' .. left)
     if listens(waiter) then return end
   end
 end
@@ -147,7 +147,7 @@ local function handOver()
       local till = string.format('%.0f', time[1] * 1000 + math.floor(time[2] / 1000) + lease)
       -- Redis flushes the most recent recipient first, so publish to the new holder last to notify it soonest.
       tellFirst(lease)
-      return tell(waiter, known and 'granted ' .. number .. ' ' .. till or 'first 0')
+      return notify(waiter, known and 'granted ' .. number .. ' ' .. till or 'first 0')
     end
     next = nextWaiter()
   end
@@ -216,7 +216,7 @@ end`,
 const grace = (): number => 2 + Math.random() * 5;
 
 /** Matches the transient errors that Redis returns while it is starting, failing over or overloaded. */
-const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
+const transient = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
 
 /** The longest delay that `setTimeout` supports, in ms. A longer one fires immediately. */
 const maxDelay = 2 ** 31 - 1;
@@ -238,7 +238,7 @@ class Wait {
   /** The earliest possible start of this acquisition's lease, in milliseconds on the local clock. */
   readonly #began = performance.now();
   /** Matching Redis and local timestamps from the last request, in ms. The local timestamp is the send time. */
-  #clocks: { readonly redis: number; readonly ours: number } | undefined;
+  #clocks: { readonly redis: number; readonly local: number } | undefined;
   #event = Promise.withResolvers<void>();
   #timer: NodeJS.Timeout | undefined;
 
@@ -266,7 +266,7 @@ class Wait {
 
   /** Schedules a retry, assuming that the holder uses its remaining lease and each earlier waiter a full `ttl`. */
   queued(sent: number, ahead: number, left: number, clock: number): void {
-    this.#clocks = { redis: clock, ours: sent };
+    this.#clocks = { redis: clock, local: sent };
     this.wakeIn(left + ahead * this.ttl + grace());
   }
 
@@ -277,7 +277,7 @@ class Wait {
   handed(fence: number, till: number): void {
     const now = performance.now();
     const clocks = this.#clocks;
-    const end = clocks ? Math.min(clocks.ours + till - clocks.redis, now + this.ttl) : this.#began + this.ttl;
+    const end = clocks ? Math.min(clocks.local + till - clocks.redis, now + this.ttl) : this.#began + this.ttl;
     this.granted(fence, end);
   }
 
@@ -306,7 +306,7 @@ export class QueueLocks {
     this.#commands = commands;
     this.#subscriber = subscriber;
     subscriber.on('message', (channel, message) => {
-      if (channel === this.#channel) this.#heard(message);
+      if (channel === this.#channel) this.#onMessage(message);
     });
     subscriber.on('ready', () => this.#listen());
     this.#listen();
@@ -328,7 +328,7 @@ export class QueueLocks {
     this.#waits.set(wait.token, wait);
     try {
       for (;;) {
-        void this.#ask(wait);
+        void this.#request(wait);
         await wait.event();
         if (wait.lock) return wait.lock;
         signal?.throwIfAborted();
@@ -357,7 +357,7 @@ export class QueueLocks {
   }
 
   /** Runs the acquire script, and then either wakes the waiter or schedules its next retry. */
-  async #ask(wait: Wait): Promise<void> {
+  async #request(wait: Wait): Promise<void> {
     const sent = performance.now();
     // Wait for at most one lease duration. A later response could only grant a lease that has already expired.
     wait.wakeIn(wait.ttl);
@@ -372,7 +372,7 @@ export class QueueLocks {
       else wait.queued(sent, number, left, clock);
     } catch (error) {
       if (wait.lock || wait.abandoned) return;
-      if (error instanceof Error && error.name === 'ReplyError' && !passing.test(error.message)) {
+      if (error instanceof Error && error.name === 'ReplyError' && !transient.test(error.message)) {
         wait.failure = error;
         return wait.wake();
       }
@@ -382,7 +382,7 @@ export class QueueLocks {
   }
 
   /** Handles a notification that a waiter has been granted the lock or is first in line. */
-  #heard(message: string): void {
+  #onMessage(message: string): void {
     const [token = '', what, number, till] = message.split(' ');
     const wait = this.#waits.get(token);
     if (!wait) return;
@@ -394,11 +394,11 @@ export class QueueLocks {
 
   /** Subscribes to notifications. All waiters then retry, in case they missed a notification while disconnected. */
   #listen(): void {
-    const asking = (): void => {
+    const sendRequest = (): void => {
       for (const wait of this.#waits.values()) if (!wait.abandoned && !wait.lock) wait.wake();
     };
     // If the connection fails, the 'ready' listener subscribes again after the client reconnects.
-    this.#subscriber.subscribe(this.#channel).then(asking, () => {});
+    this.#subscriber.subscribe(this.#channel).then(sendRequest, () => {});
   }
 
   /** Leaves the queue. If the request fails, the entry stays in `#waits` so that a later grant can be passed on. */

@@ -58,7 +58,7 @@ export interface Votes {
 /** The vote counts for a request, and the masters that responded to it. */
 interface Answers {
   readonly votes: Votes;
-  readonly heard: ReadonlySet<RedlockNode>;
+  readonly responded: ReadonlySet<RedlockNode>;
 }
 
 /**
@@ -94,21 +94,21 @@ export class Redlock {
   readonly token: string;
   readonly votes: Votes;
   readonly #nodes: readonly RedlockNode[];
-  readonly #heard: ReadonlySet<RedlockNode>;
+  readonly #responded: ReadonlySet<RedlockNode>;
   readonly #limit: number;
   #validUntil: number;
   #extensions: number;
   /** The number of extensions requested so far. */
-  #asked = 0;
+  #extensionsSent = 0;
 
   constructor(
     nodes: readonly RedlockNode[],
     { key, token, validUntil }: Pick<Redlock, 'key' | 'token' | 'validUntil'>,
-    { votes, heard }: Answers,
+    { votes, responded }: Answers,
     { nodeLimit, extensions }: { readonly nodeLimit: number; readonly extensions: number },
   ) {
     this.#nodes = nodes;
-    this.#heard = heard;
+    this.#responded = responded;
     this.key = key;
     this.token = token;
     this.votes = votes;
@@ -132,8 +132,8 @@ export class Redlock {
     const sent = performance.now();
     if (sent >= this.#validUntil || this.#extensions <= 0) return false;
     this.#extensions -= 1;
-    this.#asked += 1;
-    const nth = this.#asked;
+    this.#extensionsSent += 1;
+    const nth = this.#extensionsSent;
     const validUntil = sent + ttl - drift(ttl);
     // If the new lease is shorter, update the deadline now. The masters may apply it even if their responses are lost.
     this.#validUntil = Math.min(this.#validUntil, validUntil);
@@ -142,7 +142,7 @@ export class Redlock {
     const { votes } = await majority(this.#nodes, extend, this.#limit);
     if (votes.granted < quorum(this.#nodes) || performance.now() >= this.#validUntil) return false;
     // If `extend` calls overlap, use the deadline from the latest call, because the masters process that call last.
-    if (nth === this.#asked) this.#validUntil = validUntil;
+    if (nth === this.#extensionsSent) this.#validUntil = validUntil;
     return true;
   }
 
@@ -153,7 +153,7 @@ export class Redlock {
    * @returns whether a majority of the masters confirmed in time that they still had this client's token.
    */
   async release(): Promise<boolean> {
-    return (await releaseOnAll(this.#nodes, this, this.#heard, this.#limit)) >= quorum(this.#nodes);
+    return (await releaseOnAll(this.#nodes, this, this.#responded, this.#limit)) >= quorum(this.#nodes);
   }
 }
 
@@ -183,15 +183,15 @@ export async function acquireRedlock(
     signal?.throwIfAborted();
     const token = randomBytes(20).toString('hex');
     const sent = performance.now();
-    const ask = (node: RedlockNode): Promise<boolean> =>
+    const send = (node: RedlockNode): Promise<boolean> =>
       node.set(key, token, 'PX', ttl, 'NX').then((answer) => answer === 'OK');
     const lock = { key, token, validUntil: sent + ttl - drift(ttl) };
-    const answers = await majority(nodes, ask, nodeLimit, signal);
-    const { votes, heard } = answers;
+    const answers = await majority(nodes, send, nodeLimit, signal);
+    const { votes, responded } = answers;
     if (votes.granted >= quorum(nodes) && performance.now() < lock.validUntil) {
       return new Redlock(nodes, lock, answers, { nodeLimit, extensions });
     }
-    const undone = releaseOnAll(nodes, lock, heard, nodeLimit);
+    const undone = releaseOnAll(nodes, lock, responded, nodeLimit);
     // After an abort, let the cleanup finish in the background.
     signal?.throwIfAborted();
     await undone;
@@ -217,34 +217,35 @@ function quorum(nodes: readonly RedlockNode[]): number {
  */
 function majority(
   nodes: readonly RedlockNode[],
-  ask: (node: RedlockNode) => Promise<boolean>,
+  send: (node: RedlockNode) => Promise<boolean>,
   limit: number,
   signal?: AbortSignal,
 ): Promise<Answers> {
   const { promise, resolve } = Promise.withResolvers<Answers>();
-  const heard = new Set<RedlockNode>();
+  const responded = new Set<RedlockNode>();
   let [granted, refused, failed] = [0, 0, 0];
-  const count = (): void => resolve({ votes: { granted, refused, silent: nodes.length - granted - refused }, heard });
+  const count = (): void =>
+    resolve({ votes: { granted, refused, silent: nodes.length - granted - refused }, responded });
   // Use `setImmediate` so that responses that arrived during a process pause are read before the votes are counted.
   const timer = setTimeout(() => setImmediate(count), limit);
   signal?.addEventListener('abort', count);
-  const look = (): void => {
+  const checkQuorum = (): void => {
     const open = nodes.length - granted - refused - failed;
     // Before reporting a failure, wait for enough responses to distinguish contention from unreachable masters.
-    const told = heard.size >= quorum(nodes) || failed > nodes.length - quorum(nodes);
-    if (granted >= quorum(nodes) || (granted + open < quorum(nodes) && told)) count();
+    const isConclusive = responded.size >= quorum(nodes) || failed > nodes.length - quorum(nodes);
+    if (granted >= quorum(nodes) || (granted + open < quorum(nodes) && isConclusive)) count();
   };
   for (const node of nodes) {
-    ask(node).then(
+    send(node).then(
       (yes) => {
-        heard.add(node);
+        responded.add(node);
         if (yes) granted++;
         else refused++;
-        look();
+        checkQuorum();
       },
       () => {
         failed++;
-        look();
+        checkQuorum();
       },
     );
   }
@@ -256,18 +257,18 @@ function majority(
 
 /**
  * Releases the lock on all masters and returns how many deleted the key. The wait ends when a majority confirm, when
- * all masters in `heard` respond, or when the timeout elapses. If the function waited for every master, one frozen
+ * all masters in `responded` respond, or when the timeout elapses. If the function waited for every master, one frozen
  * master would delay each release by the full timeout.
  */
 async function releaseOnAll(
   nodes: readonly RedlockNode[],
   { key, token }: Pick<Redlock, 'key' | 'token'>,
-  heard: ReadonlySet<RedlockNode>,
+  responded: ReadonlySet<RedlockNode>,
   limit: number,
 ): Promise<number> {
   let released = 0;
   const { promise: enough, resolve } = Promise.withResolvers<void>();
-  const told = nodes.map((node) =>
+  const releases = nodes.map((node) =>
     node.eval(releaseScript, 1, key, token).then(
       (answer) => {
         if (Number(answer) === 1) released++;
@@ -277,7 +278,7 @@ async function releaseOnAll(
     ),
   );
   const timer = setTimeout(resolve, limit);
-  Promise.all(told.filter((_, i) => heard.has(nodes[i] as RedlockNode))).then(() => resolve());
+  Promise.all(releases.filter((_, i) => responded.has(nodes[i] as RedlockNode))).then(() => resolve());
   await enough;
   clearTimeout(timer);
   return released;

@@ -58,7 +58,7 @@ export interface BrokerStreams {
     token: 'GROUP',
     group: string,
     name: string,
-    most: 'COUNT',
+    countToken: 'COUNT',
     count: number,
     streams: 'STREAMS',
     stream: string,
@@ -84,7 +84,9 @@ export type TransactionState = 'committed' | 'rolled-back' | 'unknown';
  * A function that requests a transaction's status from its producer. The producer should respond with the result of
  * {@link checkTransaction}. An error counts as 'unknown'.
  */
-export type Ask = (transaction: string) => Promise<TransactionState>;
+export type StatusCheck = (transaction: string) => Promise<TransactionState>;
+/** @deprecated Use `StatusCheck`. */
+export type Ask = StatusCheck;
 
 /** Options for the broker's transaction status checks. */
 export interface CheckOptions {
@@ -97,6 +99,8 @@ export interface CheckOptions {
   /** Maximum number of checks before a message is parked (default: 15). */
   readonly checks?: number;
   /** Timeout for the producer's response in milliseconds (default: 3000). */
+  readonly timeout?: number;
+  /** @deprecated Use `timeout`. */
   readonly patience?: number;
   /** A signal that prevents further checks from starting. */
   readonly signal?: AbortSignal;
@@ -303,43 +307,50 @@ export class TransactionBroker {
    * because each process claims a message before checking it.
    * @throws the Redis error if a command fails.
    */
-  async check(ask: Ask, options: CheckOptions): Promise<void> {
-    await this.#checkStore(this.#store, ask, options);
+  async check(checkStatus: StatusCheck, options: CheckOptions): Promise<void> {
+    await this.#checkStore(this.#store, checkStatus, options);
     await this.#inLegacy(async (legacy) => {
       const length = Number(await this.#streams.eval(openLegacyScript, 1, legacy.half, group));
-      if (length > 0) await this.#checkStore(legacy, ask, options);
+      if (length > 0) await this.#checkStore(legacy, checkStatus, options);
     });
   }
 
   /**
-   * Runs status checks until the signal aborts, polling for due messages every `look` milliseconds (default: 1000).
+   * Runs status checks until the signal aborts, polling for due messages every `pollInterval` milliseconds (default: 1000).
    * Errors are passed to the `failed` callback and do not stop the loop. After the abort, the method waits at most
-   * `patience` milliseconds for checks in progress, even if Redis is unresponsive.
+   * `timeout` milliseconds for checks in progress, even if Redis is unresponsive.
    */
   async run(
-    ask: Ask,
+    checkStatus: StatusCheck,
     options: CheckOptions & {
+      readonly pollInterval?: number;
+      /** @deprecated Use `pollInterval`. */
       readonly look?: number;
       readonly failed?: (error: unknown) => void;
       readonly signal: AbortSignal;
     },
   ): Promise<void> {
-    const { look = 1000, patience = 3000, failed = () => {}, signal } = options;
+    const {
+      pollInterval = options.look ?? 1000,
+      timeout = options.patience ?? 3000,
+      failed = () => {},
+      signal,
+    } = options;
     const checkAll = async (): Promise<void> => {
       await this.open();
-      await this.check(ask, options);
+      await this.check(checkStatus, options);
     };
     while (!signal.aborted) {
       try {
-        await untilAfter(signal, patience, checkAll());
+        await untilAfter(signal, timeout, checkAll());
       } catch (error) {
         if (!signal.aborted) report(failed, error);
       }
-      await pause(look, undefined, { signal }).catch(() => {});
+      await pause(pollInterval, undefined, { signal }).catch(() => {});
     }
   }
 
-  async #checkStore(store: Store, ask: Ask, options: CheckOptions): Promise<void> {
+  async #checkStore(store: Store, checkStatus: StatusCheck, options: CheckOptions): Promise<void> {
     const { name, first = 6000, interval = 30_000, signal } = options;
     // Read all new half messages, which starts the timers for their first status checks. Stop after a partial page
     // instead of waiting for an empty page, which a busy topic may never return.
@@ -358,7 +369,7 @@ export class TransactionBroker {
       }));
       const due = halves.filter(({ ms, deliveries }) => ms >= (deliveries === 1 ? first : interval));
       if (signal?.aborted) return;
-      await Promise.all(due.map(({ id, deliveries }) => this.#checkOne(store, ask, id, deliveries, options)));
+      await Promise.all(due.map(({ id, deliveries }) => this.#checkOne(store, checkStatus, id, deliveries, options)));
       from = halves.length === page ? `(${halves.at(-1)?.id}` : '';
     }
   }
@@ -367,15 +378,21 @@ export class TransactionBroker {
    * Claims a half message, checks its transaction's status and applies the result.
    * @param nth the number of this check, starting at 1.
    */
-  async #checkOne(store: Store, ask: Ask, half: string, nth: number, options: CheckOptions): Promise<void> {
-    const { name, first = 6000, interval = 30_000, checks = 15, patience = 3000 } = options;
+  async #checkOne(
+    store: Store,
+    checkStatus: StatusCheck,
+    half: string,
+    nth: number,
+    options: CheckOptions,
+  ): Promise<void> {
+    const { name, first = 6000, interval = 30_000, checks = 15, timeout = options.patience ?? 3000 } = options;
     const claimed = await this.#streams.xclaim(store.half, group, name, nth === 1 ? first : interval, half);
     const fields = (claimed as [string, string[]][])[0]?.[1];
     // Another process claimed the message first, or the message has already been committed or rolled back.
     if (!fields) return;
     const limit = new AbortController();
-    const silence = pause(patience, 'unknown' as const, limit).catch(() => 'unknown' as const);
-    const state = await Promise.race([orElse('unknown', () => ask(fields[1] ?? '')), silence]);
+    const timedOut = pause(timeout, 'unknown' as const, limit).catch(() => 'unknown' as const);
+    const state = await Promise.race([orElse('unknown', () => checkStatus(fields[1] ?? '')), timedOut]);
     limit.abort();
     if (state === 'committed') await this.#decide(store, half, 'commit');
     else if (state === 'rolled-back') await this.#decide(store, half, 'rollback');
@@ -436,14 +453,14 @@ function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promis
   if (!signal) return work;
   return new Promise((resolve, reject) => {
     let timer: NodeJS.Timeout | undefined;
-    const soon = (): void => {
+    const startGracePeriod = (): void => {
       timer = setTimeout(() => reject(signal.reason), ms);
     };
-    if (signal.aborted) soon();
-    else signal.addEventListener('abort', soon);
+    if (signal.aborted) startGracePeriod();
+    else signal.addEventListener('abort', startGracePeriod);
     const end = (): void => {
       clearTimeout(timer);
-      signal.removeEventListener('abort', soon);
+      signal.removeEventListener('abort', startGracePeriod);
     };
     work.finally(end).then(resolve, reject);
   });

@@ -241,7 +241,7 @@ async function drive(by: Driver, saga: Claimed): Promise<SagaState> {
     await forward(by, saga, pivot + 1);
     return await end(by, saga, 'done');
   } catch (error) {
-    if (error instanceof Stuck) await note(by, saga, 'parked = $3', error.message).catch(unlessTakenOver);
+    if (error instanceof Stuck) await updateSaga(by, saga, 'parked = $3', error.message).catch(unlessTakenOver);
     else unlessTakenOver(error);
     return stateOf(by.log, saga.id);
   }
@@ -257,15 +257,15 @@ async function forward(by: Driver, saga: Claimed, first: number): Promise<number
     if (i < first) continue;
     // Log that the saga can no longer be compensated. Otherwise, another orchestrator could take over, fail to reach an
     // earlier step's service, and start compensating after irreversible steps have already run.
-    if (!compensation && isReversible(saga.steps[i - 1])) await note(by, saga, 'undo_from = -1');
-    const outcome = await ask(by, saga, i, operation, compensation ? by.tries : by.parkAfter);
+    if (!compensation && isReversible(saga.steps[i - 1])) await updateSaga(by, saga, 'undo_from = -1');
+    const outcome = await callStep(by, saga, i, operation, compensation ? by.tries : by.parkAfter);
     if (outcome.state === 'done') continue;
     const reason = `${service} ${operation}: ${outcome.state === 'compensated' ? 'it was compensated' : outcome.reason}`;
     if (!compensation) throw new Stuck(reason);
     // If the step was refused, no orchestrator can have run any later step. After any other failure, another
     // orchestrator may have run later steps, so those steps must be compensated too.
     const undoFrom = outcome.state === 'refused' ? i - 1 : last;
-    await note(by, saga, `state = 'compensating', undo_from = $3, reason = $4`, undoFrom, reason);
+    await updateSaga(by, saga, `state = 'compensating', undo_from = $3, reason = $4`, undoFrom, reason);
     return undoFrom;
   }
   return null;
@@ -279,11 +279,11 @@ async function forward(by: Driver, saga: Claimed, first: number): Promise<number
 async function backward(by: Driver, saga: Claimed, undoFrom: number): Promise<number | null> {
   for (let i = undoFrom; i >= 0; i -= 1) {
     const { service, compensation = '' } = saga.steps[i] as SagaStep;
-    const outcome = await ask(by, saga, i, compensation, by.parkAfter);
+    const outcome = await callStep(by, saga, i, compensation, by.parkAfter);
     if (outcome.state === 'unknown') throw new Stuck(`${service} ${compensation}: ${outcome.reason}`);
     if (outcome.state !== 'done') continue;
     if (i < lastCompensable(saga)) throw new Stuck(`${service} ${compensation}: it did not undo its step`);
-    await note(by, saga, `state = 'running', undo_from = NULL, reason = NULL`);
+    await updateSaga(by, saga, `state = 'running', undo_from = NULL, reason = NULL`);
     return i;
   }
   return null;
@@ -301,7 +301,7 @@ function isReversible(step: SagaStep | undefined): boolean {
  * Calls a service until it returns an outcome, making at most `tries` attempts. Errors are retried, because a failed
  * call does not show whether the step took effect or will take effect later.
  */
-async function ask(
+async function callStep(
   by: Driver,
   { id, steps, request, epoch }: Claimed,
   step: number,
@@ -318,7 +318,7 @@ async function ask(
     const longest = Math.min(by.backoff * 2 ** (failures - 1), by.longestPause);
     const delay = longest * (0.5 + Math.random() / 2);
     // Add the retry delay to the renewed lease, because the delay can be longer than the lease itself.
-    await note(by, { id, epoch }, renewal, by.lease, delay);
+    await updateSaga(by, { id, epoch }, renewal, by.lease, delay);
     await pause(delay);
   }
 }
@@ -333,7 +333,7 @@ function outcomeIn(reply: unknown): StepOutcome {
  * Updates the saga's row in the log.
  * @throws TakenOver if another orchestrator has claimed the saga.
  */
-async function note(
+async function updateSaga(
   { log }: Driver,
   { id, epoch }: Pick<Claimed, 'id' | 'epoch'>,
   change: string,

@@ -81,7 +81,7 @@ end
 return 0`;
 
 /** Matches the transient errors that Redis returns while it is starting, failing over or overloaded. */
-const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
+const transient = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
 
 /** The longest delay that `setTimeout` supports, in ms. A longer one fires immediately. */
 const maxDelay = 2 ** 31 - 1;
@@ -138,13 +138,13 @@ async function take(
   /** The fencing token read before an attempt that may have acquired the lock. Retries must reuse this token. */
   let unsure: number | undefined;
   for (;;) {
-    const holder = await within(ttl, redis.get(key), signal).catch(unlessPassing);
+    const holder = await within(ttl, redis.get(key), signal).catch(unlessTransient);
     if (holder === null || holder === token) {
       const read = unsure ?? (await readFence(sql, key, signal));
       const sent = performance.now();
-      const asked = redis.eval(acquireScript, 1, key, token, String(ttl));
+      const request = redis.eval(acquireScript, 1, key, token, String(ttl));
       // Wait for at most one lease duration. A later response could only grant a lease that has already expired.
-      const left = await within(ttl, asked, signal).catch(unlessPassing);
+      const left = await within(ttl, request, signal).catch(unlessTransient);
       const validUntil = sent + Number(left ?? 0);
       if (performance.now() < validUntil) return { read, validUntil };
       if (Number(left) !== 0) unsure = read;
@@ -154,8 +154,8 @@ async function take(
 }
 
 async function readFence(sql: Sql, key: string, signal: AbortSignal | undefined): Promise<number> {
-  const asked = sql.query<{ fence: string }>('SELECT fence FROM orders WHERE id = $1', [key]);
-  const { rows } = await within(undefined, asked, signal);
+  const request = sql.query<{ fence: string }>('SELECT fence FROM orders WHERE id = $1', [key]);
+  const { rows } = await within(undefined, request, signal);
   if (!rows[0]) throw new Error(`Order ${key} does not exist. Insert its row before acquiring the lock.`);
   return Number(rows[0].fence);
 }
@@ -179,8 +179,8 @@ export async function releaseStoreFencedLock(
 /**
  * Ignores errors that a retry may fix (connection errors, timeouts and transient Redis errors) and rethrows the rest.
  */
-function unlessPassing(error: unknown): void {
-  if (error instanceof Error && error.name === 'ReplyError' && !passing.test(error.message)) throw error;
+function unlessTransient(error: unknown): void {
+  if (error instanceof Error && error.name === 'ReplyError' && !transient.test(error.message)) throw error;
 }
 
 /**

@@ -14,7 +14,7 @@
  *
  * Limits: another consumer may receive a key's next message, or take over a message that has been in progress for
  * longer than `idle`. `take` must detect both cases. A slow call to `take` delays all keys in that call. Reading pauses
- * if the number of blocked keys reaches the `most` option, for example during a database outage.
+ * if the number of blocked keys reaches the `maxBuffered` option, for example during a database outage.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { inspect } from 'node:util';
@@ -29,7 +29,7 @@ export interface ConsumerStreams {
     token: 'GROUP',
     group: string,
     name: string,
-    most: 'COUNT',
+    countToken: 'COUNT',
     count: number,
     wait: 'BLOCK',
     ms: number,
@@ -41,7 +41,7 @@ export interface ConsumerStreams {
     token: 'GROUP',
     group: string,
     name: string,
-    most: 'COUNT',
+    countToken: 'COUNT',
     count: number,
     streams: 'STREAMS',
     stream: string,
@@ -53,7 +53,7 @@ export interface ConsumerStreams {
     name: string,
     idle: number,
     from: string,
-    most: 'COUNT',
+    countToken: 'COUNT',
     count: number,
   ): Promise<unknown>;
   xack(stream: string, group: string, ...ids: string[]): Promise<number>;
@@ -101,6 +101,8 @@ export interface ConsumerOptions {
   /** Maximum number of concurrent calls to `take` (default: 8). Messages with the same key are batched together. */
   readonly parallel?: number;
   /** Maximum number of buffered messages before reading pauses (default: 100). A key stuck in `take` counts as one. */
+  readonly maxBuffered?: number;
+  /** @deprecated Use `maxBuffered`. */
   readonly most?: number;
   /**
    * A callback that receives errors from Redis and from `take`. An error that `turn` throws to its caller is not also
@@ -110,7 +112,7 @@ export interface ConsumerOptions {
 }
 
 /** Grace period for work in progress after an abort, in milliseconds. */
-const patience = 1000;
+const gracePeriod = 1000;
 /** Polling interval in milliseconds while calls to `take` are running. */
 const pollInterval = 50;
 /** A key is considered blocked after this many milliseconds without progress. Its backlog can then be evicted. */
@@ -131,7 +133,7 @@ interface Lane {
   /** Time of the next attempt, in milliseconds on the `performance.now()` clock. */
   due: number;
   /** The number of unsuccessful attempts for the lane's first message. */
-  vain: number;
+  failedAttempts: number;
   /** The entries that the `take` callback is currently processing. */
   active: readonly Entry[];
   /** Time when the lane was created or last completed a message, in milliseconds on the `performance.now()` clock. */
@@ -144,9 +146,9 @@ interface Lane {
 export class StreamConsumer {
   readonly #streams: ConsumerStreams;
   readonly #take: Take;
-  readonly #options: Required<ConsumerOptions>;
+  readonly #options: Required<Omit<ConsumerOptions, 'most'>>;
   readonly #lanes = new Map<string, Lane>();
-  readonly #inHand = new Set<string>();
+  readonly #buffered = new Set<string>();
   /** The stream ID for the next read. It becomes '>' (new messages) once this consumer's pending messages are read. */
   #from = '0-0';
   /** Whether the next read must start again at this consumer's first pending message. */
@@ -161,7 +163,14 @@ export class StreamConsumer {
     refuseNodeRedis(streams);
     this.#streams = streams;
     this.#take = take;
-    this.#options = { retry: 100, idle: 30_000, parallel: 8, most: 100, failed: () => {}, ...options };
+    this.#options = {
+      retry: 100,
+      idle: 30_000,
+      parallel: 8,
+      maxBuffered: options.most ?? 100,
+      failed: () => {},
+      ...options,
+    };
   }
 
   /**
@@ -171,7 +180,7 @@ export class StreamConsumer {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
-        await untilAfter(signal, patience, this.open());
+        await untilAfter(signal, gracePeriod, this.open());
         while (!signal.aborted) {
           await this.#startWork(1000, signal, this.#options.failed);
           // Slow calls to `take` continue in the background while the next iteration processes other keys.
@@ -184,7 +193,7 @@ export class StreamConsumer {
         await pause(100 + Math.random() * 100, undefined, { signal }).catch(() => {});
       }
     }
-    await waitAtMost(patience, this.#running);
+    await waitAtMost(gracePeriod, this.#running);
     await this.#acknowledge(signal).catch(() => {});
   }
 
@@ -209,7 +218,7 @@ export class StreamConsumer {
     const errors: unknown[] = [];
     try {
       await this.#startWork(wait, signal, (error) => errors.push(error));
-      await untilAfter(signal, patience, Promise.all(this.#running));
+      await untilAfter(signal, gracePeriod, Promise.all(this.#running));
       const count = await this.#acknowledge(signal);
       if (errors.length > 0) throw errors.shift();
       return count;
@@ -221,13 +230,13 @@ export class StreamConsumer {
   /** Reads messages and starts calls to `take` for the keys that are ready, up to the concurrency limit. */
   async #startWork(wait: number, signal: AbortSignal | undefined, failed: (error: unknown) => void): Promise<void> {
     const { stream, group, parallel } = this.#options;
-    const gone = performance.now() >= this.#claimDue ? await untilAfter(signal, patience, this.#claim()) : [];
+    const gone = performance.now() >= this.#claimDue ? await untilAfter(signal, gracePeriod, this.#claim()) : [];
     const ms = Math.max(0, Math.ceil(Math.min(wait, this.#nextDue() - performance.now())));
     const room = this.#room();
     // A read assigns messages to this consumer, so wait for the response even if the signal has aborted.
-    if (room > 0) gone.push(...(await untilAfter(signal, ms + patience, this.#read(ms, room))));
+    if (room > 0) gone.push(...(await untilAfter(signal, ms + gracePeriod, this.#read(ms, room))));
     else if (this.#running.size === 0) await pause(ms, undefined, { signal }).catch(() => {});
-    if (gone.length > 0) await untilAfter(signal, patience, this.#streams.xack(stream, group, ...gone));
+    if (gone.length > 0) await untilAfter(signal, gracePeriod, this.#streams.xack(stream, group, ...gone));
 
     const now = performance.now();
     if (this.#room() <= 0 && this.#running.size < parallel) this.#evictBacklogs(now);
@@ -235,7 +244,7 @@ export class StreamConsumer {
     const calls = Math.min(parallel - this.#running.size, due.length);
     for (let call = 0; call < calls; call += 1) {
       const lanes = due.filter((_, i) => i % calls === call);
-      const task = this.#goThrough(lanes, failed).finally(() => this.#running.delete(task));
+      const task = this.#processLanes(lanes, failed).finally(() => this.#running.delete(task));
       this.#running.add(task);
     }
   }
@@ -243,7 +252,7 @@ export class StreamConsumer {
   /** Returns the number of free slots in the buffer. A key that is blocked in `take` uses only one slot. */
   #room(): number {
     const blockedSince = performance.now() - blockedAfter;
-    let room = this.#options.most - this.#inHand.size;
+    let room = this.#options.maxBuffered - this.#buffered.size;
     if (this.#running.size >= this.#options.parallel) return room;
     for (const { active, progressed } of this.#lanes.values()) {
       if (active.length > 0 && progressed <= blockedSince) room += active.length - 1;
@@ -263,19 +272,19 @@ export class StreamConsumer {
   async #acknowledge(signal: AbortSignal | undefined): Promise<number> {
     const { stream, group } = this.#options;
     const count = this.#done.length;
-    if (count > 0) await untilAfter(signal, patience, this.#streams.xack(stream, group, ...this.#done));
-    for (const id of this.#done.splice(0, count)) this.#inHand.delete(id);
+    if (count > 0) await untilAfter(signal, gracePeriod, this.#streams.xack(stream, group, ...this.#done));
+    for (const id of this.#done.splice(0, count)) this.#buffered.delete(id);
     return count;
   }
 
   /** Evicts the backlog of each blocked key. The key's first message and any messages in progress stay buffered. */
   #evictBacklogs(now: number): void {
     for (const lane of this.#lanes.values()) {
-      const attempted = lane.vain > 0 || lane.active.length > 0;
+      const attempted = lane.failedAttempts > 0 || lane.active.length > 0;
       if (!attempted || now - lane.progressed < blockedAfter) continue;
       const backlog = lane.entries.slice(1).filter((entry) => !lane.active.includes(entry));
-      for (const { id } of backlog) this.#inHand.delete(id);
-      lane.entries = lane.entries.filter(({ id }) => this.#inHand.has(id));
+      for (const { id } of backlog) this.#buffered.delete(id);
+      lane.entries = lane.entries.filter(({ id }) => this.#buffered.has(id));
       lane.evicted ||= backlog.length > 0;
     }
   }
@@ -285,8 +294,8 @@ export class StreamConsumer {
    * already buffered here are skipped.
    */
   async #claim(): Promise<string[]> {
-    const { stream, group, name, idle, most } = this.#options;
-    const answer = await this.#streams.xautoclaim(stream, group, name, idle, this.#claimFrom, 'COUNT', most);
+    const { stream, group, name, idle, maxBuffered } = this.#options;
+    const answer = await this.#streams.xautoclaim(stream, group, name, idle, this.#claimFrom, 'COUNT', maxBuffered);
     const [next, claimed] = answer as [string, (RawEntry | null)[]];
     // Redis 6.2 returns null for a pending entry that has been deleted.
     const entries = claimed.filter((entry) => entry !== null);
@@ -300,12 +309,12 @@ export class StreamConsumer {
     if (this.#rewind) this.#from = '0-0';
     this.#rewind = false;
     const from = this.#from;
-    const asked = ['GROUP', group, name, 'COUNT', count] as const;
+    const reader = ['GROUP', group, name, 'COUNT', count] as const;
     const wanted = ['STREAMS', stream, from] as const;
     // Omit BLOCK for a zero wait, because BLOCK 0 waits forever.
     const answer = await (ms > 0
-      ? this.#streams.xreadgroup(...asked, 'BLOCK', ms, ...wanted)
-      : this.#streams.xreadgroup(...asked, ...wanted));
+      ? this.#streams.xreadgroup(...reader, 'BLOCK', ms, ...wanted)
+      : this.#streams.xreadgroup(...reader, ...wanted));
     const entries = (answer as [string, RawEntry[]][] | null)?.[0]?.[1] ?? [];
     if (from === '>') return this.#receive(entries, 'never');
     this.#from = entries.at(-1)?.[0] ?? '>';
@@ -315,8 +324,8 @@ export class StreamConsumer {
   /** Buffers entries by key, and returns the IDs of any entries that have been deleted from the stream. */
   #receive(entries: readonly RawEntry[], tried: Tried): string[] {
     for (const [id, fields] of entries) {
-      if (fields === null || this.#inHand.has(id)) continue;
-      this.#inHand.add(id);
+      if (fields === null || this.#buffered.has(id)) continue;
+      this.#buffered.add(id);
       const message = messageOf(id, fields);
       const { key, number } = message;
       const lane = this.#lanes.get(key) ?? newLane(key);
@@ -329,38 +338,38 @@ export class StreamConsumer {
   }
 
   /** Passes the given lanes' messages to `take`, and schedules retries for unfinished messages. Never rejects. */
-  async #goThrough(lanes: readonly Lane[], failed: (error: unknown) => void): Promise<void> {
+  async #processLanes(lanes: readonly Lane[], failed: (error: unknown) => void): Promise<void> {
     for (const lane of lanes) lane.active = [...lane.entries];
     const entries = lanes.flatMap((lane) => lane.active);
-    let fateOf: ReadonlyMap<Entry, string | undefined>;
+    let outcomeOf: ReadonlyMap<Entry, string | undefined>;
     try {
-      const fates = await this.#take(entries);
-      fateOf = new Map(entries.map((entry, i) => [entry, fates[i]]));
+      const outcomes = await this.#take(entries);
+      outcomeOf = new Map(entries.map((entry, i) => [entry, outcomes[i]]));
     } catch (error) {
       report(failed, error);
       for (const entry of entries) if (entry.tried === 'never') entry.tried = 'perhaps';
       if (lanes.length > 1) {
         // Retry each key separately, so that one bad message does not cause other keys to fail.
-        for (const lane of lanes) await this.#goThrough([lane], failed);
+        for (const lane of lanes) await this.#processLanes([lane], failed);
         return;
       }
-      fateOf = new Map(entries.map((entry) => [entry, 'failed']));
+      outcomeOf = new Map(entries.map((entry) => [entry, 'failed']));
     }
     for (const lane of lanes) {
-      const left = lane.entries.filter((entry) => fateOf.get(entry) !== 'done');
+      const left = lane.entries.filter((entry) => outcomeOf.get(entry) !== 'done');
       if (left.length < lane.entries.length) {
         this.#rewind ||= lane.evicted;
         // Drop the later messages to make room for the evicted messages. Both sets are reread after the rewind.
-        if (lane.evicted) for (const { id } of left.splice(1)) this.#inHand.delete(id);
+        if (lane.evicted) for (const { id } of left.splice(1)) this.#buffered.delete(id);
         Object.assign(lane, newLane(lane.key));
       }
       lane.entries = left;
       lane.active = [];
       const [first] = left;
       if (!first) this.#lanes.delete(lane.key);
-      else if (fateOf.has(first)) this.#wait(lane, first, fateOf.get(first) === 'failed');
+      else if (outcomeOf.has(first)) this.#wait(lane, first, outcomeOf.get(first) === 'failed');
     }
-    for (const entry of entries) if (fateOf.get(entry) === 'done') this.#done.push(entry.id);
+    for (const entry of entries) if (outcomeOf.get(entry) === 'done') this.#done.push(entry.id);
   }
 
   /**
@@ -370,12 +379,12 @@ export class StreamConsumer {
   #wait(lane: Lane, first: Entry, failed: boolean): void {
     const { retry } = this.#options;
     if (failed) first.tried = 'here';
-    lane.due = performance.now() + Math.min((failed ? retry : retry / 10) * 2 ** lane.vain++, 10 * retry);
+    lane.due = performance.now() + Math.min((failed ? retry : retry / 10) * 2 ** lane.failedAttempts++, 10 * retry);
   }
 }
 
 function newLane(key: string): Lane {
-  return { key, entries: [], due: 0, vain: 0, active: [], progressed: performance.now(), evicted: false };
+  return { key, entries: [], due: 0, failedAttempts: 0, active: [], progressed: performance.now(), evicted: false };
 }
 
 /** A stream entry as Redis returns it. The fields are null for a pending entry that has been deleted. */
@@ -399,14 +408,14 @@ function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promis
   if (!signal) return work;
   return new Promise((resolve, reject) => {
     let timer: NodeJS.Timeout | undefined;
-    const soon = (): void => {
+    const startGracePeriod = (): void => {
       timer = setTimeout(() => reject(signal.reason), ms);
     };
-    if (signal.aborted) soon();
-    else signal.addEventListener('abort', soon);
+    if (signal.aborted) startGracePeriod();
+    else signal.addEventListener('abort', startGracePeriod);
     const end = (): void => {
       clearTimeout(timer);
-      signal.removeEventListener('abort', soon);
+      signal.removeEventListener('abort', startGracePeriod);
     };
     work.finally(end).then(resolve, reject);
   });

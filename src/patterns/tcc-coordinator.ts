@@ -103,7 +103,7 @@ CREATE TABLE IF NOT EXISTS tcc_decisions (
 )`;
 
 /** A branch ID and the service that owns the branch. */
-interface Asked {
+interface BranchAddress {
   readonly service: string;
   readonly branch: string;
 }
@@ -141,21 +141,21 @@ export class TccCoordinator {
    * @throws Error if a branch uses a service that was not passed to the constructor, because recovery would miss it.
    */
   async run(branches: readonly TccBranch[]): Promise<TccConfirmed> {
-    const stranger = branches.find(({ service }) => !this.#services.includes(service));
-    if (stranger) throw new Error(`${this.#name} has no service named ${stranger.service}. Add it to 'services'.`);
+    const unlisted = branches.find(({ service }) => !this.#services.includes(service));
+    if (unlisted) throw new Error(`${this.#name} has no service named ${unlisted.service}. Add it to 'services'.`);
     const id = `${this.#name}:${uniqueName()}`;
-    const asked = branches.map(({ service }, i) => ({ service, branch: `${id}:${i}` }));
-    const refusals = await Promise.all(asked.map((one, i) => this.#try(one, branches[i]?.request ?? null)));
+    const addresses = branches.map(({ service }, i) => ({ service, branch: `${id}:${i}` }));
+    const refusals = await Promise.all(addresses.map((one, i) => this.#try(one, branches[i]?.request ?? null)));
     const refusal = refusals.find((reason) => reason !== undefined);
     if (refusal !== undefined) {
       // No log write is needed, because an undecided transaction is presumed canceled. Send Cancel even to branches
       // that refused or did not respond, so that a Try that is still in flight is rejected when it arrives.
-      await this.#tell(asked, 'cancel');
+      await this.#sendDecision(addresses, 'cancel');
       throw new TccCancelled(`${id} was canceled: ${refusal}`);
     }
     const outcome = await this.#decided(id);
-    const untold = await this.#tell(asked, outcome);
-    if (outcome === 'confirm') return { id, untold };
+    const unacknowledged = await this.#sendDecision(addresses, outcome);
+    if (outcome === 'confirm') return { id, untold: unacknowledged };
     throw new TccCancelled(`${id} was canceled by recovery before the decision to confirm was logged.`);
   }
 
@@ -169,25 +169,30 @@ export class TccCoordinator {
    * @throws the database's error if a query on the log fails.
    */
   async recover(olderThan = 0): Promise<TccRecovery> {
-    const untold = new Set<string>();
-    const found = new Map<string, Asked[]>();
-    const look = async (service: string): Promise<void> => {
+    const unacknowledged = new Set<string>();
+    const found = new Map<string, BranchAddress[]>();
+    const listBranches = async (service: string): Promise<void> => {
       for (const branch of await this.#open(service, olderThan)) {
         const id = transactionOf(branch);
         found.set(id, [...(found.get(id) ?? []), { service, branch }]);
       }
     };
-    await Promise.all(this.#services.map((service) => look(service).catch(() => untold.add(service))));
+    await Promise.all(this.#services.map((service) => listBranches(service).catch(() => unacknowledged.add(service))));
     const ended: Record<TccOutcome, string[]> = { confirm: [], cancel: [] };
-    const end = async (id: string, asked: readonly Asked[]): Promise<void> => {
+    const end = async (id: string, addresses: readonly BranchAddress[]): Promise<void> => {
       // Log the decision before canceling any branch. Otherwise, the original coordinator could still confirm the
       // transaction's other branches.
       const outcome = await this.#decide(id, 'cancel');
-      for (const service of await this.#tell(asked, outcome)) untold.add(service);
+      for (const service of await this.#sendDecision(addresses, outcome)) unacknowledged.add(service);
       ended[outcome].push(id);
     };
-    await Promise.all(Array.from(found, ([id, asked]) => end(id, asked)));
-    return { confirmed: ended.confirm, cancelled: ended.cancel, untold: [...untold] };
+    await Promise.all(Array.from(found, ([id, addresses]) => end(id, addresses)));
+    return {
+      confirmed: ended.confirm,
+      cancelled: ended.cancel,
+
+      untold: [...unacknowledged],
+    };
   }
 
   /**
@@ -215,7 +220,7 @@ export class TccCoordinator {
   }
 
   /** Sends Try to a branch. Returns the reason for its failure, or undefined if the reservation succeeded. */
-  async #try({ service, branch }: Asked, request: Json): Promise<string | undefined> {
+  async #try({ service, branch }: BranchAddress, request: Json): Promise<string | undefined> {
     try {
       const { state, reason } = (await this.#call(service, 'try', { branch, request })) as Reply;
       return state === 'tried' ? undefined : `${service}: ${reason ?? state}`;
@@ -258,16 +263,16 @@ export class TccCoordinator {
   }
 
   /** Sends the decision to all branches, and returns the services that did not acknowledge it. */
-  async #tell(asked: readonly Asked[], outcome: TccOutcome): Promise<string[]> {
-    const told = await Promise.all(asked.map((one) => this.#end(one, outcome)));
-    return asked.filter((_, i) => !told[i]).map(({ service }) => service);
+  async #sendDecision(addresses: readonly BranchAddress[], outcome: TccOutcome): Promise<string[]> {
+    const results = await Promise.all(addresses.map((one) => this.#end(one, outcome)));
+    return addresses.filter((_, i) => !results[i]).map(({ service }) => service);
   }
 
   /**
    * Sends Confirm or Cancel to one branch, and returns whether the branch applied the decision. Only failed calls are
    * retried. If the service reports the opposite outcome, a retry cannot change that outcome.
    */
-  async #end({ service, branch }: Asked, outcome: TccOutcome): Promise<boolean> {
+  async #end({ service, branch }: BranchAddress, outcome: TccOutcome): Promise<boolean> {
     for (let attempt = 0; attempt < this.#attempts; attempt += 1) {
       if (attempt > 0) await pause(this.#retry * 2 ** (attempt - 1));
       try {

@@ -124,12 +124,12 @@ export class TwoPhaseCommit {
     if (against) {
       // With presumed abort, no log write is needed. Roll back all branches, because a branch may have prepared without
       // responding. If a PREPARE completes after this rollback, recovery rolls that branch back.
-      await this.#tell(id, branches, 'abort');
+      await this.#sendDecision(id, branches, 'abort');
       throw new TransactionAborted(`${id} was aborted: ${describe(against.reason)}`, { cause: against.reason });
     }
     const outcome = await this.#decided(id);
-    const untold = await this.#tell(id, branches, outcome);
-    if (outcome === 'commit') return { id, untold };
+    const unacknowledged = await this.#sendDecision(id, branches, outcome);
+    if (outcome === 'commit') return { id, untold: unacknowledged };
     throw new TransactionAborted(`${id} was aborted by recovery before the decision to commit was logged.`);
   }
 
@@ -142,21 +142,28 @@ export class TwoPhaseCommit {
    * @throws the database's error if a query on the log fails.
    */
   async recover(olderThan = 0): Promise<Recovery> {
-    const untold = new Set<string>();
+    const unacknowledged = new Set<string>();
     const found = new Map<string, string[]>();
-    const look = async (branch: string): Promise<void> => {
+    const listBranches = async (branch: string): Promise<void> => {
       for (const id of await this.#prepared(branch, olderThan)) found.set(id, [...(found.get(id) ?? []), branch]);
     };
-    await Promise.all(Object.keys(this.#databases).map((branch) => look(branch).catch(() => untold.add(branch))));
+    await Promise.all(
+      Object.keys(this.#databases).map((branch) => listBranches(branch).catch(() => unacknowledged.add(branch))),
+    );
     const ended: Record<Outcome, string[]> = { commit: [], abort: [] };
     for (const [id, branches] of found) {
       // Log the decision first. The original coordinator may still be running and could otherwise commit other
       // branches.
       const outcome = await this.#decide(id, 'abort');
-      for (const branch of await this.#tell(id, branches, outcome)) untold.add(branch);
+      for (const branch of await this.#sendDecision(id, branches, outcome)) unacknowledged.add(branch);
       ended[outcome].push(id);
     }
-    return { committed: ended.commit, aborted: ended.abort, untold: [...untold] };
+    return {
+      committed: ended.commit,
+      aborted: ended.abort,
+
+      untold: [...unacknowledged],
+    };
   }
 
   /**
@@ -241,9 +248,9 @@ export class TwoPhaseCommit {
   }
 
   /** Runs the second phase, and returns the databases that did not acknowledge the decision. */
-  async #tell(id: string, branches: readonly string[], outcome: Outcome): Promise<string[]> {
-    const told = await Promise.allSettled(branches.map((branch) => this.#end(id, branch, outcome)));
-    return branches.filter((_, i) => told[i]?.status === 'rejected');
+  async #sendDecision(id: string, branches: readonly string[], outcome: Outcome): Promise<string[]> {
+    const results = await Promise.allSettled(branches.map((branch) => this.#end(id, branch, outcome)));
+    return branches.filter((_, i) => results[i]?.status === 'rejected');
   }
 
   async #end(id: string, branch: string, outcome: Outcome): Promise<void> {
@@ -309,8 +316,8 @@ async function withoutFailure(session: Session, act: Branch): Promise<void> {
 }
 
 /** Quotes text as a SQL string literal, because the two-phase commit statements do not accept parameters. */
-function literal(words: string): string {
-  return `'${words.replaceAll("'", "''")}'`;
+function literal(value: string): string {
+  return `'${value.replaceAll("'", "''")}'`;
 }
 
 /** Returns a unique ID. The timestamp prefix only improves index locality; correctness does not depend on it. */

@@ -65,11 +65,11 @@ class SessionOver extends Error {
 }
 
 /** A random prefix that distinguishes this process's nodes from those of other processes. */
-const us = randomBytes(8).toString('hex');
-let places = 0;
+const processId = randomBytes(8).toString('hex');
+let contenders = 0;
 
 /** A position in the lock's queue, valid only in the session that created it. */
-class Place {
+class Contender {
   readonly client: LockClient;
   readonly path: string;
   readonly #session: string;
@@ -77,7 +77,7 @@ class Place {
    * The unique name prefix for this queue position's node. Each session uses a new prefix, because the previous
    * session's node may not have been deleted yet.
    */
-  readonly #name = `${us}-${places++}-lock-`;
+  readonly #name = `${processId}-${contenders++}-lock-`;
   /** Whether a response to `create` was lost, in which case this client may own more than one node. */
   #unsure = false;
 
@@ -95,7 +95,7 @@ class Place {
    * Sends an idempotent request, retrying after connection loss until a response arrives.
    * @throws SessionOver if the session ends first.
    */
-  async ask<T>(request: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+  async retry<T>(request: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     for (;;) {
       await connected(this.client, signal, () => this.alive);
       if (!this.alive) throw new SessionOver();
@@ -123,7 +123,7 @@ class Place {
   }
 
   /** Deletes `node` and any duplicates caused by lost responses. Returns whether `node` still existed. */
-  async giveBack(node: string): Promise<boolean> {
+  async release(node: string): Promise<boolean> {
     const wasThere = await this.#leave(node);
     if (this.#unsure) await this.abandon();
     return wasThere;
@@ -133,7 +133,7 @@ class Place {
   async #leave(node: string): Promise<boolean> {
     let tries = 0;
     try {
-      await this.ask(() => {
+      await this.retry(() => {
         tries++;
         return this.client.delete(node);
       });
@@ -173,7 +173,7 @@ class Place {
           this.client.create(this.#at(this.#name), data, 'ephemeral-sequential'),
           this.client.children(this.path),
         ]);
-      const [made, listed] = await this.ask(both, signal);
+      const [made, listed] = await this.retry(both, signal);
       if (made.status === 'fulfilled') return listed.status === 'fulfilled' ? listed.value : this.#list(signal);
       if (codeOf(made.reason) === 'NoNode') await this.#makePath(signal);
       else if (codeOf(made.reason) === 'ConnectionLoss') this.#unsure = true;
@@ -184,11 +184,11 @@ class Place {
   /** Waits until a node is deleted. A session state change also ends the wait, because the watch may never fire. */
   async #change(node: string, signal?: AbortSignal): Promise<void> {
     const { promise: woken, resolve: wake } = Promise.withResolvers<void>();
-    const deaf = onChange(this.client, signal, wake);
+    const unsubscribe = onChange(this.client, signal, wake);
     try {
-      if (await this.ask(() => this.#watch(node, wake), signal)) await woken;
+      if (await this.retry(() => this.#watch(node, wake), signal)) await woken;
     } finally {
-      deaf();
+      unsubscribe();
     }
   }
 
@@ -211,19 +211,19 @@ class Place {
     const parts = this.path.split('/');
     for (let depth = 2; depth <= parts.length; depth++) {
       const make = (): Promise<string> => this.client.create(parts.slice(0, depth).join('/'), '', 'persistent');
-      await this.ask(make, signal).catch((error) => {
+      await this.retry(make, signal).catch((error) => {
         if (codeOf(error) !== 'NodeExists') throw error;
       });
     }
   }
 
   #list(signal?: AbortSignal): Promise<string[]> {
-    return this.ask(() => this.client.children(this.path), signal);
+    return this.retry(() => this.client.children(this.path), signal);
   }
 
   /** Lists the queue after a `sync`, because the client may have reconnected to a server that lags behind. */
   async #listAll(signal?: AbortSignal): Promise<string[]> {
-    await this.ask(async () => this.client.sync?.(this.path), signal);
+    await this.retry(async () => this.client.sync?.(this.path), signal);
     return this.#list(signal);
   }
 
@@ -240,16 +240,16 @@ class Place {
 export class ZooKeeperLock {
   /** The path of the holder's ephemeral node. */
   readonly node: string;
-  readonly #place: Place;
+  readonly #contender: Contender;
   readonly #lost = new AbortController();
-  readonly #deaf: () => void;
+  readonly #unsubscribe: () => void;
   /** False after a disconnection, until the server confirms that the node still exists. */
   #sure = true;
 
-  constructor(place: Place, node: string) {
+  constructor(place: Contender, node: string) {
     this.node = node;
-    this.#place = place;
-    this.#deaf = place.client.onState((state) => {
+    this.#contender = place;
+    this.#unsubscribe = place.client.onState((state) => {
       this.#sure = false;
       if (state === 'lost') this.#lose();
       if (state === 'connected') this.confirm().catch(() => {});
@@ -261,7 +261,7 @@ export class ZooKeeperLock {
    * the value never becomes true again.
    */
   get held(): boolean {
-    return this.#place.client.state === 'connected' && this.#place.alive && this.#sure && !this.lost.aborted;
+    return this.#contender.client.state === 'connected' && this.#contender.alive && this.#sure && !this.lost.aborted;
   }
 
   /**
@@ -291,7 +291,7 @@ export class ZooKeeperLock {
    */
   async fence(signal?: AbortSignal): Promise<bigint> {
     const stat = await this.#stat(signal);
-    if (!stat) throw new Error(`The lock ${this.#place.path} was lost.`);
+    if (!stat) throw new Error(`The lock ${this.#contender.path} was lost.`);
     return stat.czxid;
   }
 
@@ -301,14 +301,14 @@ export class ZooKeeperLock {
    * @returns false if this client no longer held the lock.
    */
   async release(signal?: AbortSignal): Promise<boolean> {
-    this.#deaf();
+    this.#unsubscribe();
     this.#sure = false;
-    return unlessAborted(signal, this.#place.giveBack(this.node));
+    return unlessAborted(signal, this.#contender.release(this.node));
   }
 
   async #stat(signal?: AbortSignal): Promise<{ readonly czxid: bigint } | undefined> {
     try {
-      return await this.#place.ask(() => this.#place.client.exists(this.node), signal);
+      return await this.#contender.retry(() => this.#contender.client.exists(this.node), signal);
     } catch (error) {
       if (codeOf(error) === 'SessionExpired') return undefined;
       throw error;
@@ -316,8 +316,8 @@ export class ZooKeeperLock {
   }
 
   #lose(): void {
-    this.#deaf();
-    this.#lost.abort(new Error(`The lock ${this.#place.path} was lost.`));
+    this.#unsubscribe();
+    this.#lost.abort(new Error(`The lock ${this.#contender.path} was lost.`));
   }
 }
 
@@ -335,7 +335,7 @@ export async function acquireZooKeeperLock(
 ): Promise<ZooKeeperLock> {
   for (;;) {
     await connected(client, signal);
-    const place = new Place(client, path);
+    const place = new Contender(client, path);
     try {
       return new ZooKeeperLock(place, await place.reachFront(data, signal));
     } catch (error) {
@@ -350,14 +350,14 @@ export async function acquireZooKeeperLock(
  * Waits until the session is connected. The wait ends early if the `worthIt` callback returns false.
  * @throws the signal's reason if it aborts.
  */
-async function connected(client: LockClient, signal?: AbortSignal, worthIt = (): boolean => true): Promise<void> {
+async function connected(client: LockClient, signal?: AbortSignal, isNeeded = (): boolean => true): Promise<void> {
   for (;;) {
     signal?.throwIfAborted();
-    if (client.state === 'connected' || !worthIt()) return;
+    if (client.state === 'connected' || !isNeeded()) return;
     const { promise: woken, resolve: wake } = Promise.withResolvers<void>();
-    const deaf = onChange(client, signal, wake);
+    const unsubscribe = onChange(client, signal, wake);
     await woken;
-    deaf();
+    unsubscribe();
   }
 }
 
@@ -377,10 +377,10 @@ function unlessAborted<T>(signal: AbortSignal | undefined, work: Promise<T>): Pr
 
 /** Calls `wake` when the session state changes or the signal aborts. Returns a function that removes the listeners. */
 function onChange(client: LockClient, signal: AbortSignal | undefined, wake: () => void): () => void {
-  const deaf = client.onState(wake);
+  const unsubscribe = client.onState(wake);
   signal?.addEventListener('abort', wake);
   return () => {
-    deaf();
+    unsubscribe();
     signal?.removeEventListener('abort', wake);
   };
 }

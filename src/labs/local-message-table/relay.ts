@@ -5,7 +5,7 @@ import { relay as carry, type Streams } from '../../patterns/local-message-table
 export const relay = ({ database, broker }: ServiceTools & BrokerTools) => ({
   async run() {
     // Without LISTEN, the relay must poll often. The idle timeout is long enough for a busy machine.
-    const options = { stream: 'messages', look: 100, silence: 10_000 };
+    const options = { stream: 'messages', pollInterval: 100, idleTimeout: 10_000 };
     // Send each message as a separate command, so that it is visible on the timeline.
     const streams = { xadd: (...entry: Parameters<Streams['xadd']>) => broker.xadd(...entry) };
     await carry(database, streams, { ...options, signal: new AbortController().signal });

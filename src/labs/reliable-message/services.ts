@@ -1,7 +1,7 @@
 /** The services that the lab provides for every client: the transactional message broker and the stock consumer. */
 import type { BrokerTools, ServiceTools } from 'distributed-lab';
 import { type Handle, Inbox } from '../../patterns/message-inbox.ts';
-import { type Ask, TransactionBroker, type TransactionState } from '../../patterns/reliable-message.ts';
+import { type StatusCheck, TransactionBroker, type TransactionState } from '../../patterns/reliable-message.ts';
 import { StreamConsumer } from '../../patterns/stream-consumer.ts';
 
 /** The same number of status checks as RocketMQ, at much shorter intervals (in milliseconds). */
@@ -10,7 +10,7 @@ const defaults = { name: 'message-broker', first: 0, interval: 50, checks: 15 };
 /** A RocketMQ-style broker backed by Redis streams. */
 export const messageBroker = ({ broker, call, pause }: BrokerTools) => {
   const topic = new TransactionBroker(broker, 'messages');
-  const ask: Ask = async (transaction) => {
+  const ask: StatusCheck = async (transaction) => {
     const { state } = await call<{ state: TransactionState }>('order-service', 'check', { transaction });
     return state;
   };

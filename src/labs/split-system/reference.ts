@@ -45,13 +45,13 @@ async function complete(call: Call, lines: readonly Own[], priceOf: (id: Id) => 
   ]);
   return lines.map(({ order, customer_id, product_id, quantity }) => ({
     order,
-    customer: customers.tell(customer_id, (customer) => customer?.name ?? null),
-    city: customers.tell(customer_id, (customer) => customer?.city ?? null),
-    title: titles.tell(product_id, (product) => product?.title ?? null),
+    customer: customers.map(customer_id, (customer) => customer?.name ?? null),
+    city: customers.map(customer_id, (customer) => customer?.city ?? null),
+    title: titles.map(product_id, (product) => product?.title ?? null),
     quantity,
     price: priceOf(product_id),
-    inStock: inStock.tell(product_id, (stock) => stock?.quantity ?? 0),
-    arriving: arriving.tell(product_id, (purchases) => purchases?.quantity ?? 0),
+    inStock: inStock.map(product_id, (stock) => stock?.quantity ?? 0),
+    arriving: arriving.map(product_id, (purchases) => purchases?.quantity ?? 0),
   }));
 }
 
@@ -69,6 +69,6 @@ export const roundTwo = ({ database, call }: ServiceTools) => ({
     const { rows: lines } = await database.query<Own>(ownLines);
     const products = lines.map(({ product_id }) => product_id);
     const prices = await asking(call)<Priced>('price', 'prices', products);
-    return complete(call, lines, (id) => prices.tell(id, (price) => price?.amount ?? null));
+    return complete(call, lines, (id) => prices.map(id, (price) => price?.amount ?? null));
   },
 });

@@ -57,7 +57,7 @@ const cases: readonly Case[] = [
       assert.deepEqual(owner.requests, [[1, 2, 3]]);
     },
     mutants: {
-      'that sends one request per ID': ['most = Number.POSITIVE_INFINITY', 'most = 1'],
+      'that sends one request per ID': ['?? Number.POSITIVE_INFINITY', '?? 1'],
       'that sends duplicate IDs': ['[...new Set(ids)]', '[...ids]'],
     },
   },
@@ -70,8 +70,8 @@ const cases: readonly Case[] = [
     },
     mutants: {
       'that always sends a request': [
-        'for (let from = 0; from < ids.length; from += most) parts.push(ids.slice(from, from + most));',
-        'let from = 0; do { parts.push(ids.slice(from, from + most)); from += most; } while (from < ids.length);',
+        'for (let from = 0; from < ids.length; from += batchSize) parts.push(ids.slice(from, from + batchSize));',
+        'let from = 0; do { parts.push(ids.slice(from, from + batchSize)); from += batchSize; } while (from < ids.length);',
       ],
     },
   },
@@ -80,7 +80,7 @@ const cases: readonly Case[] = [
     async check({ lookUp }) {
       const answers = await lookUp<Stock>([1, 2, 3], healthyOwner().ask, { limit });
       assert.deepEqual(
-        [1, 2, 3].map((id) => answers.tell(id, quantity)),
+        [1, 2, 3].map((id) => answers.map(id, quantity)),
         [10, 20, 30],
       );
     },
@@ -95,21 +95,21 @@ const cases: readonly Case[] = [
     name: 'distinguishes "not found" from "no response"',
     async check({ lookUp }) {
       const known = await lookUp<Stock>([1, 4], healthyOwner().ask, { limit });
-      assert.equal(known.tell(4, quantity), 0);
+      assert.equal(known.map(4, quantity), 0);
       assert.deepEqual(known.failures, []);
       const failure = new Error('service unavailable');
       const unknown = await lookUp<Stock>([1, 4], new Owner(() => Promise.reject(failure)).ask, { limit });
-      assert.equal(unknown.tell(4, quantity), null);
+      assert.equal(unknown.map(4, quantity), null);
       assert.deepEqual(unknown.failures, [failure]);
     },
     mutants: {
       'that treats "no response" as "not found"': [
-        'silent.has(String(id)) ? null : told(found.get(String(id)))',
-        'told(found.get(String(id)))',
+        'failedIds.has(String(id)) ? null : mapper(found.get(String(id)))',
+        'mapper(found.get(String(id)))',
       ],
       'that treats "not found" as "no response"': [
-        'silent.has(String(id)) ? null : told(found.get(String(id)))',
-        'found.has(String(id)) ? told(found.get(String(id))) : null',
+        'failedIds.has(String(id)) ? null : mapper(found.get(String(id)))',
+        'found.has(String(id)) ? mapper(found.get(String(id))) : null',
       ],
       'that swallows the error': ['failures.push(error);', ''],
     },
@@ -121,7 +121,7 @@ const cases: readonly Case[] = [
         throw new Error('synchronous failure');
       });
       const answers = await lookUp<Stock>([1], throws.ask, { limit });
-      assert.equal(answers.tell(1, quantity), null);
+      assert.equal(answers.map(1, quantity), null);
     },
     mutants: { 'that rethrows': ['failures.push(error);', 'throw error;'] },
   },
@@ -133,9 +133,9 @@ const cases: readonly Case[] = [
       const { promise: timeout, resolve } = Promise.withResolvers<undefined>();
       const timer = setTimeout(() => resolve(undefined), 40 * limit);
       const ended = await Promise.race([answers, timeout]).finally(() => clearTimeout(timer));
-      assert.equal(ended?.tell(1, quantity), null);
+      assert.equal(ended?.map(1, quantity), null);
     },
-    mutants: { 'that has no time limit': ['within(limit, ask(some))', 'ask(some)'] },
+    mutants: { 'that has no time limit': ['within(limit, fetchBatch(some))', 'fetchBatch(some)'] },
   },
   {
     name: 'sends batches in parallel and loses only the batch that fails',
@@ -147,18 +147,18 @@ const cases: readonly Case[] = [
         if (nth === 2) throw new Error('service unavailable');
         return findStock(ids);
       });
-      const answers = await lookUp<Stock>([1, 2, 3, 5, 6], owner.ask, { limit: 40 * limit, most: 2 });
+      const answers = await lookUp<Stock>([1, 2, 3, 5, 6], owner.ask, { limit: 40 * limit, batchSize: 2 });
       assert.deepEqual(owner.requests, [[1, 2], [3, 5], [6]]);
       assert.deepEqual(
-        [1, 2, 3, 5, 6].map((id) => answers.tell(id, quantity)),
+        [1, 2, 3, 5, 6].map((id) => answers.map(id, quantity)),
         [10, 20, null, null, 60],
       );
       assert.equal(answers.failures.length, 1);
     },
     mutants: {
       'that loses every batch': [
-        'for (const id of some) silent.add(String(id));',
-        'for (const id of ids) silent.add(String(id));',
+        'for (const id of some) failedIds.add(String(id));',
+        'for (const id of ids) failedIds.add(String(id));',
       ],
       'that does not wait for the batches': ['await Promise.all(requests);', ''],
     },

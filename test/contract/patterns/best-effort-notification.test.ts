@@ -363,7 +363,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'polls for new notifications while idle, until the sender is stopped',
-    bug: [['Math.min(next ?? look, look)', 'next ?? 60_000']],
+    bug: [['Math.min(next ?? pollInterval, pollInterval)', 'next ?? 60_000']],
     async run(pattern) {
       const delivered = Promise.withResolvers<void>();
       await listen((response) => {

@@ -69,7 +69,7 @@ async function send({ enqueue, announcer }: Pattern, key: string, payload = ''):
 
 /** Starts a relay in the given process. */
 function begin({ relay }: Pattern, { database, redis, listen }: Mortal, options: object = {}): Promise<void> {
-  return relay(database, redis, { stream, look: never, listen, signal: ends.signal, ...options });
+  return relay(database, redis, { stream, pollInterval: never, listen, signal: ends.signal, ...options });
 }
 
 /** Resolves once a session is waiting for a Postgres lock. */
@@ -233,7 +233,7 @@ const cases: readonly Case[] = [
         'the row is marked as sent',
         async () => (await own.database.query(selectUnsent, [1, []])).rowCount === 0,
       );
-      void begin(pattern, await start(), { look: 100 });
+      void begin(pattern, await start(), { pollInterval: 100 });
       first.die();
       await send(pattern, 'a');
       await untilPublished(2, 3000);
@@ -270,7 +270,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'sends one more NOTIFY for commits that happen during a NOTIFY',
-    bug: [['again = lately;', 'again = false;']],
+    bug: [['again = isThrottled;', 'again = false;']],
     async run({ announcer }) {
       const stopped = Promise.withResolvers<void>();
       const resume = Promise.withResolvers<void>();
@@ -296,7 +296,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'does not miss a commit that happens between polling and waiting',
-    bug: [['this.#rung = true;', '']],
+    bug: [['this.#isWoken = true;', '']],
     async run(pattern) {
       const polled = Promise.withResolvers<void>();
       const resume = Promise.withResolvers<void>();
@@ -326,7 +326,7 @@ const cases: readonly Case[] = [
     name: 'finds a message at the next poll without a notification',
     bug: [['const limit = setTimeout(resolve, ms);', 'const limit = setTimeout(() => {}, ms);']],
     async run(pattern) {
-      void begin(pattern, await start(), { listen: undefined, look: 50 });
+      void begin(pattern, await start(), { listen: undefined, pollInterval: 50 });
       await pause(60);
       await send(pattern, 'a');
       await untilPublished(1, 2000);
@@ -334,10 +334,10 @@ const cases: readonly Case[] = [
   },
   {
     name: 'sends one query per polling interval while idle',
-    bug: [['await bell.rings(look)', 'await bell.rings(look / 10)']],
+    bug: [['await wakeup.wait(pollInterval)', 'await wakeup.wait(pollInterval / 10)']],
     async run(pattern) {
       const process = await start();
-      void begin(pattern, process, { look: 200 });
+      void begin(pattern, process, { pollInterval: 200 });
       while (process.boundaries < 6) await pause(1);
       const { boundaries } = process;
       await pause(1000);
@@ -392,7 +392,7 @@ const cases: readonly Case[] = [
         xadd: (...args: [string, '*', ...string[]]) =>
           tries++ === 0 ? Promise.reject(new Error('Connection is closed.')) : process.redis.xadd(...args),
       };
-      const options = { stream, look: 50, signal: ends.signal };
+      const options = { stream, pollInterval: 50, signal: ends.signal };
       const running = pattern.relay(process.database, redis, options).catch(() => {});
       await send(pattern, 'a');
       await untilPublished(1, 2000);
@@ -415,11 +415,11 @@ async function frozenRelay(pattern: Pattern): Promise<void> {
       return thaw.promise;
     },
   });
-  void begin(pattern, first, { look: 100, silence: 300, failed: () => failed.resolve() });
+  void begin(pattern, first, { pollInterval: 100, idleTimeout: 300, failed: () => failed.resolve() });
   await send(pattern, 'a');
   await frozen.promise;
   await send(pattern, 'a');
-  void begin(pattern, await start(), { look: 100 });
+  void begin(pattern, await start(), { pollInterval: 100 });
   const until = performance.now() + 3000;
   while (!(await published()).includes('a/2')) {
     if (performance.now() > until) assert.fail('the second relay did not take over');

@@ -169,7 +169,7 @@ const cases: readonly Case[] = [
         'const received = await receive(session, [message]);\n  return',
         'const received = new Set((await wasHandled(session, message.key, message.number)) ? [] : [0]);\n  return',
       ],
-      ['if (noted) await', 'await receive(session, [message]);\n    if (noted) await'],
+      ['if (tried) await', 'await receive(session, [message]);\n    if (tried) await'],
     ],
     async run({ handleOnce }) {
       const message = { key: 'a', number: 1, payload: '' };
@@ -194,8 +194,8 @@ const cases: readonly Case[] = [
     bug: [
       'message-inbox',
       [
-        'await handle(session, message);\n    if (noted)',
-        "await session.query('COMMIT');\n    await session.query('BEGIN');\n    await handle(session, message);\n    if (noted)",
+        'await handle(session, message);\n    if (tried)',
+        "await session.query('COMMIT');\n    await session.query('BEGIN');\n    await handle(session, message);\n    if (tried)",
       ],
     ],
     run: everyBoundary,
@@ -503,7 +503,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'clears the attempt count when a message finally succeeds',
-    bug: ['message-inbox', ['if (noted) await', 'if (!noted) await']],
+    bug: ['message-inbox', ['if (tried) await', 'if (!noted) await']],
     async run(pattern) {
       await publish('a/1');
       let tries = 0;

@@ -71,8 +71,8 @@ describe('patterns on Redis Cluster', function () {
   const handoverTitle = 'hands the lock to one waiter at a time, even if waiters subscribe on different nodes';
   it(handoverTitle, async () => takeTurns(await import('../../../src/patterns/redis-queue-lock.ts')));
   itOnMutant(`${handoverTitle} (detects a mutant that counts only local subscribers)`, async () => {
-    const granted = "tell(waiter, known and 'granted ' .. number .. ' ' .. till or 'first 0')";
-    const goesOn = "tell(waiter, 'granted ' .. number .. ' ' .. till)\n      if known then return end";
+    const granted = "notify(waiter, known and 'granted ' .. number .. ' ' .. till or 'first 0')";
+    const goesOn = "notify(waiter, 'granted ' .. number .. ' ' .. till)\n      if known then return end";
     const mutant = await mutantOf<QueueLock>(queueLock, [[`return ${granted}`, goesOn]]);
     await assert.rejects(takeTurns(mutant), assert.AssertionError);
   });

@@ -280,7 +280,7 @@ const cases: readonly Case[] = [
   },
   {
     name: "deducts a handover message's delay from the lease",
-    bug: [['Math.min(clocks.ours + till - clocks.redis, now + this.ttl)', 'now + this.ttl']],
+    bug: [['Math.min(clocks.local + till - clocks.redis, now + this.ttl)', 'now + this.ttl']],
     async run(pattern) {
       const [a, b, c] = (await open(pattern, 3)) as Trio;
       const first = await a.acquire();

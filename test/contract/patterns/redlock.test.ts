@@ -65,7 +65,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'releases the lock when only a minority granted it',
-    bug: [['const undone = releaseOnAll(nodes, lock, heard, nodeLimit);', 'const undone = 0;']],
+    bug: [['const undone = releaseOnAll(nodes, lock, responded, nodeLimit);', 'const undone = 0;']],
     async run({ acquireRedlock, RedlockRefused }) {
       for (const redis of controls.slice(0, 3)) await redis.set(key, 'another', 'PX', 10_000);
       await refused(acquireRedlock(masters, key, once), RedlockRefused);
@@ -101,7 +101,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'releases the lock on unresponsive masters that may have granted it',
-    bug: [['const told = nodes.map(', 'const told = nodes.slice(3).map(']],
+    bug: [['const releases = nodes.map(', 'const releases = nodes.slice(3).map(']],
     async run({ acquireRedlock, RedlockRefused }) {
       for (const link of links.slice(0, 3)) link.hold('replies');
       await refused(acquireRedlock(masters, key, once), RedlockRefused);
@@ -158,7 +158,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'extends the validity when a majority accepts the extension',
-    bug: [['if (nth === this.#asked) this.#validUntil = validUntil;', '']],
+    bug: [['if (nth === this.#extensionsSent) this.#validUntil = validUntil;', '']],
     async run({ acquireRedlock }) {
       const lock = await acquireRedlock(masters, key, once);
       const before = lock.validUntil;
@@ -173,7 +173,7 @@ const cases: readonly Case[] = [
     name: 'does not wait for a frozen master to acknowledge the release',
     bug: [
       ['if (released >= quorum(nodes)) resolve();', ''],
-      ['told.filter((_, i) => heard.has(nodes[i] as RedlockNode))', 'told'],
+      ['releases.filter((_, i) => responded.has(nodes[i] as RedlockNode))', 'releases'],
     ],
     async run({ acquireRedlock }) {
       for (const link of links.slice(0, 2)) link.hold('replies');
@@ -188,7 +188,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'cleans up the healthy masters without waiting for a second timeout when a majority is frozen',
-    bug: [['heard.has(nodes[i] as RedlockNode)', '!heard.has(nodes[i] as RedlockNode)']],
+    bug: [['responded.has(nodes[i] as RedlockNode)', '!responded.has(nodes[i] as RedlockNode)']],
     async run({ acquireRedlock, RedlockRefused }) {
       for (const link of links.slice(0, 3)) link.cut();
       const nodeLimit = 1200;
@@ -201,7 +201,7 @@ const cases: readonly Case[] = [
   },
   {
     name: "waits for another client's lock while a minority is down",
-    bug: [['(granted + open < quorum(nodes) && told)', 'granted + open < quorum(nodes)']],
+    bug: [['(granted + open < quorum(nodes) && isConclusive)', 'granted + open < quorum(nodes)']],
     async run({ acquireRedlock }) {
       for (const redis of masters.slice(0, 2)) redis.disconnect();
       for (const redis of controls.slice(2)) await redis.set(key, 'another', 'PX', 300);

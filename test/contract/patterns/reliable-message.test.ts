@@ -309,13 +309,13 @@ const cases: readonly Case[] = [
     name: 'treats the status as unknown when a check times out or fails',
     bug: [
       ["orElse('unknown'", "orElse('rolled-back'"],
-      ['pause(patience,', 'pause(1e6,'],
+      ['pause(timeout,', 'pause(1e6,'],
     ],
     async run(pattern) {
       await new pattern.TransactionBroker(own.redis, topic).prepare('id', 'order');
       await check(pattern, {}, () => Promise.reject(new Error('orders is down')));
       assert.equal((await halves()).kept, 1);
-      await check(pattern, { patience: 20 }, () => new Promise(() => {}));
+      await check(pattern, { timeout: 20 }, () => new Promise(() => {}));
       assert.equal((await halves()).kept, 1);
       await check(pattern);
       await assertConsistent('at the end');

@@ -520,7 +520,7 @@ const cases: readonly Case[] = [
   {
     name: 'renews its lease between retries',
     in: 'saga',
-    bug: [['await note(by, { id, epoch }, renewal, by.lease, delay);', '']],
+    bug: [['await updateSaga(by, { id, epoch }, renewal, by.lease, delay);', '']],
     async run(modules) {
       const services = servicesOf(modules, world.databases);
       let tries = 0;

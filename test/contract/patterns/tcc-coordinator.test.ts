@@ -99,7 +99,8 @@ interface Case {
   run(pattern: Pattern): Promise<void>;
 }
 
-const decidesFirst = 'const outcome = await this.#decided(id);\n    const untold = await this.#tell(asked, outcome);';
+const decidesFirst =
+  'const outcome = await this.#decided(id);\n    const unacknowledged = await this.#sendDecision(addresses, outcome);';
 const presumes = "const outcome = await this.#decide(id, 'cancel');";
 const presumesSilently =
   "const outcome = ((await this.#log.query<{ outcome: TccOutcome }>('SELECT outcome FROM tcc_decisions WHERE id = $1', [id])).rows[0]?.outcome ?? 'cancel') as TccOutcome;";
@@ -114,7 +115,7 @@ const cases: readonly Case[] = [
       [
         [
           decidesFirst,
-          "const untold = await this.#tell(asked, 'confirm');\n    const outcome = await this.#decided(id);",
+          "const unacknowledged = await this.#sendDecision(addresses, 'confirm');\n    const outcome = await this.#decided(id);",
         ],
       ],
       // Recovery ignores transactions that have no logged decision.
@@ -177,7 +178,7 @@ const cases: readonly Case[] = [
     bugs: [
       [['const refusal = refusals.find((reason) => reason !== undefined);', 'const refusal = refusals[1];']],
       [['reason ?? state', "''"]],
-      [["await this.#tell(asked, 'cancel');\n", '\n']],
+      [["await this.#sendDecision(addresses, 'cancel');\n", '\n']],
     ],
     async run(pattern) {
       const { tcc } = coordinator(pattern);
@@ -197,8 +198,8 @@ const cases: readonly Case[] = [
     bugs: [
       [
         [
-          "await this.#tell(asked, 'cancel');\n",
-          "await this.#tell(asked.filter((_, i) => refusals[i] === undefined), 'cancel');\n",
+          "await this.#sendDecision(addresses, 'cancel');\n",
+          "await this.#sendDecision(addresses.filter((_, i) => refusals[i] === undefined), 'cancel');\n",
         ],
       ],
       [['} catch (error) {\n      return', '} catch (error) {\n      return undefined;\n      return']],
@@ -371,8 +372,8 @@ const cases: readonly Case[] = [
   {
     name: 'confirms while a service is down, reports that service, and completes its branch during recovery',
     bugs: [
-      [['return asked.filter((_, i) => !told[i])', 'return asked.filter((_, i) => !told[i] && i < 0)']],
-      [['look(service).catch(() => untold.add(service))', 'look(service).catch(() => {})']],
+      [['return addresses.filter((_, i) => !results[i])', 'return addresses.filter((_, i) => !results[i] && i < 0)']],
+      [['listBranches(service).catch(() => unacknowledged.add(service))', 'listBranches(service).catch(() => {})']],
     ],
     async run(pattern) {
       const { tcc } = coordinator(pattern, { call: silent('accounts', 'confirm') });
@@ -462,7 +463,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'rejects a branch for an unknown service, which recovery would never query',
-    bugs: [[['if (stranger) throw', 'if (stranger && !stranger) throw']]],
+    bugs: [[['if (unlisted) throw', 'if (unlisted && !unlisted) throw']]],
     async run(pattern) {
       const { tcc } = coordinator(pattern);
       await assert.rejects(tcc.run([...purchase, { service: 'savings', request: {} }]), /has no service named savings/);

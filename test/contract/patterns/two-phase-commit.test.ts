@@ -172,7 +172,7 @@ interface Case {
 }
 
 const decidesFirst =
-  'const outcome = await this.#decided(id);\n    const untold = await this.#tell(id, branches, outcome);';
+  'const outcome = await this.#decided(id);\n    const unacknowledged = await this.#sendDecision(id, branches, outcome);';
 const presumes = "const outcome = await this.#decide(id, 'abort');";
 
 const cases: readonly Case[] = [
@@ -185,7 +185,7 @@ const cases: readonly Case[] = [
       [
         [
           decidesFirst,
-          "const untold = await this.#tell(id, branches, 'commit');\n    const outcome = await this.#decided(id);",
+          "const unacknowledged = await this.#sendDecision(id, branches, 'commit');\n    const outcome = await this.#decided(id);",
         ],
       ],
       // Recovery ignores transactions that have no logged decision.
@@ -231,7 +231,7 @@ const cases: readonly Case[] = [
       [
         [
           decidesFirst,
-          "const deciding = this.#decided(id);\n    const untold = await this.#tell(id, branches, 'commit');\n    const outcome = await deciding;",
+          "const deciding = this.#decided(id);\n    const unacknowledged = await this.#sendDecision(id, branches, 'commit');\n    const outcome = await deciding;",
         ],
       ],
     ],
@@ -330,8 +330,8 @@ const cases: readonly Case[] = [
     bugs: [
       [
         [
-          "await this.#tell(id, branches, 'abort');",
-          "await this.#tell(id, branches.filter((_, i) => votes[i]?.status === 'fulfilled'), 'abort');",
+          "await this.#sendDecision(id, branches, 'abort');",
+          "await this.#sendDecision(id, branches.filter((_, i) => votes[i]?.status === 'fulfilled'), 'abort');",
         ],
       ],
     ],
@@ -560,7 +560,7 @@ const cases: readonly Case[] = [
       [
         [
           'throw new TransactionInDoubt(',
-          "await this.#tell(id, Object.keys(this.#databases), 'abort');\n      throw new TransactionInDoubt(",
+          "await this.#sendDecision(id, Object.keys(this.#databases), 'abort');\n      throw new TransactionInDoubt(",
         ],
       ],
     ],
@@ -584,7 +584,7 @@ const cases: readonly Case[] = [
   {
     name: 'commits while a database is unreachable, reports that database, and completes its branch during recovery',
     bugs: [
-      [["told[i]?.status === 'rejected'", "told[i]?.status !== 'rejected' && i < 0"]],
+      [["results[i]?.status === 'rejected'", "results[i]?.status !== 'rejected' && i < 0"]],
       [['Promise.allSettled(branches', 'Promise.all(branches']],
     ],
     async run(pattern) {

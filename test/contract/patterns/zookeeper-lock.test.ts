@@ -176,7 +176,7 @@ const cases: readonly Case[] = [
   {
     name: 'reports the lock as not held while disconnected',
     bug: [
-      ["this.#place.client.state === 'connected' && this.#place.alive", 'this.#place.alive'],
+      ["this.#contender.client.state === 'connected' && this.#contender.alive", 'this.#contender.alive'],
       ["this.#sure = false;\n      if (state === 'lost')", "if (state === 'lost')"],
     ],
     async run({ acquireZooKeeperLock }) {

@@ -16,7 +16,6 @@ import { retryInfrastructureFailures } from './infrastructure-retry.ts';
 import { testLabSession } from './lab-session.ts';
 import { recorded } from './read-recording.ts';
 import { runSchedules } from './search-runs.ts';
-import { withEnvironment } from './with-environment.ts';
 import { historyFolder } from './with-labs.ts';
 
 const never = new AbortController().signal;
@@ -28,8 +27,13 @@ const schedules = 25;
 /** Timeout per test in milliseconds. Each test includes many runs. */
 export const labTestTimeout: number = isFullSuite ? 1_800_000 : 300_000;
 
-/** Defines the tests for the given labs. The labs run in sequence and reuse servers, as they do for a learner. */
-export function defineLabTests(labs: readonly Lab[]): void {
+export const usesZooKeeper = ({ services }: Lab): boolean => services.some(({ kind }) => kind === 'zookeeper');
+
+/**
+ * Defines the tests for the given labs. The labs run in sequence and reuse servers, as they do for a learner.
+ * @param driver the ZooKeeper driver that the clients are expected to use
+ */
+export function defineLabTests(labs: readonly Lab[], driver = 'zookeeper'): void {
   let session: LabSession;
   before(async () => {
     session = await testLabSession(labs, { runtime: 'processes', historyFolder });
@@ -40,22 +44,13 @@ export function defineLabTests(labs: readonly Lab[]): void {
     describe(lab.id, function () {
       this.timeout(labTestTimeout);
 
-      if (lab.services.some(({ kind }) => kind === 'zookeeper')) {
-        for (const [driver, library] of Object.entries({ native: 'zookeeper', javascript: 'node-zookeeper-client' })) {
-          it(`produces the expected outcomes on the ${driver} ZooKeeper driver`, async () => {
-            const files = await withEnvironment({ DISTRIBUTED_LAB_ZOOKEEPER_DRIVER: driver }, () =>
-              assertExpected(session, lab, isFullSuite ? runsOf(lab) : representativeRuns(lab)),
-            );
-            const histories = await Promise.all(files.map((file) => readHistory(file)));
-            const used = histories.flatMap(({ history }) =>
-              history.header.services.flatMap((one) => one.library ?? []),
-            );
-            assert.deepEqual(new Set(used), new Set([library]));
-          });
-        }
-      } else {
-        it('produces the expected outcomes', () => assertExpected(session, lab, representativeRuns(lab)));
-      }
+      it('produces the expected outcomes', async () => {
+        const files = await assertExpected(session, lab, representativeRuns(lab));
+        if (!usesZooKeeper(lab)) return;
+        const histories = await Promise.all(files.map((file) => readHistory(file)));
+        const used = histories.flatMap(({ history }) => history.header.services.flatMap((one) => one.library ?? []));
+        assert.deepEqual(new Set(used), new Set([driver]));
+      });
 
       if (!isFullSuite) return;
 

@@ -27,7 +27,7 @@ describe('a client with a debugger', () => {
 
   it('gets a breakpoint step instead of a freeze step', () => {
     const steps = (debugged: string, language: 'en' | 'zh-cn'): string[] =>
-      faultEvents(paused(debugged)).map(({ describe: describeStep }) => describeStep(stringsOf(language).story));
+      faultEvents(paused(debugged)).map(({ label }) => label[language]);
     assert.deepEqual(
       [steps('A', 'en'), steps('A', 'zh-cn'), steps('B', 'en')],
       [['A pauses at a breakpoint'], ['A 停在断点处'], ['A freezes']],

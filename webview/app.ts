@@ -258,7 +258,7 @@ export class App {
   }
 
   #easeAxis(elapsed: number, goal: number): void {
-    const jumps = this.#still.matches || (this.#store.model?.received.length ?? 0) > maxAnimatedEvents;
+    const jumps = this.#still.matches || (this.#store.model?.size ?? 0) > maxAnimatedEvents;
     const share = jumps ? 1 : 1 - Math.exp(-elapsed / easing);
     const next = this.#axisEnd + (goal - this.#axisEnd) * share;
     this.#axisEnd = Math.abs(goal - next) < goal / 1000 ? goal : next;

@@ -6,9 +6,9 @@ export function memoizeByRun<T>(compute: (model: RunModel) => T): (model: RunMod
   const known = new WeakMap<RunModel, { readonly size: number; readonly result: T }>();
   return (model) => {
     const before = known.get(model);
-    if (before?.size === model.received.length) return before.result;
+    if (before?.size === model.size) return before.result;
     const result = compute(model);
-    known.set(model, { size: model.received.length, result });
+    known.set(model, { size: model.size, result });
     return result;
   };
 }

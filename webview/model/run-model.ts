@@ -121,6 +121,11 @@ export class RunModel extends SharedRunModel {
     else if (event.type === 'life') this.#life(event);
   }
 
+  /** Number of events added. */
+  get size(): number {
+    return this.received.length;
+  }
+
   #databaseLanes(service: string): KeyLane[] {
     const lanes = this.#databases.get(service) ?? databaseLanes(this, service);
     this.#databases.set(service, lanes);
@@ -166,9 +171,10 @@ export class RunModel extends SharedRunModel {
     if (!fault || fault.end) return;
     const [source = '', receiver] = fault.target.split('>');
     const { server, client } = faults[fault.kind];
-    if (server?.silences) this.service(fault.target)?.down.push(fault);
-    if (receiver !== undefined) this.client(source)?.links.push(fault);
-    else if (client?.silences && !(server?.silences && this.service(source))) this.client(source)?.frozen.push(fault);
+    const service = this.service(fault.target);
+    if (service && server?.silences) service.down.push(fault);
+    else if (receiver !== undefined) this.client(source)?.links.push(fault);
+    else if (client?.silences) this.client(source)?.frozen.push(fault);
   }
 
   #skipped(skip: FaultSpan): void {

@@ -3,8 +3,6 @@
 import type { FaultInterval, RunOperation } from '../../src/common/run-model/model-types.ts';
 import type { LaneChange } from './lane-change.ts';
 
-export type { RunOperation as Operation };
-
 /** A period during which a client believes that it holds a lock. */
 export interface Hold {
   readonly process: string;

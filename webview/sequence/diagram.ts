@@ -1,10 +1,12 @@
 /** A run's sequence diagram, with a column for each participant and a row for each event. */
+
 import { html, nothing, type TemplateResult } from 'lit';
 import { guard } from 'lit/directives/guard.js';
 import { repeat } from 'lit/directives/repeat.js';
 import { lastIndex, timeOf } from '../../src/common/run-model/sorted-lists.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan } from '../model/run-types.ts';
+import { covers } from '../model/state-at-time.ts';
 import { moveSelection } from '../parts/arrow-keys.ts';
 import { type Frame, say } from '../state/frame.ts';
 import { colourClass } from '../timeline/drawing-context.ts';
@@ -35,17 +37,8 @@ export function sequenceDiagram(frame: Frame, model: RunModel): TemplateResult {
   const { width, language, diagramHeight, live } = frame;
   // The playhead belongs to the displayed run, not to the run that it is compared with.
   const selected = live || model !== frame.model ? -1 : lastIndex(sequenceOf(model).rows, frame.at, timeOf);
-  const inputs = [
-    model,
-    model.received.length,
-    width,
-    language,
-    diagramHeight,
-    live,
-    selected,
-    frame.folds.isOpen(allRowsFold),
-  ];
-  return html`<div class="sequence ${live ? 'is-live' : ''}" data-events=${model.received.length} .style=${`--room:${diagramHeight}px`}>
+  const inputs = [model, model.size, width, language, diagramHeight, live, selected, frame.folds.isOpen(allRowsFold)];
+  return html`<div class="sequence ${live ? 'is-live' : ''}" data-events=${model.size} .style=${`--room:${diagramHeight}px`}>
     ${guard(inputs, () => content(frame, model, selected))}</div>`;
 }
 
@@ -111,9 +104,7 @@ function content(frame: Frame, model: RunModel, selected: number): TemplateResul
             followsGap: indexes[i] !== (indexes[i - 1] ?? -1 - omitted) + 1,
             isSelected: indexes[i] === selected,
             isTabStop: one.row === tabStop,
-            impaired: faults
-              .filter(({ from, to = Number.POSITIVE_INFINITY }) => from <= one.row.time && one.row.time < to)
-              .map(({ target }) => target),
+            impaired: faults.filter((fault) => covers(fault, one.row.time)).map(({ target }) => target),
             select: () => select(one.row),
           }),
       )}</ol>

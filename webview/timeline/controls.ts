@@ -19,7 +19,7 @@ export function timelineControls(frame: Frame, model: RunModel): TemplateResult 
   const { act, folds, beside } = frame;
   const isNarrow = frame.width < legendWidth;
   const isOpen = !isNarrow || folds.isOpen(legendFold) === true;
-  const shownBy = [model, model.received.length, beside, frame.language, frame.lanes, folds.isOpen(lanesFold)];
+  const shownBy = [model, model.size, beside, frame.language, frame.lanes, folds.isOpen(lanesFold)];
   const { from, to } = visibleRange(frame);
   // A button with `aria-disabled` keeps the focus when the zoom reaches its limit.
   const button = (

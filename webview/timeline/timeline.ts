@@ -33,7 +33,7 @@ export function timeline(frame: Frame, model: RunModel, parts?: number): Templat
   const title = frame.view.lab?.scenes.find((s) => s.id === model.header.scene)?.title;
   const name = title ? say(frame, title) : model.header.scene;
   return html`<svg class="timeline" width=${layout.width} height=${layout.height} role="group"
-    aria-label=${frame.t.timeline(name)} data-events=${model.received.length}
+    aria-label=${frame.t.timeline(name)} data-events=${model.size}
     @pointermove=${(e: PointerEvent) => pointerMoved(e, picture)}
     @pointerleave=${() => frame.act.hover(undefined)}
     @dblclick=${(e: MouseEvent) => doubleClicked(e, picture)}

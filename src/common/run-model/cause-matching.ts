@@ -35,7 +35,12 @@ export function cheapest(
   commands: readonly RunOperation[],
   costOf: (command: RunOperation) => number,
 ): RunOperation | undefined {
-  const costs = commands.map((command) => (command.outcome === 'fail' ? Infinity : costOf(command)));
-  const lowest = Math.min(...costs);
-  return Number.isFinite(lowest) ? commands[costs.indexOf(lowest)] : undefined;
+  let best: RunOperation | undefined;
+  let lowest = Infinity;
+  for (const command of commands) {
+    const cost = command.outcome === 'fail' ? Infinity : costOf(command);
+    if (cost === 0) return command;
+    if (cost < lowest) [best, lowest] = [command, cost];
+  }
+  return best;
 }

@@ -97,6 +97,9 @@ function mismatchOf(
   }
   // The value of a lock queue is the path of its first znode.
   if (before?.startsWith(`${key}/`)) return name.endsWith('.delete') && command.key === before ? 0 : Infinity;
+  // ZooKeeper appends a ten-digit sequence number to the requested path.
+  if (name === 'zookeeper.create' && value !== null && command.key === key.slice(0, -10))
+    return reply === key ? 0 : outcome !== 'ok' && state.owner === command.process ? 1 : Infinity;
   if (command.key !== key && !args.includes(isStreamEntry(key) ? tableOf(key) : key)) return Infinity;
   if (reply === rowIdOf(key)) return value === null ? Infinity : 0;
   if (name === 'redis.xadd' && outcome === 'ok') return Infinity;

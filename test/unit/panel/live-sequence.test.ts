@@ -18,7 +18,7 @@ const rebuilt = ({ header, received }: RunModel): Sequence => sequenceOf(new Run
 function addInBatches(model: RunModel, events: readonly HistoryEvent[]): void {
   for (const event of events) {
     model.add(event);
-    if (model.received.length % 17 === 0) liveSequenceOf(model);
+    if (model.size % 17 === 0) liveSequenceOf(model);
   }
 }
 

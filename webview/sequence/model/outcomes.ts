@@ -11,8 +11,7 @@ import type { RunIndex } from './run-index.ts';
 
 /** Returns when the process that started an operation next exited, if it did. */
 function exitAfter({ model }: RunIndex, { process, from }: RunOperation): number | undefined {
-  const { deaths = [], exit } = model.client(process) ?? {};
-  return (deaths.find(({ time }) => time >= from) ?? exit)?.time;
+  return model.exits.find(({ of, time }) => of === process && time >= from)?.time;
 }
 
 export function statusOf(run: RunIndex, operation: RunOperation): DraftRow['status'] {

@@ -32,8 +32,6 @@ export class RunIndex {
   states: readonly ServerState[] = [];
   /** The states that were observed before the first operation. */
   readonly initialStates: ServerState[] = [];
-  /** The servers that report a role in a consensus cluster. */
-  readonly clusterMembers = new Set<string>();
   /** The first delivery of each message to each process. It is recorded when the delivery is labeled. */
   readonly deliveries = new Map<string, string>();
   /** The `index` of each event that must have a row. */
@@ -103,7 +101,6 @@ export class RunIndex {
     if (event.type === 'state') {
       const { service, key, value, time } = event;
       if (time <= this.model.start) this.initialStates.push(event);
-      if (key === 'standing') this.clusterMembers.add(service);
       if (value !== null && tableOf(key) === 'waiting') insertInto(this.#waits, `${service} ${key}`, event, timeOf);
     }
     if (operation?.line) this.#files.add(operation.line.file);

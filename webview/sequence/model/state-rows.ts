@@ -110,8 +110,9 @@ export function unattributedRows(run: RunIndex, commands: readonly DraftRow[]): 
   const changes = run.states.flatMap((state) => (!run.model.causeOf(state) && run.model.changeOf(state)) || []);
   const valueId = ({ service, key, value }: ServerState): string =>
     `${run.model.service(service)?.kind} ${key} ${value}`;
+  const clusterMembers = new Set(run.model.statesOf('standing').map(({ service }) => service));
   const values = new Map(
-    run.states.filter(({ service }) => run.clusterMembers.has(service)).map((state) => [state.index, valueId(state)]),
+    run.states.filter(({ service }) => clusterMembers.has(service)).map((state) => [state.index, valueId(state)]),
   );
   const writes = Map.groupBy(commands, ({ events }) => values.get(events[0] ?? -1));
   return changes.flatMap((change) => {
